@@ -92,19 +92,17 @@ mod tests {
 
     #[test]
     fn suggests_sudo_if_only_root_can_read_the_state_of_the_system_service() {
-        let folder = std::env::temp_dir().join(format!("dynflare-state-dirs-{}", std::process::id()));
-        fs::create_dir_all(&folder).expect("a directory");
-        let hidden = folder.join("hidden");
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let hidden = folder.path().join("hidden");
         std::os::unix::fs::symlink("private/dynflare", &hidden).expect("a link");
         let default =
             Setting { value: Some(PathBuf::from("/home/a")), origin: Origin::Variable("HOME".into()) };
         let hint = |service: &Path| StateDirs::with_service(&default, service).service_hint("status");
         let expected = "for the system service, run `sudo dynflare status`";
         assert_eq!(hint(&hidden).as_deref(), Some(expected));
-        assert_eq!(hint(&folder), None, "this user can read it");
-        assert_eq!(hint(&folder.join("missing")), None);
+        assert_eq!(hint(folder.path()), None, "this user can read it");
+        assert_eq!(hint(&folder.path().join("missing")), None);
         let chosen = Setting { value: default.value.clone(), origin: Origin::Argument("--state-dir".into()) };
         assert_eq!(StateDirs::with_service(&chosen, &hidden).service_hint("status"), None);
-        fs::remove_dir_all(&folder).expect("the directory can be deleted");
     }
 }

@@ -257,18 +257,15 @@ mod tests {
     use super::*;
     use crate::{ConfigArguments, SecretsToRead, load_text};
     use std::fs;
-    use std::path::PathBuf;
 
-    fn separated(name: &str, text: &str) -> SeparatedConfig {
-        let folder: PathBuf =
-            std::env::temp_dir().join(format!("dynflare-separate-{name}-{}", std::process::id()));
-        fs::create_dir_all(&folder).expect("the temporary directory can be written");
-        let path = folder.join("home.toml");
-        fs::write(&path, text).and_then(|()| fs::write(folder.join("given"), "fr0m-file\n")).expect("a file");
+    fn separated(text: &str) -> SeparatedConfig {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let path = folder.path().join("home.toml");
+        fs::write(&path, text)
+            .and_then(|()| fs::write(folder.path().join("given"), "fr0m-file\n"))
+            .expect("a file");
         let environment = Environment::from([("TOPIC", "fr0m-variable")]);
-        let separated = separate_secrets(&path, &environment).expect("all secrets can be read");
-        fs::remove_dir_all(&folder).expect("the directory exists");
-        separated
+        separate_secrets(&path, &environment).expect("all secrets can be read")
     }
 
     #[test]
@@ -279,7 +276,7 @@ mod tests {
                     [providers.duckdns]\ntoken = \"file:given\"\n\
                     [notify.ntfy]\ntopic = \"env:TOPIC\"\non = [\"failing\"]\n\
                     [sources.one]\nspec = \"file:/run/address\"\n";
-        let separated = separated("all", text);
+        let separated = separated(text);
         let secrets: Vec<(&str, &str)> =
             separated.secrets.iter().map(|(name, secret)| (name.as_str(), secret.expose())).collect();
         let mut sorted = secrets.clone();
@@ -305,7 +302,7 @@ mod tests {
         let text = "version = 1\nrecords = [\"own:example.org:A:home\"]\n\
                     [providers.own]\ntype = \"get\"\nlike = \"dyndns2\"\nurl = \"https://dns.example.org/nic/update\"\n\
                     credentials = { username = \"a\", password = \"l1teral\" }\n";
-        let separated = separated("get", text);
+        let separated = separated(text);
         let text = separated.file.to_string().replace("file:", "env:");
         let add = |environment: Environment, (name, secret): &(String, Secret)| {
             environment.with(name, secret.expose())
@@ -325,7 +322,7 @@ mod tests {
     fn two_secrets_with_the_same_name_have_separate_files() {
         let text = "version = 1\n[providers.mail]\ntype = \"duckdns\"\ntoken = \"one\"\n\
                     [notify.mail]\ntype = \"ntfy\"\ntoken = \"two\"\n[notify.mail-token]\n";
-        let separated = separated("names", text);
+        let separated = separated(text);
         let names: Vec<&str> = separated.secrets.iter().map(|(name, _)| name.as_str()).collect();
         assert_eq!(names, ["mail-token", "mail-token-2"]);
     }

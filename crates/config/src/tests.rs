@@ -4,6 +4,7 @@ use super::*;
 use dynflare_core::quorum::VotingRule;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use tempfile::TempDir;
 
 mod cloudflare;
 mod discovery;
@@ -29,32 +30,16 @@ mod serve;
 mod syntax;
 mod user_defined;
 
-/// A temporary directory that is deleted on drop.
-struct Scratch(PathBuf);
-
-impl Scratch {
-    fn new(name: &str) -> Self {
-        let path = std::env::temp_dir().join(format!("dynflare-config-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&path).expect("a scratch directory can be made");
-        Self(path)
+/// Writes a file that only its owner can read, and creates the directories above it.
+fn write_private(directory: &TempDir, name: &str, text: impl AsRef<[u8]>) -> PathBuf {
+    let path = directory.path().join(name);
+    if let Some(parent) = path.parent() {
+        std::fs::create_dir_all(parent).expect("a directory can be made");
     }
 
-    fn file(&self, name: &str, text: impl AsRef<[u8]>) -> PathBuf {
-        let path = self.0.join(name);
-        if let Some(parent) = path.parent() {
-            std::fs::create_dir_all(parent).expect("a directory can be made");
-        }
-        std::fs::write(&path, text).expect("a scratch file can be written");
-        private(&path);
-        path
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        // A leftover in the temporary directory does no harm.
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
+    std::fs::write(&path, text).expect("the file can be written");
+    private(&path);
+    path
 }
 
 #[cfg(unix)]
@@ -79,19 +64,17 @@ type Loaded = Result<(Settings, Vec<ConfigNotice>), Vec<Diagnostic>>;
 
 impl<const N: usize> Case<'_, N> {
     fn load(&self) -> Loaded {
-        use std::sync::atomic::{AtomicUsize, Ordering};
-        static COUNT: AtomicUsize = AtomicUsize::new(0);
         let mut arguments = ConfigArguments::default();
         for (key, argument, value) in self.arguments {
             arguments.set_values(key, argument, vec![(*value).to_owned()]);
         }
-        let directory = Scratch::new(&format!("case-{}", COUNT.fetch_add(1, Ordering::Relaxed)));
+        let directory = tempfile::tempdir().expect("a temporary folder");
         if !self.file.is_empty() {
-            arguments.set_config(Some(directory.file("dynflare.toml", self.file)));
+            arguments.set_config(Some(write_private(&directory, "dynflare.toml", self.file)));
         }
         let result = load(&Environment::from(self.world), &arguments, self.secrets);
         // The name of the directory is different in each run.
-        let directory = format!("{}/", directory.0.display());
+        let directory = format!("{}/", directory.path().display());
         result.map_err(|errors| {
             assert!(!errors.is_empty());
             let shorten_hint = |mut error: Diagnostic| {
@@ -131,10 +114,11 @@ const RECORD: &str = "cloudflare:example.org:A:home";
 
 #[test]
 fn lists_the_files_that_the_settings_depend_on() {
-    let directory = Scratch::new("files");
-    let token = directory.file("secrets/token", "a-token\n");
-    let ca_file = directory.file("ca.pem", "");
-    let config = directory.file(
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let token = write_private(&directory, "secrets/token", "a-token\n");
+    let ca_file = write_private(&directory, "ca.pem", "");
+    let config = write_private(
+        &directory,
         "dynflare.toml",
         format!(
             "version = 1\nrecords = [\"{RECORD}\"]\nca_file = [\"{}\"]\n[providers.cloudflare]\ntoken = \"file:secrets/token\"\n",
@@ -169,8 +153,8 @@ fn subscribes_to_router_events_only_if_the_router_is_a_source_or_the_user_wants_
 
 #[test]
 fn a_typical_configuration_has_five_lines() {
-    let directory = Scratch::new("everyday");
-    let token = directory.file("token", "a-token-of-any-form\n");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let token = write_private(&directory, "token", "a-token-of-any-form\n");
     let file = format!(
         "version = 1\nrecords = [\"cloudflare:example.org:A+AAAA:home\"]\n\n[providers.cloudflare]\n\
          token = \"file:{}\"\n",
@@ -312,9 +296,9 @@ fn uses_the_first_state_directory_that_the_system_defines() {
 
 #[test]
 fn finds_the_file_in_the_default_paths() {
-    let directory = Scratch::new("places");
-    let directory_path = directory.0.display().to_string();
-    directory.file(".config/dynflare/dynflare.toml", "version = 1\npanel = 7\n");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let directory_path = directory.path().display().to_string();
+    write_private(&directory, ".config/dynflare/dynflare.toml", "version = 1\npanel = 7\n");
     let panel = |environment: &Environment, path: Option<PathBuf>| {
         let mut arguments = ConfigArguments::default();
         arguments.set_config(path);
@@ -322,16 +306,18 @@ fn finds_the_file_in_the_default_paths() {
     };
     let environment = Environment::from([("HOME", directory_path.as_str())]);
     assert_eq!(panel(&environment, None), 7);
-    let xdg = directory.0.join("xdg").display().to_string();
-    directory.file("xdg/dynflare/dynflare.toml", "version = 1\npanel = 9\n");
+    let xdg = directory.path().join("xdg").display().to_string();
+    write_private(&directory, "xdg/dynflare/dynflare.toml", "version = 1\npanel = 9\n");
     let environment =
         Environment::from([("HOME", directory_path.as_str()), ("XDG_CONFIG_HOME", xdg.as_str())]);
     assert_eq!(panel(&environment, None), 9);
-    let named = directory.file("named.toml", "\u{feff}version = 1\r\npanel = 11\r\n").display().to_string();
+    let named = write_private(&directory, "named.toml", "\u{feff}version = 1\r\npanel = 11\r\n")
+        .display()
+        .to_string();
     let environment =
         Environment::from([("HOME", directory_path.as_str()), ("DYNFLARE_CONFIG", named.as_str())]);
     assert_eq!(panel(&environment, None), 11);
-    let argument = directory.file("argument.toml", "version = 1\npanel = 13\n");
+    let argument = write_private(&directory, "argument.toml", "version = 1\npanel = 13\n");
     assert_eq!(panel(&environment, Some(argument)), 13);
 }
 
@@ -506,18 +492,16 @@ fn the_error_without_records_names_the_configuration_file_or_the_paths_that_were
         let (settings, _) = super::load(&environment, arguments, SecretsToRead::None).expect("valid");
         settings.no_records().message
     };
-    let folder = std::env::temp_dir().join(format!("dynflare-no-records-{}", std::process::id()));
-    let home = folder.display().to_string();
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let home = folder.path().display().to_string();
     let tried = message(Environment::from([("HOME", home.as_str())]), &ConfigArguments::default());
     assert!(tried.contains("(tried ") && tried.contains(&home), "{tried}");
-    std::fs::create_dir_all(&folder).expect("a directory");
-    let file = folder.join("dynflare.toml");
+    let file = folder.path().join("dynflare.toml");
     std::fs::write(&file, "version = 1\n").expect("a file");
     let mut arguments = ConfigArguments::default();
     arguments.set_config(Some(file.clone()));
     let expected = format!("no records are configured in {}", file.display());
     assert_eq!(message(Environment::default(), &arguments), expected);
-    std::fs::remove_dir_all(&folder).expect("the directory can be deleted");
 }
 
 #[test]

@@ -113,7 +113,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn checks_and_tasks_exclude_each_other_and_a_replaced_configuration_writes_nothing() {
-        let folder = std::env::temp_dir().join(format!("dynflare-config-lock-{}", std::process::id()));
+        let parent = tempfile::tempdir().expect("a temporary folder");
+        let folder = parent.path().join("state");
         let (config, mut files) = (folder.join("dynflare.toml"), FileVersions::default());
         files.note(&config);
         let guard = ConfigGuard::new(Some(folder.clone()), files);
@@ -132,6 +133,5 @@ mod tests {
 
         guard.note_rejected(guard.files().current());
         assert!(guard.permit_write().await.is_ok());
-        fs::remove_dir_all(&folder).expect("the folder exists");
     }
 }

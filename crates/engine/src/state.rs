@@ -194,15 +194,11 @@ mod tests {
     use super::*;
     use dynflare_core::name::DomainName;
     use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-    use std::path::{Path, PathBuf};
+    use std::path::Path;
 
     fn key(name: &str) -> AccountRrSetKey {
         let name = DomainName::parse(&format!("{name}.example.org")).expect("a name");
         AccountRrSetKey { account: "account".to_owned(), key: RrSetKey { name, rtype: RecordType::A } }
-    }
-
-    fn folder(test: &str) -> PathBuf {
-        std::env::temp_dir().join(format!("dynflare-state-{test}-{}", std::process::id()))
     }
 
     fn open(folder: &Path) -> StateHandle {
@@ -214,17 +210,16 @@ mod tests {
         state.lock().note_published(&key(name), &["203.0.113.7".to_owned()], 1_800_000_000);
     }
 
-    /// Which of the names are in the file. Deletes the folder.
+    /// Which of the names are in the file.
     fn saved<const N: usize>(folder: &Path, names: [&str; N]) -> [bool; N] {
         let state = StateFile::open(folder).saved_state;
-        std::fs::remove_dir_all(folder).expect("the folder exists");
         names.map(|name| state.published(&key(name)).is_some())
     }
 
     #[tokio::test]
     async fn a_round_keeps_what_its_caller_and_other_processes_have_saved() {
-        let folder = folder("shared");
-        let (caller, other) = (open(&folder), open(&folder));
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let (caller, other) = (open(folder.path()), open(folder.path()));
         let round = caller.clone();
         publish(&round, "round");
         publish(&other, "other");
@@ -234,13 +229,13 @@ mod tests {
         assert!(caller.save_file().is_none());
         publish(&round, "late");
         round.save().await;
-        assert_eq!(saved(&folder, ["round", "other", "caller", "late"]), [true; 4]);
+        assert_eq!(saved(folder.path(), ["round", "other", "caller", "late"]), [true; 4]);
     }
 
     #[tokio::test]
     async fn a_detached_round_changes_neither_the_state_nor_the_file() {
-        let folder = folder("detached");
-        let round = open(&folder);
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let round = open(folder.path());
         publish(&round, "before");
         let successor = round.detach_rounds();
         publish(&successor, "after");
@@ -248,6 +243,6 @@ mod tests {
         publish(&round, "late");
         round.save().await;
         assert!(successor.lock().published(&key("late")).is_none());
-        assert_eq!(saved(&folder, ["before", "after", "late"]), [true, true, false]);
+        assert_eq!(saved(folder.path(), ["before", "after", "late"]), [true, true, false]);
     }
 }

@@ -44,7 +44,8 @@ fn question(number: usize) -> Vec<u8> {
 
 fn main() {
     let names: usize = std::env::args().nth(1).and_then(|text| text.parse().ok()).unwrap_or(100_000);
-    let path = std::env::temp_dir().join(format!("dynflare-engine-cost-{}", std::process::id()));
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = folder.path().join("zones");
     let zone = name("dyn.example.org");
     let settings = |initial: Vec<RrSet>| NameServerSettings {
         zones: vec![ServedZoneSettings {
@@ -107,8 +108,4 @@ fn main() {
         25_600.0 / begun.elapsed().as_secs_f64()
     });
     println!("durable changes: {done:.0} per second, 256 callers");
-    drop(server);
-    for ending in ["", ".lock"] {
-        std::fs::remove_file(format!("{}{ending}", path.display())).ok();
-    }
 }

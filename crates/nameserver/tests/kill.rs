@@ -12,9 +12,9 @@ use dynflare_nameserver::{
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
 use std::net::Ipv4Addr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
-use std::{env, fs, io};
+use std::{env, io};
 
 /// Environment variable with the path of the store, set for the process that is killed.
 const ZONES: &str = "DYNFLARE_TEST_ZONES";
@@ -85,9 +85,8 @@ fn acknowledged_changes_survive_kill_9() {
         change(Path::new(&path));
         return;
     }
-    let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("kill-{}", std::process::id()));
-    fs::create_dir_all(&folder).expect("a folder for tests");
-    let path = folder.join("zones");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = folder.path().join("zones");
     let mut highest = 0;
     for round in 0..6_usize {
         let victim = Command::new(env::current_exe().expect("this program"))
@@ -127,5 +126,4 @@ fn acknowledged_changes_survive_kill_9() {
         assert!(serial >= highest, "round {round}: {highest} acknowledged, {serial} found");
         highest = serial;
     }
-    fs::remove_dir_all(&folder).ok();
 }

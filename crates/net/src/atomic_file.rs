@@ -206,14 +206,13 @@ mod tests {
 
     #[test]
     fn a_directory_is_locked_until_the_lock_is_dropped() {
-        let directory = std::env::temp_dir().join(format!("dynflare-locked-{}", std::process::id()));
+        let parent = tempfile::tempdir().expect("a temporary folder");
+        let directory = parent.path().join("state");
         let lock = lock_directory(&directory).expect("the temporary directory can be written");
         let other = open_lock(&directory.join(LOCK_FILE)).expect("the file of the lock");
         assert!(matches!(other.try_lock(), Err(TryLockError::WouldBlock)));
         drop(lock);
         assert!(lock_file(&other));
-        drop(other);
-        fs::remove_dir_all(&directory).expect("the directory can be deleted");
     }
 
     #[cfg(unix)]
@@ -223,16 +222,15 @@ mod tests {
         if !rustix::process::geteuid().is_root() {
             return dynflare_testkit::skipped::skip(dynflare_testkit::skipped::MachineLimit::NotRoot);
         }
-        let directory = std::env::temp_dir().join(format!("dynflare-owner-{}", std::process::id()));
-        fs::create_dir_all(&directory).expect("the temporary directory can be written");
+        let directory = tempfile::tempdir().expect("a temporary folder");
         let [saved, lock, link, target] =
-            ["saved", LOCK_FILE, "link", "target"].map(|name| directory.join(name));
+            ["saved", LOCK_FILE, "link", "target"].map(|name| directory.path().join(name));
         fs::write(&target, "").and_then(|()| symlink(&target, &link)).expect("new files");
         open_or_create(&link, OpenOptions::new().append(true)).expect("root trusts its own links");
 
-        chown(&directory, Some(65534), Some(65533)).expect("root can change the owner");
+        chown(directory.path(), Some(65534), Some(65533)).expect("root can change the owner");
         replace(&saved, b"new").expect("the directory can be written");
-        drop(lock_directory(&directory).expect("the directory can be locked"));
+        drop(lock_directory(directory.path()).expect("the directory can be locked"));
         for path in [&saved, &lock] {
             let metadata = fs::metadata(path).expect("the file exists");
             assert_eq!((metadata.uid(), metadata.gid(), metadata.mode() & 0o777), (65534, 65533, 0o600));
@@ -242,6 +240,5 @@ mod tests {
             opened.is_err() && open_regular(&link).is_err(),
             "the other user could have created the link"
         );
-        fs::remove_dir_all(&directory).expect("the directory can be deleted");
     }
 }

@@ -55,7 +55,8 @@ mod tests {
 
     #[test]
     fn notices_new_and_replaced_files_but_not_deleted_ones() {
-        let path = std::env::temp_dir().join(format!("dynflare-versions-{}", std::process::id()));
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let path = folder.path().join("file");
         let mut versions = FileVersions::default();
         versions.note(&path);
         assert!(!versions.have_changed());

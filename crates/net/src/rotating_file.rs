@@ -135,32 +135,15 @@ mod tests {
     const POLICY: FileRotationPolicy =
         FileRotationPolicy { max_size: 100, rotated_files: 3, is_complete: |line| line.ends_with(b".") };
 
-    /// An empty directory that is deleted when the test ends.
-    struct Directory(PathBuf);
-
-    impl Directory {
-        fn new(name: &str) -> Self {
-            let path = std::env::temp_dir().join(format!("dynflare-lines-{}-{name}", std::process::id()));
-            fs::create_dir_all(&path).expect("the temporary directory can be written");
-            Self(path)
-        }
-
-        fn file(&self) -> PathBuf {
-            self.0.join("lines")
-        }
-    }
-
-    impl Drop for Directory {
-        fn drop(&mut self) {
-            fs::remove_dir_all(&self.0).ok();
-        }
+    fn file_in(directory: &tempfile::TempDir) -> PathBuf {
+        directory.path().join("lines")
     }
 
     #[cfg(target_os = "linux")]
     #[test]
     fn a_writer_that_waits_while_another_one_rotates_uses_the_new_file() {
-        let directory = Directory::new("rotated");
-        let path = directory.file();
+        let directory = tempfile::tempdir().expect("a temporary folder");
+        let path = file_in(&directory);
         let old = "old.\n".repeat(20);
         fs::write(&path, &old).expect("written");
         let other = open_private(&path).expect("the file");
@@ -186,8 +169,8 @@ mod tests {
 
     #[test]
     fn an_incomplete_line_does_not_damage_the_next_one_even_without_the_lock() {
-        let directory = Directory::new("incomplete");
-        let path = directory.file();
+        let directory = tempfile::tempdir().expect("a temporary folder");
+        let path = file_in(&directory);
         fs::write(&path, "one.\ntw").expect("written");
         write_lines(&mut open_private(&path).expect("the file"), b"three.\n", false).expect("written");
         assert_eq!(fs::read_to_string(&path).expect("the file"), "one.\ntw\nthree.\n");

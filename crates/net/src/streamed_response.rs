@@ -161,7 +161,8 @@ mod tests {
     #[tokio::test]
     async fn reads_a_response_over_a_socket_while_it_arrives() {
         use tokio::io::{AsyncReadExt, AsyncWriteExt};
-        let path = std::env::temp_dir().join(format!("dynflare-api-{}.sock", std::process::id()));
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let path = folder.path().join("api.sock");
         let listener = tokio::net::UnixListener::bind(&path).expect("a socket");
         let (sender, more) = tokio::sync::oneshot::channel::<()>();
         let server = tokio::spawn(async move {
@@ -175,8 +176,7 @@ mod tests {
             String::from_utf8_lossy(&request[..length]).into_owned()
         });
         let network = Network::new(crate::NetworkSettings::default());
-        let response = get(&network, &ServerAddress::Socket(path.clone()), "/events?a=b", &[]).await;
-        std::fs::remove_file(path).expect("the socket exists");
+        let response = get(&network, &ServerAddress::Socket(path), "/events?a=b", &[]).await;
         let mut response = response.expect("a response");
         assert_eq!(response.next_line(9).await.expect("a line").as_deref(), Some(&b"one\n"[..]));
         sender.send(()).expect("the server waits");

@@ -169,11 +169,11 @@ mod tests {
     fn only_the_owner_of_a_file_needs_no_sudo_to_change_its_permissions() {
         // Every system has this file, and it belongs to root.
         assert_eq!(chmod_command("600", Path::new("/etc/passwd")), "`sudo chmod 600 /etc/passwd`");
-        let own = std::env::temp_dir().join(format!("dynflare own file {}", std::process::id()));
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let own = folder.path().join("own file");
         std::fs::write(&own, "").expect("a new file");
         let sudo = if rustix::process::geteuid().is_root() { "sudo " } else { "" };
         assert_eq!(chmod_command("600", &own), format!("`{sudo}chmod 600 '{}'`", own.display()));
-        std::fs::remove_file(&own).expect("the test has created it");
     }
 
     #[cfg(unix)]

@@ -199,10 +199,10 @@ mod tests {
         ] {
             assert!(!updates_records(line), "{line}");
         }
-        let directory = std::env::temp_dir().join(format!("instances-{}/dynflare", std::process::id()));
+        let parent = tempfile::tempdir().expect("a temporary folder");
+        let directory = parent.path().join("dynflare");
         fs::create_dir_all(&directory).expect("the temporary directory can be written");
         assert!(!updates_records(&format!("0 3 * * * tar -cf /backup.tar {}", directory.display())));
-        fs::remove_dir_all(directory.parent().expect("a parent directory")).expect("the test has created it");
         assert!(is_daemon("/usr/bin/dynflare\0run\0"));
         assert!(!is_daemon("dynflare\0status\0") && !is_daemon("grep\0dynflare\0run\0"));
     }

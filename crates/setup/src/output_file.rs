@@ -113,10 +113,10 @@ mod tests {
 
     #[test]
     fn keeps_a_copy_of_each_replaced_file_and_can_restore_it() {
-        let folder = std::env::temp_dir().join(format!("dynflare-output-file-{}", std::process::id()));
-        fs::create_dir_all(&folder).expect("the temporary directory can be written");
-        let file = |name: &str, text: &str| FileToWrite::new(folder.join(name), text, FileMode::Secret);
-        let read = |name: &str| fs::read_to_string(folder.join(name)).ok();
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let file =
+            |name: &str, text: &str| FileToWrite::new(folder.path().join(name), text, FileMode::Secret);
+        let read = |name: &str| fs::read_to_string(folder.path().join(name)).ok();
         for text in ["one", "two", "three"] {
             write(&[file("a", text), file("same", "x")]).expect("a file");
         }
@@ -130,7 +130,6 @@ mod tests {
         // A file below another file cannot be written, so the first one stays.
         let FileError { path, .. } =
             write(&[file("a", "five"), file("a/b", "x")]).expect_err("`a` is not a directory");
-        assert_eq!((path, read("a").as_deref()), (folder.join("a/b"), Some("three")));
-        fs::remove_dir_all(&folder).expect("the directory exists");
+        assert_eq!((path, read("a").as_deref()), (folder.path().join("a/b"), Some("three")));
     }
 }

@@ -468,9 +468,9 @@ fn reports_an_unreadable_file_with_the_origin_of_its_path() {
    | ^^^^^^^^^^^^^^^^^^^^^^
   hint: correct the path, or create the file with `dynflare init`"
     );
-    let directory = Scratch::new("no-text");
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let mut arguments = ConfigArguments::default();
-    arguments.set_config(Some(directory.file("x.toml", [0x7f, 0])));
+    arguments.set_config(Some(write_private(&directory, "x.toml", [0x7f, 0])));
     let errors = load(&Environment::default(), &arguments, SecretsToRead::None).expect_err("no text");
     let expected = "x.toml`: it is not a text file; if it is one, save it as UTF-8";
     assert!(errors[0].message.ends_with(expected), "{}", errors[0].message);

@@ -38,8 +38,8 @@ fn a_name_uses_the_only_account_with_credentials() {
     assert_eq!(records([home, ("CF_API_TOKEN", TOKEN.1)]), Ok(both("cloudflare", "home.example.org")));
     let duckdns = ("RECORDS", "home.duckdns.org");
     assert_eq!(records([duckdns, DUCKDNS]), Ok(both("duckdns", "home.duckdns.org")));
-    let scratch = Scratch::new("name-only");
-    let path = scratch.file("token", "a-b-c").display().to_string();
+    let scratch = tempfile::tempdir().expect("a temporary folder");
+    let path = write_private(&scratch, "token", "a-b-c").display().to_string();
     assert_eq!(records([duckdns, ("DUCKDNS_TOKEN_FILE", &path)]), Ok(both("duckdns", "home.duckdns.org")));
     // The account ID is also a variable of Cloudflare's lists and pools.
     let account_id = ("CLOUDFLARE_ACCOUNT_ID", "0123456789abcdef0123456789abcdef");

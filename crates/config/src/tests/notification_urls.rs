@@ -45,11 +45,11 @@ fn pasted_urls_work_and_ignored_parameters_are_named() {
 
 #[test]
 fn the_urls_can_be_in_a_file() {
-    let path = std::env::temp_dir().join(format!("dynflare-urls-{}", std::process::id()));
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = folder.path().join("urls");
     std::fs::write(&path, "discord://s3cret@1\nntfy://topic\n").expect("a scratch file can be written");
     let path_text = path.to_string_lossy();
     let result = settings("DYNFLARE_NOTIFY_FILE", &path_text, SecretsToRead::Run);
-    std::fs::remove_file(&path).expect("the test has written the file");
     let settings = result.expect("valid URLs");
     assert_eq!(settings.notify.keys().collect::<Vec<_>>(), ["discord", "ntfy", "ntfy-2"]);
     assert!(settings.files().contains(&path), "a change of the file reloads the configuration");

@@ -10,16 +10,13 @@ use std::collections::BTreeMap;
 
 /// The targets in a file, or its errors as text.
 fn read(text: &str, secrets: SecretsToRead) -> Result<BTreeMap<String, NotificationSettings>, String> {
-    static COUNT: std::sync::atomic::AtomicUsize = std::sync::atomic::AtomicUsize::new(0);
-    let number = COUNT.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-    let path = std::env::temp_dir().join(format!("dynflare-notify-{}-{number}.toml", std::process::id()));
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = folder.path().join("dynflare.toml");
     std::fs::write(&path, format!("version = 1\n{text}")).expect("a scratch file can be written");
     let mut arguments = ConfigArguments::default();
-    arguments.set_config(Some(path.clone()));
+    arguments.set_config(Some(path));
     let environment = Environment::from([("TOPIC", "s3cret-s3cret-topic")]);
-    let result = load(&environment, &arguments, secrets);
-    let _ = std::fs::remove_file(path);
-    match result {
+    match load(&environment, &arguments, secrets) {
         Ok((settings, _)) => Ok(settings.notify),
         Err(errors) => Err(errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")),
     }

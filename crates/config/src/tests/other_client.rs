@@ -18,8 +18,8 @@ home.example.org, www.example.org
 
 #[test]
 fn loads_a_file_of_another_client_with_its_lines_as_origins() {
-    let directory = Scratch::new("other-client");
-    let path = directory.file("ddclient.conf", DDCLIENT);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let path = write_private(&directory, "ddclient.conf", DDCLIENT);
     let mut arguments = ConfigArguments::default();
     arguments.set_config(Some(path.clone()));
     let (settings, notices) = good(load(&Environment::default(), &arguments, SecretsToRead::ReadRecords));

@@ -125,11 +125,11 @@ fn every_path_can_begin_with_the_home_directory() {
     let AccountSettings::Exec(exec) = &settings.accounts["exec"] else { panic!("{settings:?}") };
     assert_eq!(exec.command, ["/home/me/bin/update", "~/remote"]);
 
-    let home = Scratch::new("home");
-    home.file("own.toml", "version = 1\nstate_dir = \"~\"\n");
+    let home = tempfile::tempdir().expect("a temporary folder");
+    write_private(&home, "own.toml", "version = 1\nstate_dir = \"~\"\n");
     let environment =
-        Environment::from([("HOME", &*home.0.to_string_lossy()), ("DYNFLARE_CONFIG", "~/own.toml")]);
-    assert_eq!(state_dir(&environment, &ConfigArguments::default()).0.value.as_ref(), Some(&home.0));
+        Environment::from([("HOME", &*home.path().to_string_lossy()), ("DYNFLARE_CONFIG", "~/own.toml")]);
+    assert_eq!(state_dir(&environment, &ConfigArguments::default()).0.value.as_deref(), Some(home.path()));
 }
 
 #[test]
@@ -146,9 +146,11 @@ fn a_path_that_would_create_a_strange_directory_is_refused() {
 #[cfg(unix)]
 #[test]
 fn the_check_opens_every_named_file() {
-    let directory = Scratch::new("named-files");
-    let (page, token) =
-        (directory.file("own-ca.pem", "<html>404 Not Found</html>"), directory.file("token", "a"));
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (page, token) = (
+        write_private(&directory, "own-ca.pem", "<html>404 Not Found</html>"),
+        write_private(&directory, "token", "a"),
+    );
     let file = format!(
         "version = 1\npanel = 2\nca_file = [\"{}\", \"/nonexistent/ca.pem\"]\npool = [\"file:/nonexistent/ip\", \"command:/bin/sh x\"]\n\
          [notify.program]\ncommand = [\"/nonexistent/notify\"]\n[providers.cloudflare]\ntoken = \"file:/nonexistent/token\"\n\

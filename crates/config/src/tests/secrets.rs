@@ -66,8 +66,8 @@ fn reports_a_variable_or_a_line_in_the_place_of_a_secret() {
         ("dns_cloudflare_api_token=s3cret-s3cret", LINE),
         ("CF_KEY=s3cret-s3cret", LINE),
     ] {
-        let directory = Scratch::new("wrong-text");
-        let path = directory.file("token", text);
+        let directory = tempfile::tempdir().expect("a temporary folder");
+        let path = write_private(&directory, "token", text);
         let path = path.to_str().expect("UTF-8");
         for environment in [("CLOUDFLARE_API_TOKEN", text), ("CLOUDFLARE_API_TOKEN_FILE", path)] {
             let errors = from_world([environment, ("RECORDS", RECORD)]).expect_err("not a token");
@@ -104,9 +104,9 @@ fn accepts_passwords_that_resemble_a_variable_or_a_line() {
 
 #[test]
 fn reads_a_secret_in_a_file_that_powershell_has_written() {
-    let directory = Scratch::new("utf16-secret");
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let bytes: Vec<u8> = "\u{feff}tok-en_1\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let path = directory.file("token", bytes);
+    let path = write_private(&directory, "token", bytes);
     let path = path.to_str().expect("UTF-8");
     assert_eq!(token(from_world([("CLOUDFLARE_API_TOKEN_FILE", path), ("RECORDS", RECORD)])).0, "tok-en_1");
 }
@@ -132,10 +132,10 @@ fn reports_a_global_key_in_the_place_of_a_token() {
 
 #[test]
 fn a_secret_can_be_a_reference() {
-    let directory = Scratch::new("references");
-    let path = directory.file("token", "from-a-file\n").display().to_string();
-    directory.file("credentials/token", "from-systemd");
-    let credentials = directory.0.join("credentials").display().to_string();
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let path = write_private(&directory, "token", "from-a-file\n").display().to_string();
+    write_private(&directory, "credentials/token", "from-systemd");
+    let credentials = directory.path().join("credentials").display().to_string();
     for (text, expected) in [
         (format!("file:{path}"), "from-a-file"),
         ("file:~/token".to_owned(), "from-a-file"),
@@ -143,7 +143,7 @@ fn a_secret_can_be_a_reference() {
         ("cmd:printf from-a-command\\n".to_owned(), "from-a-command"),
         ("credential:token".to_owned(), "from-systemd"),
     ] {
-        let directory_path = directory.0.display().to_string();
+        let directory_path = directory.path().display().to_string();
         let (secret, notes) = token(from_world([
             ("CLOUDFLARE_API_TOKEN", text.as_str()),
             ("RECORDS", RECORD),
@@ -164,18 +164,18 @@ fn a_secret_can_be_a_reference() {
 
 #[test]
 fn commands_outside_the_service_read_a_credential_next_to_the_configuration() {
-    let directory = Scratch::new("installed");
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let text = "version = 1\nrecords = [\"cloudflare:example.org:A:home\"]\n[providers.cloudflare]\n\
                 token = \"credential:cloudflare-token\"\n";
     let mut arguments = ConfigArguments::default();
-    arguments.set_config(Some(directory.file("dynflare.toml", text)));
+    arguments.set_config(Some(write_private(&directory, "dynflare.toml", text)));
     let load = || super::super::load(&Environment::default(), &arguments, SecretsToRead::All);
     let errors = load().expect_err("no such file");
     assert_eq!(
         errors[0].message,
         "cannot read the token: systemd has not passed the credential `cloudflare-token`"
     );
-    directory.file("cloudflare-token", "from-the-installation\n");
+    write_private(&directory, "cloudflare-token", "from-the-installation\n");
     assert_eq!(token(load()).0, "from-the-installation");
 }
 
@@ -184,7 +184,7 @@ fn commands_outside_the_service_read_a_credential_next_to_the_configuration() {
 fn a_program_that_closes_its_output_must_still_end_in_time() {
     use super::super::origin::{ConfigInput, ConfigText};
     use super::super::secret::{SecretReference, SecretReferenceFormat};
-    let directory = Scratch::new("programs");
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let reference = SecretReference {
         text: dynflare_net::secret::Secret::new(""),
         kind: SecretReferenceFormat::Value,
@@ -192,7 +192,7 @@ fn a_program_that_closes_its_output_must_still_end_in_time() {
         noun: "the token".into(),
     };
     let run = |script: &str, timeout| {
-        let script = directory.file("script", format!("printf tok-en_1; exec >&-; {script}"));
+        let script = write_private(&directory, "script", format!("printf tok-en_1; exec >&-; {script}"));
         reference.run(&format!("sh {}", script.display()), timeout).map_err(|error| error.message)
     };
     assert_eq!(run("exit 0", Duration::from_secs(60)).as_deref(), Ok("tok-en_1"));
@@ -226,8 +226,8 @@ fn reports_invalid_references() {
 
 #[test]
 fn a_missing_or_empty_file_has_a_hint() {
-    let directory = Scratch::new("empty-secret");
-    let (empty, missing) = (directory.file("empty", "\n"), directory.0.join("missing"));
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (empty, missing) = (write_private(&directory, "empty", "\n"), directory.path().join("missing"));
     for (path, reason, hint) in [
         (&empty, " is empty", "save the token in this file"),
         (&missing, ": no such file or directory", "save the token in this file, or correct the path"),
@@ -344,8 +344,8 @@ fn ignores_the_variables_of_another_provider() {
 #[test]
 fn notes_that_every_user_can_read_a_secret() {
     use std::os::unix::fs::PermissionsExt;
-    let directory = Scratch::new("public");
-    let path = directory.file("token", "t");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let path = write_private(&directory, "token", "t");
     std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o644))
         .expect("the permissions can be changed");
     let output = path.display().to_string();
@@ -356,7 +356,7 @@ fn notes_that_every_user_can_read_a_secret() {
         ("proxy = \"http://me:t@proxy.example.org:3128\"", true),
         ("proxy = \"http://proxy.example.org:3128\"", false),
     ] {
-        let file = directory.file("dynflare.toml", format!("version = 1\n{text}\n"));
+        let file = write_private(&directory, "dynflare.toml", format!("version = 1\n{text}\n"));
         std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o644))
             .expect("the permissions can be changed");
         let mut arguments = ConfigArguments::default();
@@ -509,10 +509,10 @@ fn hides_a_token_in_the_place_of_a_harmless_value() {
 
 #[test]
 fn says_where_each_kind_of_credential_is_set() {
-    let directory = Scratch::new("sources");
-    let folder = directory.0.display().to_string();
-    directory.file("token", PLANTED);
-    directory.file("passed/token", PLANTED);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let folder = directory.path().display().to_string();
+    write_private(&directory, "token", PLANTED);
+    write_private(&directory, "passed/token", PLANTED);
     let passed = format!("{folder}/passed");
     let environment = || {
         Environment::from([
@@ -521,14 +521,14 @@ fn says_where_each_kind_of_credential_is_set() {
             ("CREDENTIALS_DIRECTORY", passed.as_str()),
         ])
     };
-    let config = directory.0.join("dynflare.toml").display().to_string();
+    let config = directory.path().join("dynflare.toml").display().to_string();
     let source = |environment: Environment, token: &str| {
         let text = format!(
             "version = 1\nrecords = [\"duckdns:duckdns.org:A:home\", \"cloudflare:example.org:A:home\"]\n\
              [providers.cloudflare]\n{token}\n[providers.duckdns]\ntoken = \"file:token\"\n"
         );
         let mut arguments = ConfigArguments::default();
-        arguments.set_config(Some(directory.file("dynflare.toml", &text)));
+        arguments.set_config(Some(write_private(&directory, "dynflare.toml", &text)));
         let (settings, _) = good(super::super::load(&environment, &arguments, SecretsToRead::All));
         let login = "to enter new credentials, run `dynflare login duckdns`";
         let duckdns = format!("Dynflare reads `token` from `{folder}/token`; {login}");

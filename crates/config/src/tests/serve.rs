@@ -17,15 +17,13 @@ fn serve(text: &str) -> ServeSettings {
 
 /// Loads the settings with their secrets.
 fn try_serve(text: &str) -> Result<ServeSettings, String> {
-    static COUNT: std::sync::atomic::AtomicUsize = std::sync::atomic::AtomicUsize::new(0);
-    let number = COUNT.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-    let path = std::env::temp_dir().join(format!("dynflare-serve-{}-{number}.toml", std::process::id()));
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = folder.path().join("serve.toml");
     std::fs::write(&path, format!("version = 1\n{text}")).expect("a scratch file can be written");
     let mut arguments = ConfigArguments::default();
-    arguments.set_config(Some(path.clone()));
+    arguments.set_config(Some(path));
     let environment = Environment::from([("CLOUDFLARE_API_TOKEN", "s3cret")]);
     let result = load(&environment, &arguments, SecretsToRead::Serve);
-    let _ = std::fs::remove_file(path);
     let errors =
         |errors: Vec<Diagnostic>| errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
     result.map_err(errors).map(|(settings, _)| settings.serve.expect("there is a table `[serve]`"))

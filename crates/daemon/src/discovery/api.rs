@@ -80,7 +80,8 @@ mod tests {
     /// The server answers like Caddy 2.6.2.
     #[tokio::test]
     async fn a_server_on_a_socket_gets_an_empty_host_once_it_has_refused_the_usual_one() {
-        let path = std::env::temp_dir().join(format!("dynflare-caddy-{}.sock", std::process::id()));
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let path = folder.path().join("caddy.sock");
         let listener = tokio::net::UnixListener::bind(&path).expect("a socket");
         let server = tokio::spawn(async move {
             let mut statuses = Vec::new();
@@ -98,9 +99,8 @@ mod tests {
             statuses
         });
         let network = Network::new(dynflare_net::NetworkSettings::default());
-        let mut api = PlatformApi::new(&network, &ServerAddress::Socket(path.clone()));
+        let mut api = PlatformApi::new(&network, &ServerAddress::Socket(path));
         let answers = [api.read("/config/").await, api.read("/config/").await];
-        std::fs::remove_file(path).expect("the socket exists");
         assert_eq!(answers, [Ok(true), Ok(true)]);
         assert_eq!(server.await.expect("the server ends"), [403, 200, 200]);
     }

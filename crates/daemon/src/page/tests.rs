@@ -489,9 +489,9 @@ fn the_events_are_limited_and_include_those_of_other_processes() {
     (0..2_100).for_each(|at| recent.add(&event(at)));
     assert_eq!(times(&recent), (100..2_100).collect::<Vec<_>>());
 
-    let folder = std::env::temp_dir().join(format!("dfl-chronicle-{}", std::process::id()));
-    let mut history = dynflare_report::history::History::open(&folder);
-    let recent = RecentEvents::new(Some(folder.clone()));
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let mut history = dynflare_report::history::History::open(folder.path());
+    let recent = RecentEvents::new(Some(folder.path().to_owned()));
     for at in [1, 2] {
         assert!(history.append(&event(at)).is_none());
         assert_eq!(times(&recent), (1..=at).collect::<Vec<_>>());
@@ -500,5 +500,4 @@ fn the_events_are_limited_and_include_those_of_other_processes() {
     // This one could not be saved.
     recent.add(&event(3));
     assert_eq!(times(&recent), [1, 2, 3]);
-    std::fs::remove_dir_all(&folder).expect("the directory can be removed");
 }

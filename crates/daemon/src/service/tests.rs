@@ -5,19 +5,22 @@ use dynflare_report::history_event::RecordIdentity;
 use dynflare_report::status::{AddressStatus, RecordState, RecordStatus, RoundStatus};
 use std::os::unix::net::UnixDatagram;
 use std::path::PathBuf;
+use tempfile::TempDir;
 
 /// The service manager's end of the socket.
 struct Manager {
     socket: UnixDatagram,
     path: PathBuf,
+    _folder: TempDir,
 }
 
 impl Manager {
-    fn new(name: &str) -> Self {
-        let path = std::env::temp_dir().join(format!("dynflare-notify-{}-{name}", std::process::id()));
+    fn new() -> Self {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let path = folder.path().join("notify.sock");
         let socket = UnixDatagram::bind(&path).expect("the path is unused");
         socket.set_read_timeout(Some(Duration::from_secs(10))).expect("a socket can be set up");
-        Self { socket, path }
+        Self { socket, path, _folder: folder }
     }
 
     fn environment(&self, more: &[(&str, &str)]) -> Environment {
@@ -34,15 +37,9 @@ impl Manager {
     }
 }
 
-impl Drop for Manager {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_file(&self.path);
-    }
-}
-
 #[test]
 fn sends_the_notifications_of_the_protocol() {
-    let manager = Manager::new("life");
+    let manager = Manager::new();
     let service = ServiceManager::from_environment(&manager.environment(&[("WATCHDOG_USEC", "30000000")]));
     assert_eq!(service.watchdog_interval(), Some(Duration::from_secs(15)));
     service.ready();
@@ -69,7 +66,7 @@ fn only_sends_watchdog_notifications_if_they_are_for_this_process() {
         (vec![("WATCHDOG_USEC", "0")], None),
         (vec![("WATCHDOG_USEC", "soon")], None),
     ] {
-        let manager = Manager::new("watchdog");
+        let manager = Manager::new();
         let service = ServiceManager::from_environment(&manager.environment(&more));
         assert_eq!(service.watchdog_interval(), interval, "{more:?}");
         service.alive();
@@ -84,7 +81,7 @@ fn nothing_happens_without_a_service_manager() {
     let service = ServiceManager::from_environment(&Environment::default());
     assert_eq!((service.watchdog_interval(), service.warning()), (None, None));
     service.ready();
-    let gone = Manager::new("gone").environment(&[]);
+    let gone = Manager::new().environment(&[]);
     let service = ServiceManager::from_environment(&gone);
     assert_eq!(service.warning(), None);
     service.ready();
@@ -113,7 +110,7 @@ fn supports_abstract_socket_names() {
 
 #[tokio::test(start_paused = true)]
 async fn the_watchdog_is_notified_twice_per_timeout() {
-    let manager = Manager::new("beat");
+    let manager = Manager::new();
     let mut service =
         ServiceManager::from_environment(&manager.environment(&[("WATCHDOG_USEC", "60000000")]));
     let started = Instant::now();
@@ -130,7 +127,7 @@ async fn the_watchdog_is_notified_twice_per_timeout() {
 
 #[test]
 fn ready_is_only_sent_after_the_first_update() {
-    let manager = Manager::new("turn");
+    let manager = Manager::new();
     let mut service = ServiceManager::from_environment(&manager.environment(&[]));
     let status = DaemonStatus { records: vec![record("a.example.org", None)], ..DaemonStatus::default() };
     service.update(&status);
@@ -153,7 +150,7 @@ fn record(name: &str, cause: Option<&str>) -> RecordStatus {
 
 #[test]
 fn the_status_is_one_line_and_sent_when_it_changes() {
-    let manager = Manager::new("status");
+    let manager = Manager::new();
     let mut service = ServiceManager::from_environment(&manager.environment(&[]));
     let mut status =
         DaemonStatus { records: vec![record("www.example.org", None)], ..DaemonStatus::default() };

@@ -15,42 +15,23 @@ use dynflare_core::suspension::{Suspension, SuspensionScope};
 use dynflare_net::atomic_file::{MAX_TEMPORARY_AGE, write_and_sync};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU32, Ordering};
+use tempfile::TempDir;
 
 mod format;
 mod idle;
 
-/// An empty directory that is deleted when the test ends.
-struct Directory(PathBuf);
-
-impl Directory {
-    fn new() -> Self {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let count = COUNT.fetch_add(1, Ordering::Relaxed);
-        let path = std::env::temp_dir().join(format!("dynflare-memory-{}-{count}", std::process::id()));
-        fs::create_dir_all(&path).expect("the temporary directory can be written");
-        Self(path)
-    }
-
-    fn file(&self) -> PathBuf {
-        self.0.join("memory.json")
-    }
-
-    fn names(&self) -> Vec<String> {
-        let entries = fs::read_dir(&self.0).expect("the directory");
-        let mut names: Vec<String> = entries
-            .map(|entry| entry.expect("an entry").file_name().into_string().expect("a plain name"))
-            .filter(|name| name != "lock")
-            .collect();
-        names.sort();
-        names
-    }
+fn state_path(directory: &TempDir) -> PathBuf {
+    directory.path().join("memory.json")
 }
 
-impl Drop for Directory {
-    fn drop(&mut self) {
-        fs::remove_dir_all(&self.0).ok();
-    }
+fn file_names(directory: &TempDir) -> Vec<String> {
+    let entries = fs::read_dir(directory.path()).expect("the directory");
+    let mut names: Vec<String> = entries
+        .map(|entry| entry.expect("an entry").file_name().into_string().expect("a plain name"))
+        .filter(|name| name != "lock")
+        .collect();
+    names.sort();
+    names
 }
 
 fn place() -> AccountRrSetKey {
@@ -114,28 +95,28 @@ fn open(directory: &Path) -> (StateFile, SavedState) {
 
 #[test]
 fn a_missing_file_is_an_empty_state_and_is_not_created() {
-    let directory = Directory::new();
-    let (mut store, saved_state) = open(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (mut store, saved_state) = open(directory.path());
     assert_eq!(saved_state, SavedState::default());
     assert!(store.save(&saved_state).is_none());
-    assert_eq!(directory.names(), Vec::<String>::new());
+    assert_eq!(file_names(&directory), Vec::<String>::new());
 }
 
 #[test]
 fn saved_state_is_read_back_from_a_single_file() {
-    let directory = Directory::new();
-    let (mut store, _) = open(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (mut store, _) = open(directory.path());
     assert!(store.save(&remembered()).is_none());
-    assert_eq!(open(&directory.0).1, remembered());
-    assert_eq!(directory.names(), ["memory.json"]);
+    assert_eq!(open(directory.path()).1, remembered());
+    assert_eq!(file_names(&directory), ["memory.json"]);
 }
 
 #[test]
 fn the_file_has_the_expected_format() {
-    let directory = Directory::new();
-    let (mut store, _) = open(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (mut store, _) = open(directory.path());
     assert!(store.save(&remembered()).is_none());
-    let text = fs::read_to_string(directory.file()).expect("the file");
+    let text = fs::read_to_string(state_path(&directory)).expect("the file");
     let json: serde_json::Value = serde_json::from_str(&text).expect("JSON");
     let expected = serde_json::json!({
         "version": 1,
@@ -168,20 +149,20 @@ fn the_file_has_the_expected_format() {
 
 #[test]
 fn unchanged_state_is_not_written_again() {
-    let directory = Directory::new();
-    let (mut store, _) = open(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (mut store, _) = open(directory.path());
     assert!(store.save(&remembered()).is_none());
-    fs::remove_file(directory.file()).expect("removed");
+    fs::remove_file(state_path(&directory)).expect("removed");
     assert!(store.save(&remembered()).is_none());
-    assert_eq!(directory.names(), Vec::<String>::new());
+    assert_eq!(file_names(&directory), Vec::<String>::new());
 }
 
 #[cfg(unix)]
 #[test]
 fn only_the_owner_can_read_the_file() {
     use std::os::unix::fs::PermissionsExt;
-    let directory = Directory::new();
-    let state = directory.0.join("made/for/us");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let state = directory.path().join("made/for/us");
     let (mut store, _) = open(&state);
     assert!(store.save(&remembered()).is_none());
     let mode = |path: &Path| fs::metadata(path).expect("the path exists").permissions().mode() & 0o777;
@@ -194,9 +175,9 @@ fn a_corrupt_file_is_renamed_and_the_run_continues() {
     for content in
         ["", "{", "[]", "{\"version\": 1}", "{\"version\": \"1\", \"places\": []}", "\u{0}\u{0}\u{0}"]
     {
-        let directory = Directory::new();
-        fs::write(directory.file(), content).expect("written");
-        let (mut store, saved_state, warning) = load(&directory.0);
+        let directory = tempfile::tempdir().expect("a temporary folder");
+        fs::write(state_path(&directory), content).expect("written");
+        let (mut store, saved_state, warning) = load(directory.path());
         assert_eq!(saved_state, SavedState::default());
         assert!(
             matches!(
@@ -205,22 +186,22 @@ fn a_corrupt_file_is_renamed_and_the_run_continues() {
             ),
             "{content:?}: {warning:?}"
         );
-        assert_eq!(directory.names(), ["memory.json.bad"]);
-        let renamed = fs::read_to_string(directory.0.join("memory.json.bad")).expect("the renamed file");
+        assert_eq!(file_names(&directory), ["memory.json.bad"]);
+        let renamed = fs::read_to_string(directory.path().join("memory.json.bad")).expect("the renamed file");
         assert_eq!(renamed, content);
         assert!(store.save(&remembered()).is_none());
-        assert_eq!(open(&directory.0).1, remembered());
+        assert_eq!(open(directory.path()).1, remembered());
     }
 }
 
 #[test]
 fn a_file_with_an_invalid_name_or_type_is_corrupt() {
     let document = |name: &str, rtype: &str| {
-        let directory = Directory::new();
+        let directory = tempfile::tempdir().expect("a temporary folder");
         let record_key = serde_json::json!({ "account": "home", "name": name, "type": rtype });
         let text = serde_json::json!({ "version": 1, "places": [record_key] }).to_string();
-        fs::write(directory.file(), text).expect("written");
-        let (_, _, warning) = load(&directory.0);
+        fs::write(state_path(&directory), text).expect("written");
+        let (_, _, warning) = load(directory.path());
         warning.expect("a warning").to_string()
     };
     assert!(document("a..b", "A").contains("(\"a..b\" is not a valid name)"), "{}", document("a..b", "A"));
@@ -235,60 +216,60 @@ const NEWER: &str = "{\"version\": 2, \"something\": \"new\"}";
 
 #[test]
 fn a_file_of_a_newer_version_is_reported_and_never_changed() {
-    let directory = Directory::new();
-    fs::write(directory.file(), NEWER).expect("written");
-    let (mut store, saved_state, warning) = load(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    fs::write(state_path(&directory), NEWER).expect("written");
+    let (mut store, saved_state, warning) = load(directory.path());
     assert_eq!(saved_state, SavedState::default());
     let expected = format!(
         "cannot use the state file {}: it is from a newer version of Dynflare (format 2); it stays unchanged, and \
          nothing is saved",
-        directory.file().display()
+        state_path(&directory).display()
     );
     assert_eq!(warning.map(|warning| warning.to_string()), Some(expected));
     assert!(store.save(&remembered()).is_none());
-    assert_eq!(directory.names(), ["memory.json"]);
-    assert_eq!(fs::read_to_string(directory.file()).expect("the file"), NEWER);
+    assert_eq!(file_names(&directory), ["memory.json"]);
+    assert_eq!(fs::read_to_string(state_path(&directory)).expect("the file"), NEWER);
 }
 
 #[test]
 fn a_file_that_a_newer_version_has_replaced_is_not_overwritten() {
-    let directory = Directory::new();
-    let (mut store, _) = open(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (mut store, _) = open(directory.path());
     assert!(store.save(&remembered()).is_none());
-    fs::write(directory.file(), NEWER).expect("written");
+    fs::write(state_path(&directory), NEWER).expect("written");
     let warning = store.save(&SavedState::default());
     assert!(matches!(warning, Some(StateFileWarning::Newer { version: 2, .. })), "{warning:?}");
     assert!(store.save(&SavedState::default()).is_none(), "it is only reported once");
-    assert_eq!(fs::read_to_string(directory.file()).expect("the file"), NEWER);
+    assert_eq!(fs::read_to_string(state_path(&directory)).expect("the file"), NEWER);
 }
 
 #[test]
 fn a_deleted_file_is_written_again_completely() {
-    let directory = Directory::new();
-    let (mut store, _) = open(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (mut store, _) = open(directory.path());
     assert!(store.save(&remembered()).is_none());
-    fs::remove_file(directory.file()).expect("the file");
+    fs::remove_file(state_path(&directory)).expect("the file");
     assert_eq!(store.refresh(remembered()), remembered());
     let mut changed = remembered();
     changed.note_published(&place(), &["192.0.2.9".to_owned()], 1_800_000_500);
     assert!(store.save(&changed).is_none());
-    assert_eq!(open(&directory.0).1, changed);
+    assert_eq!(open(directory.path()).1, changed);
 }
 
 #[test]
 fn a_command_that_only_reads_does_not_rename_an_invalid_file() {
-    let directory = Directory::new();
-    fs::write(directory.file(), "{").expect("written");
-    let LoadedState { file, saved_state, warning } = super::load_read_only(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    fs::write(state_path(&directory), "{").expect("written");
+    let LoadedState { file, saved_state, warning } = super::load_read_only(directory.path());
     assert!(file.is_none() && saved_state == SavedState::default());
     assert!(matches!(warning, Some(StateFileWarning::Invalid { .. })), "{warning:?}");
-    assert_eq!(directory.names(), ["memory.json"]);
+    assert_eq!(file_names(&directory), ["memory.json"]);
 }
 
 /// Ten thousand records with nine changes each within a day.
 #[test]
 fn a_large_state_can_be_read_again() {
-    let directory = Directory::new();
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let mut large = SavedState::default();
     let change = |at: u64| PastChange {
         at: 1_800_000_000 + at,
@@ -302,25 +283,25 @@ fn a_large_state_can_be_read_again() {
         let key = RrSetKey { name, rtype: RecordType::Aaaa };
         large.restore(AccountRrSetKey { account: "home".to_owned(), key }, entry.clone());
     }
-    let (mut store, _) = open(&directory.0);
+    let (mut store, _) = open(directory.path());
     assert!(store.save(&large).is_none());
-    assert!(fs::metadata(directory.file()).expect("the file").len() > 16 * 1024 * 1024);
-    assert!(open(&directory.0).1 == large, "the state is complete");
+    assert!(fs::metadata(state_path(&directory)).expect("the file").len() > 16 * 1024 * 1024);
+    assert!(open(directory.path()).1 == large, "the state is complete");
 }
 
 #[cfg(target_os = "linux")]
 #[test]
 fn a_named_pipe_instead_of_the_file_does_not_block() {
     use rustix::fs::{CWD, FileType, Mode, mknodat};
-    let directory = Directory::new();
-    mknodat(CWD, directory.file(), FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).expect("a pipe");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    mknodat(CWD, state_path(&directory), FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).expect("a pipe");
     let (sender, receiver) = std::sync::mpsc::channel();
-    let path = directory.0.clone();
+    let path = directory.path().to_owned();
     std::thread::spawn(move || sender.send(load(&path).2.map(|warning| warning.to_string())));
     let warning = receiver.recv_timeout(std::time::Duration::from_secs(20)).expect("reading ends");
     let expected = format!(
         "cannot read state from {}: it is not a regular file; continuing without it",
-        directory.file().display()
+        state_path(&directory).display()
     );
     assert_eq!(warning, Some(expected));
 }
@@ -328,24 +309,24 @@ fn a_named_pipe_instead_of_the_file_does_not_block() {
 #[test]
 fn an_unreadable_file_is_not_changed() {
     // A directory in place of the file cannot be read by any user.
-    let directory = Directory::new();
-    fs::create_dir_all(directory.file().join("inside")).expect("made");
-    let (mut store, saved_state, warning) = load(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    fs::create_dir_all(state_path(&directory).join("inside")).expect("made");
+    let (mut store, saved_state, warning) = load(directory.path());
     assert_eq!(saved_state, SavedState::default());
     assert!(matches!(warning, Some(StateFileWarning::Unreadable { .. })), "{warning:?}");
     assert!(store.save(&remembered()).is_none());
-    assert!(directory.file().join("inside").is_dir());
+    assert!(state_path(&directory).join("inside").is_dir());
 }
 
 /// A file that exists but cannot be read, like after an I/O error. Not even root can read a directory as a file.
-fn make_unreadable(directory: &Directory) {
-    fs::rename(directory.file(), directory.0.join("hidden")).expect("the file");
-    fs::create_dir_all(directory.file().join("inside")).expect("made");
+fn make_unreadable(directory: &TempDir) {
+    fs::rename(state_path(directory), directory.path().join("hidden")).expect("the file");
+    fs::create_dir_all(state_path(directory).join("inside")).expect("made");
 }
 
-fn make_readable(directory: &Directory) {
-    fs::remove_dir_all(directory.file()).expect("the directory");
-    fs::rename(directory.0.join("hidden"), directory.file()).expect("the file");
+fn make_readable(directory: &TempDir) {
+    fs::remove_dir_all(state_path(directory)).expect("the directory");
+    fs::rename(directory.path().join("hidden"), state_path(directory)).expect("the file");
 }
 
 fn other_key() -> AccountRrSetKey {
@@ -355,12 +336,12 @@ fn other_key() -> AccountRrSetKey {
 
 #[test]
 fn a_file_that_becomes_unreadable_is_not_overwritten_and_gets_the_changes_later() {
-    let directory = Directory::new();
-    let (mut store, mut saved_state) = open(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (mut store, mut saved_state) = open(directory.path());
     saved_state.note_published(&place(), &["192.0.2.1".to_owned()], 1);
     assert!(store.save(&saved_state).is_none());
     // Another process adds a record that this one does not know.
-    let (mut other, mut other_state) = open(&directory.0);
+    let (mut other, mut other_state) = open(directory.path());
     other_state.note_published(&other_key(), &["192.0.2.2".to_owned()], 2);
     assert!(other.save(&other_state).is_none());
 
@@ -369,24 +350,24 @@ fn a_file_that_becomes_unreadable_is_not_overwritten_and_gets_the_changes_later(
     let warning = store.save(&saved_state);
     assert!(matches!(warning, Some(StateFileWarning::Unreadable { .. })), "{warning:?}");
     assert!(store.save(&saved_state).is_none(), "it is only reported once");
-    assert!(directory.file().join("inside").is_dir());
+    assert!(state_path(&directory).join("inside").is_dir());
 
     make_readable(&directory);
     assert!(store.save(&saved_state).is_none());
-    let (_, merged) = open(&directory.0);
+    let (_, merged) = open(directory.path());
     assert_eq!(merged.managed_values(&place()), ["192.0.2.9"]);
     assert_eq!(merged.managed_values(&other_key()), ["192.0.2.2"]);
 }
 
 #[test]
 fn a_file_that_could_not_be_read_at_the_start_is_adopted_as_soon_as_it_can_be_read() {
-    let directory = Directory::new();
-    let (mut store, mut earlier) = open(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (mut store, mut earlier) = open(directory.path());
     earlier.note_published(&place(), &["192.0.2.1".to_owned()], 1);
     earlier.note_published(&other_key(), &["192.0.2.2".to_owned()], 1);
     assert!(store.save(&earlier).is_none());
     make_unreadable(&directory);
-    let (mut store, mut saved_state, warning) = load(&directory.0);
+    let (mut store, mut saved_state, warning) = load(directory.path());
     assert!(matches!(warning, Some(StateFileWarning::Unreadable { .. })), "{warning:?}");
     saved_state.note_published(&place(), &["192.0.2.9".to_owned()], 2);
     assert!(store.save(&saved_state).is_none(), "it is only reported once");
@@ -396,27 +377,27 @@ fn a_file_that_could_not_be_read_at_the_start_is_adopted_as_soon_as_it_can_be_re
     assert_eq!(saved_state.managed_values(&place()), ["192.0.2.9"], "what this process knows is newer");
     assert_eq!(saved_state.managed_values(&other_key()), ["192.0.2.2"]);
     assert!(store.save(&saved_state).is_none());
-    assert_eq!(open(&directory.0).1, saved_state);
+    assert_eq!(open(directory.path()).1, saved_state);
 }
 
 #[test]
 fn a_file_that_is_damaged_during_a_run_is_renamed_before_the_next_save() {
-    let directory = Directory::new();
-    let (mut store, _) = open(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (mut store, _) = open(directory.path());
     assert!(store.save(&remembered()).is_none());
-    fs::write(directory.file(), "{").expect("written");
+    fs::write(state_path(&directory), "{").expect("written");
     let mut changed = remembered();
     changed.note_published(&place(), &["192.0.2.9".to_owned()], 1_800_000_500);
     let warning = store.save(&changed);
     assert!(matches!(warning, Some(StateFileWarning::Renamed { .. })), "{warning:?}");
-    assert_eq!(fs::read_to_string(directory.0.join("memory.json.bad")).expect("the renamed file"), "{");
-    assert_eq!(open(&directory.0).1, changed);
+    assert_eq!(fs::read_to_string(directory.path().join("memory.json.bad")).expect("the renamed file"), "{");
+    assert_eq!(open(directory.path()).1, changed);
 }
 
 #[test]
 fn warns_if_the_directory_cannot_be_created() {
-    let directory = Directory::new();
-    let file = directory.0.join("file");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let file = directory.path().join("file");
     fs::write(&file, "").expect("written");
     let (mut store, _) = open(&file.join("State"));
     let warning = store.save(&remembered()).expect("a warning").to_string();
@@ -447,33 +428,33 @@ fn writing_to_a_full_disk_fails() {
 
 #[test]
 fn a_failed_write_keeps_the_previous_file() {
-    let directory = Directory::new();
-    let (mut store, _) = open(&directory.0);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (mut store, _) = open(directory.path());
     assert!(store.save(&remembered()).is_none());
     // A directory in place of the temporary file, which cannot be replaced because it is not empty.
-    let blocker = directory.0.join(format!(".memory.json.{}", std::process::id()));
+    let blocker = directory.path().join(format!(".memory.json.{}", std::process::id()));
     fs::create_dir_all(blocker.join("inside")).expect("made");
     let warning = store.save(&SavedState::default()).expect("a warning");
     assert!(matches!(warning, StateFileWarning::Unwritable { .. }), "{warning:?}");
-    assert_eq!(open(&directory.0).1, remembered());
+    assert_eq!(open(directory.path()).1, remembered());
 }
 
 #[test]
 fn saves_despite_a_temporary_file_of_a_killed_run() {
-    let directory = Directory::new();
-    let abandoned = directory.0.join(format!(".memory.json.{}", std::process::id()));
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let abandoned = directory.path().join(format!(".memory.json.{}", std::process::id()));
     fs::write(abandoned, "half").expect("written");
-    let (mut store, _) = open(&directory.0);
+    let (mut store, _) = open(directory.path());
     assert!(store.save(&remembered()).is_none());
-    assert_eq!(directory.names(), ["memory.json"]);
+    assert_eq!(file_names(&directory), ["memory.json"]);
 }
 
 #[test]
 fn a_file_above_the_maximum_size_is_not_read() {
-    let directory = Directory::new();
-    let file = fs::File::create(directory.file()).expect("made");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let file = fs::File::create(state_path(&directory)).expect("made");
     file.set_len(super::MAX_SIZE + 1).expect("a sparse file");
-    let (_, _, warning) = load(&directory.0);
+    let (_, _, warning) = load(directory.path());
     assert!(
         matches!(warning, Some(StateFileWarning::Renamed { reason: StateFileParseError::TooLarge, .. })),
         "{warning:?}"
@@ -482,68 +463,68 @@ fn a_file_above_the_maximum_size_is_not_read() {
 
 #[test]
 fn concurrent_runs_keep_the_changes_of_each_other() {
-    let directory = Directory::new();
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let record_key = |name: &str| AccountRrSetKey {
         account: "rfc2136".to_owned(),
         key: RrSetKey { name: DomainName::parse(name).expect("a name"), rtype: RecordType::A },
     };
-    let (mut first, mut first_state, _) = load(&directory.0);
+    let (mut first, mut first_state, _) = load(directory.path());
     first_state.note_published(&record_key("old.example.org"), &["203.0.113.1".to_owned()], 1);
     first_state.note_published(&record_key("gone.example.org"), &["203.0.113.1".to_owned()], 1);
     assert!(first.save(&first_state).is_none());
 
-    let (mut second, mut second_state, _) = load(&directory.0);
+    let (mut second, mut second_state, _) = load(directory.path());
     first_state.note_published(&record_key("one.example.org"), &["203.0.113.7".to_owned()], 2);
     first_state.forget(&record_key("gone.example.org"));
     assert!(first.save(&first_state).is_none());
     second_state.note_published(&record_key("two.example.org"), &["203.0.113.8".to_owned()], 3);
     assert!(second.save(&second_state).is_none());
 
-    let (_, merged, _) = load(&directory.0);
+    let (_, merged, _) = load(directory.path());
     let names: Vec<String> = merged.entries().map(|(key, _)| key.key.name.to_string()).collect();
     assert_eq!(names, ["old.example.org", "one.example.org", "two.example.org"]);
 }
 
 #[test]
 fn saving_several_times_keeps_the_changes_of_other_runs() {
-    let directory = Directory::new();
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let record_key = |name: &str| AccountRrSetKey {
         key: RrSetKey { name: DomainName::parse(name).expect("a name"), ..place().key },
         ..place()
     };
-    let (mut first, mut first_state) = open(&directory.0);
-    let (mut second, mut second_state) = open(&directory.0);
+    let (mut first, mut first_state) = open(directory.path());
+    let (mut second, mut second_state) = open(directory.path());
     second_state.note_published(&record_key("second.example.org"), &["192.0.2.2".to_owned()], 5);
     assert!(second.save(&second_state).is_none());
     for count in 1..=3 {
         first_state.note_published(&record_key("first.example.org"), &[format!("192.0.2.1{count}")], count);
         assert!(first.save(&first_state).is_none());
     }
-    let (_, saved_state) = open(&directory.0);
+    let (_, saved_state) = open(directory.path());
     assert_eq!(saved_state.managed_values(&record_key("first.example.org")), ["192.0.2.13"]);
     assert_eq!(saved_state.managed_values(&record_key("second.example.org")), ["192.0.2.2"]);
 }
 
 #[test]
 fn temporary_files_of_killed_runs_are_deleted_after_a_minute() {
-    let directory = Directory::new();
-    let (old, new) = (directory.0.join(".memory.json.1"), directory.0.join(".memory.json.2"));
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (old, new) = (directory.path().join(".memory.json.1"), directory.path().join(".memory.json.2"));
     for path in [&old, &new] {
         fs::write(path, "{").expect("the file can be written");
     }
     let modified = std::time::SystemTime::now() - MAX_TEMPORARY_AGE * 2;
     File::options().write(true).open(&old).and_then(|file| file.set_modified(modified)).expect("the file");
-    let (mut store, _) = open(&directory.0);
+    let (mut store, _) = open(directory.path());
     assert!(store.save(&remembered()).is_none());
-    assert_eq!(directory.names(), [".memory.json.2", "memory.json"]);
+    assert_eq!(file_names(&directory), [".memory.json.2", "memory.json"]);
 }
 
 #[test]
 fn many_runs_that_save_at_once_lose_no_changes() {
-    let directory = Directory::new();
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let run = |number: u8| {
         let name = DomainName::parse(&format!("host{number}.example.org")).expect("a name");
-        let (mut store, mut saved_state) = open(&directory.0);
+        let (mut store, mut saved_state) = open(directory.path());
         saved_state.note_published(
             &AccountRrSetKey { key: RrSetKey { name, ..place().key }, ..place() },
             &["192.0.2.1".to_owned()],
@@ -555,24 +536,24 @@ fn many_runs_that_save_at_once_lose_no_changes() {
         assert!(store.save(&saved_state).is_none());
     };
     std::thread::scope(|scope| (0..16).for_each(|number| drop(scope.spawn(move || run(number)))));
-    let (_, saved_state) = open(&directory.0);
+    let (_, saved_state) = open(directory.path());
     let counts = [
         saved_state.entries().count(),
         saved_state.uplinks.observations().count(),
         saved_state.tracks.all().count(),
     ];
-    assert_eq!((counts, directory.names()), ([16; 3], vec!["memory.json".to_owned()]));
+    assert_eq!((counts, file_names(&directory)), ([16; 3], vec!["memory.json".to_owned()]));
 }
 
 #[cfg(unix)]
 #[test]
 fn a_state_that_cannot_be_accessed_exists() {
-    let directory = Directory::new();
-    assert!(!super::exists(&directory.0) && !super::exists(&directory.0.join("missing")));
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    assert!(!super::exists(directory.path()) && !super::exists(&directory.path().join("missing")));
     // Unlike missing permissions, this also prevents access by root.
-    let cycle = directory.0.join("cycle");
+    let cycle = directory.path().join("cycle");
     std::os::unix::fs::symlink(&cycle, &cycle).expect("a symbolic link");
     assert!(super::exists(&cycle));
-    fs::write(directory.file(), "{}").expect("a file");
-    assert!(super::exists(&directory.0));
+    fs::write(state_path(&directory), "{}").expect("a file");
+    assert!(super::exists(directory.path()));
 }

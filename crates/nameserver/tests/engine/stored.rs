@@ -13,27 +13,10 @@ use dynflare_nameserver::{
 };
 use std::fs;
 use std::path::{Path, PathBuf};
+use tempfile::TempDir;
 
-/// A folder that is deleted after the test.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(test: &str) -> Self {
-        let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{test}-{}", std::process::id()));
-        fs::remove_dir_all(&path).ok();
-        fs::create_dir_all(&path).expect("a folder for tests");
-        Self(path)
-    }
-
-    fn file(&self) -> PathBuf {
-        self.0.join("zones")
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        fs::remove_dir_all(&self.0).ok();
-    }
+fn store_path(folder: &TempDir) -> PathBuf {
+    folder.path().join("zones")
 }
 
 fn settings(path: &Path) -> NameServerSettings {
@@ -68,16 +51,16 @@ fn address(server: &NameServer, text: &str) -> Option<String> {
 
 #[tokio::test]
 async fn only_durable_changes_exist_after_a_restart() {
-    let folder = Folder::new("restart");
-    let server = open(&folder.file()).expect("it opens");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let server = open(&store_path(&folder)).expect("it opens");
     assert_eq!(change(&server, "a.example.org", "203.0.113.2").await, Ok(2));
     assert_eq!(change(&server, "home.example.org", "203.0.113.3").await, Ok(3));
     let nothing = ZoneRrSetChange::unconditional(set("a.example.org", RecordType::A, &[]));
     assert_eq!(server.change(&name("example.org"), vec![nothing]).await, Ok(4));
-    assert!(open(&folder.file()).is_err(), "only one process can open the store");
-    assert!(refusal(&folder.file()).ends_with("is in use by another process"));
+    assert!(open(&store_path(&folder)).is_err(), "only one process can open the store");
+    assert!(refusal(&store_path(&folder)).ends_with("is in use by another process"));
     drop(server);
-    let server = open(&folder.file()).expect("it opens again");
+    let server = open(&store_path(&folder)).expect("it opens again");
     assert_eq!(server.zones()[0].serial, 4, "nothing has changed");
     assert_eq!(
         address(&server, "home.example.org").as_deref(),
@@ -90,11 +73,11 @@ async fn only_durable_changes_exist_after_a_restart() {
 
 #[tokio::test]
 async fn changed_settings_increase_the_serial_number() {
-    let folder = Folder::new("settings");
-    drop(open(&folder.file()).expect("it opens"));
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    drop(open(&store_path(&folder)).expect("it opens"));
     let with = |fixed: Vec<_>| {
         let zones = vec![ServedZoneSettings { fixed, ..zone(Vec::new()) }];
-        NameServer::open(NameServerSettings { zones, ..settings(&folder.file()) }).expect("it opens")
+        NameServer::open(NameServerSettings { zones, ..settings(&store_path(&folder)) }).expect("it opens")
     };
     let moved = with(vec![set("ns.example.org", RecordType::A, &["192.0.2.54"])]);
     assert_eq!(
@@ -106,8 +89,9 @@ async fn changed_settings_increase_the_serial_number() {
     assert_eq!((gone.zones()[0].serial, address(&gone, "ns.example.org")), (3, None));
     drop(gone);
     // A zone that is missing from the settings is not served, but stays in the store.
-    let without_keys = NameServer::open(NameServerSettings { zones: Vec::new(), ..settings(&folder.file()) })
-        .expect("it opens");
+    let without_keys =
+        NameServer::open(NameServerSettings { zones: Vec::new(), ..settings(&store_path(&folder)) })
+            .expect("it opens");
     assert!(without_keys.zones().is_empty() && address(&without_keys, "home.example.org").is_none());
     drop(without_keys);
     let back = with(Vec::new());
@@ -119,13 +103,14 @@ async fn changed_settings_increase_the_serial_number() {
 
 #[tokio::test]
 async fn a_delegation_that_a_client_creates_for_a_removed_zone_survives_restarts() {
-    let folder = Folder::new("delegation");
+    let folder = tempfile::tempdir().expect("a temporary folder");
     let inner = || ServedZoneSettings::new(name("sub.example.org"), name("ns.example.org"));
     let open = |zones| {
         let names = NameMatcher::Within(name("example.org"));
         let grants = vec![DnsUpdateGrant { names, types: Some(vec![2]) }];
         let keys = vec![KeySettings { grants, ..key("laptop", TsigAlgorithm::Sha256) }];
-        NameServer::open(NameServerSettings { zones, keys, ..settings(&folder.file()) }).expect("it opens")
+        NameServer::open(NameServerSettings { zones, keys, ..settings(&store_path(&folder)) })
+            .expect("it opens")
     };
     drop(open(vec![zone(Vec::new()), inner()]));
     let server = open(vec![zone(Vec::new())]);
@@ -146,41 +131,41 @@ async fn a_delegation_that_a_client_creates_for_a_removed_zone_survives_restarts
 
 #[tokio::test]
 async fn removes_an_incomplete_record_at_the_end() {
-    let folder = Folder::new("torn");
-    let server = open(&folder.file()).expect("it opens");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let server = open(&store_path(&folder)).expect("it opens");
     change(&server, "a.example.org", "203.0.113.2").await.expect("the change is made");
-    let before = fs::metadata(folder.file()).expect("the file exists").len();
+    let before = fs::metadata(store_path(&folder)).expect("the file exists").len();
     change(&server, "b.example.org", "203.0.113.2").await.expect("the change is made");
     drop(server);
-    let content = fs::read(folder.file()).expect("readable");
+    let content = fs::read(store_path(&folder)).expect("readable");
     for length in usize::try_from(before).expect("the length fits")..content.len() {
         for rest in [&[][..], &[0; 30], b"old contents of the disk"] {
-            fs::write(folder.file(), [&content[..length], rest].concat()).expect("writable");
-            let server = open(&folder.file()).expect("it opens");
+            fs::write(store_path(&folder), [&content[..length], rest].concat()).expect("writable");
+            let server = open(&store_path(&folder)).expect("it opens");
             assert_eq!((server.zones()[0].serial, address(&server, "b.example.org")), (2, None));
             assert!(address(&server, "a.example.org").is_some());
             drop(server);
-            assert_eq!(fs::metadata(folder.file()).expect("the file exists").len(), before);
+            assert_eq!(fs::metadata(store_path(&folder)).expect("the file exists").len(), before);
         }
     }
 }
 
 #[tokio::test]
 async fn refuses_damaged_and_foreign_files() {
-    let folder = Folder::new("damage");
-    let server = open(&folder.file()).expect("it opens");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let server = open(&store_path(&folder)).expect("it opens");
     let mut last = 0;
     for number in 0..5 {
-        last = fs::read(folder.file()).expect("readable").len();
+        last = fs::read(store_path(&folder)).expect("readable").len();
         change(&server, &format!("n{number}.example.org"), "203.0.113.2").await.expect("the change is made");
     }
     drop(server);
-    let content = fs::read(folder.file()).expect("readable");
+    let content = fs::read(store_path(&folder)).expect("readable");
     for at in (0..last).step_by(7) {
         let mut wrong = content.clone();
         wrong[at] ^= 0x10;
-        fs::write(folder.file(), &wrong).expect("writable");
-        let output = refusal(&folder.file());
+        fs::write(store_path(&folder), &wrong).expect("writable");
+        let output = refusal(&store_path(&folder));
         let expected = match at {
             0..15 => "is not a file of this program; set another path, or move the file away",
             15 => {
@@ -190,32 +175,32 @@ async fn refuses_damaged_and_foreign_files() {
             _ => "restore it from a backup",
         };
         assert!(output.starts_with("the store ") && output.ends_with(expected), "{at}: {output}");
-        let error = open(&folder.file()).err().expect("the store is refused");
+        let error = open(&store_path(&folder)).err().expect("the store is refused");
         assert!(matches!(error, NameServerSetupError::InvalidStore { .. }), "another attempt would not help");
-        assert_eq!(fs::read(folder.file()).expect("readable"), wrong, "a refused file is not modified");
+        assert_eq!(fs::read(store_path(&folder)).expect("readable"), wrong, "a refused file is not modified");
     }
     for foreign in [&b""[..], b"dyn", b"# a configuration\n", &[0; 4096]] {
-        fs::write(folder.file(), foreign).expect("writable");
-        assert!(refusal(&folder.file()).contains("is not a file of this program"));
+        fs::write(store_path(&folder), foreign).expect("writable");
+        assert!(refusal(&store_path(&folder)).contains("is not a file of this program"));
     }
-    fs::remove_file(folder.file()).expect("the file exists");
-    fs::create_dir(folder.file()).expect("a folder can be created");
-    assert!(refusal(&folder.file()).ends_with("is not a file"));
-    assert!(refusal(&folder.0.join("none/zones")).contains("cannot be locked"));
+    fs::remove_file(store_path(&folder)).expect("the file exists");
+    fs::create_dir(store_path(&folder)).expect("a folder can be created");
+    assert!(refusal(&store_path(&folder)).ends_with("is not a file"));
+    assert!(refusal(&folder.path().join("none/zones")).contains("cannot be locked"));
     // A record of another store, at the same offset.
-    let other = Folder::new("other");
-    drop(open(&other.file()).expect("it opens"));
-    let head = fs::read(other.file()).expect("readable");
-    fs::remove_dir(folder.file()).expect("the folder is empty");
-    fs::write(folder.file(), [&head[..40], &content[40..]].concat()).expect("writable");
-    let server = open(&folder.file()).expect("records of another file are ignored");
+    let other = tempfile::tempdir().expect("a temporary folder");
+    drop(open(&store_path(&other)).expect("it opens"));
+    let head = fs::read(store_path(&other)).expect("readable");
+    fs::remove_dir(store_path(&folder)).expect("the folder is empty");
+    fs::write(store_path(&folder), [&head[..40], &content[40..]].concat()).expect("writable");
+    let server = open(&store_path(&folder)).expect("records of another file are ignored");
     assert_eq!(address(&server, "n1.example.org"), None);
 }
 
 #[tokio::test]
 async fn rewrites_the_file_when_it_has_grown() {
-    let folder = Folder::new("grown");
-    let server = open(&folder.file()).expect("it opens");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let server = open(&store_path(&folder)).expect("it opens");
     // Each change writes all sets of the name, which are large here.
     let text = "x".repeat(50_000);
     let large = ZoneRrSetChange::unconditional(set("large.example.org", RecordType::Txt, &[&text]));
@@ -226,23 +211,26 @@ async fn rewrites_the_file_when_it_has_grown() {
             change(&server, "large.example.org", &format!("198.51.100.{number}")).await,
             Ok(number + 3)
         );
-        largest = largest.max(fs::metadata(folder.file()).expect("the file exists").len());
+        largest = largest.max(fs::metadata(store_path(&folder)).expect("the file exists").len());
     }
     assert!(largest > 4 << 20, "{largest}");
-    assert!(fs::metadata(folder.file()).expect("the file exists").len() < 6 << 20, "200 changes take 10 MB");
+    assert!(
+        fs::metadata(store_path(&folder)).expect("the file exists").len() < 6 << 20,
+        "200 changes take 10 MB"
+    );
     drop(server);
-    let server = open(&folder.file()).expect("it opens");
+    let server = open(&store_path(&folder)).expect("it opens");
     assert_eq!(
         (server.zones()[0].serial, address(&server, "large.example.org").as_deref()),
         (202, Some("198.51.100.199"))
     );
-    assert!(!folder.0.join("zones.new").exists());
+    assert!(!folder.path().join("zones.new").exists());
 }
 
 #[tokio::test]
 async fn applies_new_settings_while_running() {
-    let folder = Folder::new("reconfigure");
-    let server = open(&folder.file()).expect("it opens");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let server = open(&store_path(&folder)).expect("it opens");
     let mut serials = server.subscribe();
     assert_eq!(change(&server, "a.example.org", "203.0.113.2").await, Ok(2));
     let moved = || ServedZoneSettings {
@@ -268,23 +256,25 @@ async fn applies_new_settings_while_running() {
     let gone = server.change(&name("example.com"), Vec::new()).await;
     assert_eq!(gone, Err(ChangeError::NoZone(name("example.com"))));
     drop(server);
-    let server =
-        NameServer::open(NameServerSettings { zones: vec![moved(), other()], ..settings(&folder.file()) })
-            .expect("it opens");
+    let server = NameServer::open(NameServerSettings {
+        zones: vec![moved(), other()],
+        ..settings(&store_path(&folder))
+    })
+    .expect("it opens");
     let serials: Vec<u32> = server.zones().iter().map(|zone| zone.serial).collect();
     assert_eq!(serials, [70, 3], "removing and restoring a zone keeps its serial number");
 }
 
 #[tokio::test]
 async fn names_with_any_octets_and_unknown_types_survive_a_restart() {
-    let folder = Folder::new("octets");
+    let folder = tempfile::tempdir().expect("a temporary folder");
     let open = || {
         let grants = vec![DnsUpdateGrant {
             names: NameMatcher::Within(name("example.org")),
             types: Some(vec![65_280]),
         }];
         let keys = vec![KeySettings { grants, ..key("laptop", TsigAlgorithm::Sha256) }];
-        NameServer::open(NameServerSettings { keys, ..settings(&folder.file()) }).expect("it opens")
+        NameServer::open(NameServerSettings { keys, ..settings(&store_path(&folder)) }).expect("it opens")
     };
     let names = [
         "\\000\\001.example.org",

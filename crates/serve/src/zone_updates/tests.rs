@@ -19,6 +19,7 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use tempfile::TempDir;
 
 #[derive(Default)]
 struct Held {
@@ -80,7 +81,7 @@ struct Stage {
     provider: Arc<Held>,
     dispatcher: Arc<UpdateDispatcher>,
     log_events: mpsc::UnboundedReceiver<LogEvent>,
-    folder: PathBuf,
+    folder: TempDir,
 }
 
 fn name(text: &str) -> DomainName {
@@ -141,18 +142,11 @@ fn start(
     (Arc::new(dispatcher), log_events)
 }
 
-fn stage(test: &str) -> Stage {
-    let folder = std::env::temp_dir().join(format!("dynflare-lanes-{}-{test}", std::process::id()));
-    let _gone = std::fs::remove_dir_all(&folder);
+fn stage() -> Stage {
+    let folder = tempfile::tempdir().expect("a temporary folder");
     let provider = Arc::new(Held::default());
-    let (dispatcher, log_events) = start(context(&provider), &folder);
+    let (dispatcher, log_events) = start(context(&provider), folder.path());
     Stage { provider, dispatcher, log_events, folder }
-}
-
-impl Drop for Stage {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.folder);
-    }
 }
 
 impl Stage {
@@ -205,7 +199,7 @@ async fn pass(time: Duration) {
 
 #[tokio::test]
 async fn an_unchanged_record_needs_no_call_and_offline_removes_it() {
-    let stage = stage("nochg");
+    let stage = stage();
     assert_eq!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Changed);
     assert_eq!(stage.values("home.example.org"), ["203.0.113.7"]);
     let calls = stage.calls();
@@ -224,7 +218,7 @@ async fn an_unchanged_record_needs_no_call_and_offline_removes_it() {
 
 #[tokio::test]
 async fn an_existing_address_is_replaced_and_not_kept_as_a_second_one() {
-    let stage = stage("adopt");
+    let stage = stage();
     let key = RrSetKey { name: name("home.example.org"), rtype: RecordType::A };
     stage.provider.sets.lock().expect("no panic").insert(key, vec!["203.0.113.99".to_owned()]);
     assert_eq!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Changed);
@@ -233,7 +227,7 @@ async fn an_existing_address_is_replaced_and_not_kept_as_a_second_one() {
 
 #[tokio::test]
 async fn offline_keeps_an_address_that_existed_before_and_logs_the_reason() {
-    let mut stage = stage("existing");
+    let mut stage = stage();
     let key = RrSetKey { name: name("home.example.org"), rtype: RecordType::A };
     stage.provider.sets.lock().expect("no panic").insert(key, vec!["203.0.113.99".to_owned()]);
     assert_eq!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Changed);
@@ -251,7 +245,7 @@ async fn offline_keeps_an_address_that_existed_before_and_logs_the_reason() {
 
 #[tokio::test]
 async fn updates_that_arrive_during_a_round_share_the_next_one() {
-    let stage = stage("batch");
+    let stage = stage();
     let lock = stage.provider.lock.write().await;
     let first = stage.begin("first.example.org", address(1));
     let hosts: Vec<String> = (2..60).map(|number| format!("h{number}.example.org")).collect();
@@ -271,7 +265,7 @@ async fn updates_that_arrive_during_a_round_share_the_next_one() {
 
 #[tokio::test]
 async fn the_later_of_two_updates_for_one_name_wins() {
-    let stage = stage("later");
+    let stage = stage();
     let lock = stage.provider.lock.write().await;
     let first = stage.begin("a.example.org", address(1));
     while stage.calls().0 == 0 {
@@ -289,7 +283,7 @@ async fn the_later_of_two_updates_for_one_name_wins() {
 
 #[tokio::test]
 async fn a_record_is_not_reported_as_unchanged_while_another_update_is_pending() {
-    let stage = stage("overtaken");
+    let stage = stage();
     assert_eq!(stage.set("home.example.org", address(1)).await, UpdateOutcome::Changed);
     let lock = stage.provider.lock.write().await;
     let reads = stage.calls().0;
@@ -309,7 +303,7 @@ async fn a_record_is_not_reported_as_unchanged_while_another_update_is_pending()
 
 #[tokio::test(start_paused = true)]
 async fn an_outage_is_retried_rarely_and_heals_automatically() {
-    let stage = stage("outage");
+    let stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
     let outcome = stage.set("home.example.org", address(7)).await;
     assert!(matches!(&outcome, UpdateOutcome::Postponed(fault) if fault.what == "no answer"), "{outcome:?}");
@@ -333,14 +327,14 @@ async fn an_outage_is_retried_rarely_and_heals_automatically() {
 
 #[tokio::test]
 async fn a_saved_update_is_written_after_a_restart() {
-    let mut stage = stage("restart");
+    let mut stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
     assert!(matches!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Postponed(_)));
-    let saved =
-        std::fs::read_to_string(stage.folder.join("example.org/wishes.json")).expect("the update is saved");
+    let saved = std::fs::read_to_string(stage.folder.path().join("example.org/wishes.json"))
+        .expect("the update is saved");
     assert!(saved.contains("203.0.113.7"), "{saved}");
     stage.set_fault(None);
-    let (dispatcher, log_events) = start(context(&stage.provider), &stage.folder);
+    let (dispatcher, log_events) = start(context(&stage.provider), stage.folder.path());
     (stage.dispatcher, stage.log_events) = (dispatcher, log_events);
     while stage.values("home.example.org").is_empty() {
         tokio::task::yield_now().await;
@@ -353,16 +347,17 @@ async fn a_saved_update_is_written_after_a_restart() {
 
 #[tokio::test]
 async fn a_saved_update_is_dropped_if_the_credentials_have_changed() {
-    let mut stage = stage("stolen");
+    let mut stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
     assert!(matches!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Postponed(_)));
     stage.set_fault(None);
     let permissions = UpdatePermissions::of(&[account(&["*.example.org"], "another token")]);
     let (dispatcher, log_events) =
-        start(ZoneContext { permissions, ..context(&stage.provider) }, &stage.folder);
+        start(ZoneContext { permissions, ..context(&stage.provider) }, stage.folder.path());
     (stage.dispatcher, stage.log_events) = (dispatcher, log_events);
-    let saved =
-        || std::fs::read_to_string(stage.folder.join("example.org/wishes.json")).expect("the file exists");
+    let saved = || {
+        std::fs::read_to_string(stage.folder.path().join("example.org/wishes.json")).expect("the file exists")
+    };
     while saved().contains("203.0.113.7") {
         tokio::task::yield_now().await;
     }
@@ -371,8 +366,9 @@ async fn a_saved_update_is_dropped_if_the_credentials_have_changed() {
 
 #[tokio::test(start_paused = true)]
 async fn an_update_whose_client_has_disconnected_is_in_the_audit_log() {
-    let stage = stage("late");
-    let audit = AuditLog::open(&stage.folder, Arc::default(), |error| panic!("{error}")).expect("a thread");
+    let stage = stage();
+    let audit =
+        AuditLog::open(stage.folder.path(), Arc::default(), |error| panic!("{error}")).expect("a thread");
     let audit = Arc::new(audit);
     let context = ZoneContext { audit_log: Arc::downgrade(&audit), ..context(&stage.provider) };
     let dispatcher = UpdateDispatcher::new(None, mpsc::unbounded_channel().0);
@@ -387,14 +383,14 @@ async fn an_update_whose_client_has_disconnected_is_in_the_audit_log() {
     // The endpoint logs outcomes that a client receives.
     assert_eq!(dispatcher.set(vec![update("home.example.org", address(8))]).await, [UpdateOutcome::Changed]);
     drop(audit);
-    let log = std::fs::read_to_string(stage.folder.join("audit.jsonl")).expect("a log");
+    let log = std::fs::read_to_string(stage.folder.path().join("audit.jsonl")).expect("a log");
     let line = r#""account":"box","answer":"good","name":"home.example.org","ipv4":"203.0.113.7"}"#;
     assert!(log.lines().count() == 1 && log.trim_end().ends_with(line), "{log}");
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_session_at_the_provider_ends_when_idle_and_with_the_server() {
-    let stage = stage("session");
+    let stage = stage();
     let ended_sessions = || stage.provider.ended_sessions.load(Ordering::SeqCst);
     assert_eq!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Changed);
     pass(Duration::from_secs(50)).await;
@@ -415,9 +411,9 @@ async fn a_session_at_the_provider_ends_when_idle_and_with_the_server() {
 
 #[tokio::test]
 async fn a_state_that_cannot_be_saved_is_logged_once() {
-    let mut stage = stage("unsaved");
+    let mut stage = stage();
     // A directory in place of the temporary file, which cannot be replaced because it is not empty.
-    let blocker = stage.folder.join(format!("example.org/.memory.json.{}/inside", std::process::id()));
+    let blocker = stage.folder.path().join(format!("example.org/.memory.json.{}/inside", std::process::id()));
     std::fs::create_dir_all(blocker).expect("made");
     for last in [7, 8] {
         assert_eq!(stage.set("home.example.org", address(last)).await, UpdateOutcome::Changed);
@@ -432,7 +428,7 @@ async fn a_state_that_cannot_be_saved_is_logged_once() {
 
 #[tokio::test]
 async fn updates_that_arrive_during_the_last_round_are_saved() {
-    let stage = stage("last");
+    let stage = stage();
     let lock = stage.provider.lock.write().await;
     let first = stage.begin("first.example.org", address(1));
     while stage.calls().0 == 0 {
@@ -443,14 +439,14 @@ async fn updates_that_arrive_during_the_last_round_are_saved() {
     tokio::join!(finish, async { drop(lock) });
     assert_eq!(first.await.expect("no panic"), [UpdateOutcome::Changed]);
     assert!(matches!(second.await[..], [UpdateOutcome::Postponed(_)]));
-    let saved =
-        std::fs::read_to_string(stage.folder.join("example.org/wishes.json")).expect("the update is saved");
+    let saved = std::fs::read_to_string(stage.folder.path().join("example.org/wishes.json"))
+        .expect("the update is saved");
     assert!(saved.contains("second.example.org") && !saved.contains("first.example.org"), "{saved}");
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_flapping_address_is_delayed_by_the_safety_check() {
-    let stage = stage("flap");
+    let stage = stage();
     assert_eq!(stage.set("home.example.org", address(7)).await, UpdateOutcome::Changed);
     assert_eq!(stage.set("home.example.org", address(8)).await, UpdateOutcome::Changed);
     let delayed = stage.set("home.example.org", address(7)).await;
@@ -464,7 +460,7 @@ async fn a_flapping_address_is_delayed_by_the_safety_check() {
 
 #[tokio::test(start_paused = true)]
 async fn a_wildcard_covers_a_limited_number_of_names() {
-    let stage = stage("flood");
+    let stage = stage();
     stage.set_fault(Some(Fault::new(FaultClass::Unavailable, "no answer")));
     let updates = (0..=10_000).map(|number| update(&format!("h{number}.example.org"), address(1))).collect();
     let outcomes = stage.dispatcher.set(updates).await;
@@ -478,7 +474,7 @@ async fn a_wildcard_covers_a_limited_number_of_names() {
 #[tokio::test]
 async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
     use dynflare_nameserver::{NameServer, NameServerSettings, ServedZoneSettings, StorageLocation};
-    let stage = stage("full");
+    let stage = stage();
     let mut zone = ServedZoneSettings::new(name("example.org"), name("ns.example.org"));
     let rrset = |number| RrSet {
         key: RrSetKey { name: name(&format!("h{number}.lab.example.org")), rtype: RecordType::A },
@@ -499,7 +495,7 @@ async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
         local_zone: Some(local),
         ..context(&stage.provider)
     };
-    let (dispatcher, _said) = start(context, &stage.folder);
+    let (dispatcher, _said) = start(context, stage.folder.path());
     let updates = ["new", "h7", "nas"].map(|host| update(&format!("{host}.lab.example.org"), address(2)));
     let outcomes = dispatcher.set(updates.to_vec()).await;
     assert!(
@@ -517,7 +513,7 @@ async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
 
 #[tokio::test]
 async fn an_address_that_is_not_public_is_refused_permanently() {
-    let stage = stage("private");
+    let stage = stage();
     let private = DesiredAddress::Address([10, 0, 0, 1].into());
     assert!(matches!(
         stage.set("home.example.org", private).await,
@@ -528,7 +524,7 @@ async fn an_address_that_is_not_public_is_refused_permanently() {
 
 #[tokio::test(start_paused = true)]
 async fn new_settings_end_the_cooldown_and_cause_a_new_check() {
-    let stage = stage("reload");
+    let stage = stage();
     assert_eq!(stage.set("a.example.org", address(1)).await, UpdateOutcome::Changed);
     stage.set_fault(Some(Fault::new(FaultClass::Denied, "the token is wrong")));
     assert!(matches!(stage.set("b.example.org", address(2)).await, UpdateOutcome::Postponed(_)));
@@ -547,7 +543,7 @@ async fn new_settings_end_the_cooldown_and_cause_a_new_check() {
 
 #[tokio::test(start_paused = true)]
 async fn a_family_that_the_provider_denies_does_not_delay_the_other() {
-    let stage = stage("denied-family");
+    let stage = stage();
     *stage.provider.denied_type.lock().expect("no panic") = Some(RecordType::Aaaa);
     let mut context = context(&stage.provider);
     context.limits.allow.push("2001:db8::/32".parse().expect("a prefix"));

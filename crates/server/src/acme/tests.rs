@@ -74,24 +74,22 @@ fn rejects_a_mismatched_or_incomplete_certificate() {
 
 #[test]
 fn an_invalid_state_file_is_renamed_and_an_invalid_certificate_is_reported() {
-    let folder = std::env::temp_dir().join(format!("dynflare-acme-shelf-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("the temporary directory can be written");
+    let folder = tempfile::tempdir().expect("a temporary folder");
     for text in ["{", r#"{"version": "x"}"#, r#"{"version": 1, "accounts": []}"#] {
-        std::fs::write(folder.join("acme.json"), text).expect("the test directory is writable");
-        let (store, warning) = AcmeStore::open(&folder).expect("the directory can be used");
+        std::fs::write(folder.path().join("acme.json"), text).expect("the test directory is writable");
+        let (store, warning) = AcmeStore::open(folder.path()).expect("the directory can be used");
         assert!(warning.is_some_and(|warning| warning.contains("acme.json.bad")), "{text}");
         assert!(store.state.accounts.is_empty());
-        assert_eq!(std::fs::read_to_string(folder.join("acme.json.bad")).ok().as_deref(), Some(text));
+        assert_eq!(std::fs::read_to_string(folder.path().join("acme.json.bad")).ok().as_deref(), Some(text));
     }
-    let (store, warning) = AcmeStore::open(&folder).expect("the directory can be used");
+    let (store, warning) = AcmeStore::open(folder.path()).expect("the directory can be used");
     assert!(warning.is_none() && store.certificate().is_ok_and(|found| found.is_none()));
-    std::fs::write(folder.join("certificate.pem"), "nothing").expect("the test directory is writable");
+    std::fs::write(folder.path().join("certificate.pem"), "nothing").expect("the test directory is writable");
     assert!(store.certificate().is_err_and(|reason| reason.contains("it contains no certificate")));
     let lock = store.lock().expect("the lock file can be opened");
     assert!(lock.is_some() && store.lock().is_ok_and(|second| cfg!(not(unix)) || second.is_none()));
     drop(lock);
     assert!(store.lock().is_ok_and(|again| again.is_some()));
-    std::fs::remove_dir_all(&folder).expect("the test directory can be removed");
 }
 
 /// The files are from a server with version 0.1.0.
@@ -99,40 +97,37 @@ fn an_invalid_state_file_is_renamed_and_an_invalid_certificate_is_reported() {
 async fn reads_every_value_that_an_earlier_version_has_saved() {
     let state = include_str!("../../../../tests/serve/released/acme.json");
     let certificate = include_str!("../../../../tests/serve/released/certificate.pem");
-    let folder = std::env::temp_dir().join(format!("dynflare-acme-released-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("the temporary directory can be written");
-    std::fs::write(folder.join("acme.json"), state).expect("the test directory is writable");
-    std::fs::write(folder.join("certificate.pem"), certificate).expect("the test directory is writable");
-    let (store, warning) = AcmeStore::open(&folder).expect("the directory can be used");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    std::fs::write(folder.path().join("acme.json"), state).expect("the test directory is writable");
+    std::fs::write(folder.path().join("certificate.pem"), certificate)
+        .expect("the test directory is writable");
+    let (store, warning) = AcmeStore::open(folder.path()).expect("the directory can be used");
     assert_eq!(warning, None);
     let found = store.certificate().expect("the certificate is valid").expect("the certificate exists");
     assert!(found.covers(&name("ns.dyn.example.org")));
     store.save().await.expect("the test directory is writable");
-    let saved = std::fs::read_to_string(folder.join("acme.json")).expect("the state was saved");
+    let saved = std::fs::read_to_string(folder.path().join("acme.json")).expect("the state was saved");
     let value = |text: &str| serde_json::from_str::<serde_json::Value>(text).expect("JSON");
     assert_eq!(value(&saved), value(state));
-    std::fs::remove_dir_all(&folder).expect("the test directory can be removed");
 }
 
 #[tokio::test]
 async fn a_state_file_of_a_newer_version_is_never_changed() {
-    let folder = std::env::temp_dir().join(format!("dynflare-acme-newer-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("the temporary directory can be written");
+    let folder = tempfile::tempdir().expect("a temporary folder");
     for text in [
         r#"{"version": 2}"#,
         r#"{"version": 99, "accounts": ["another format"], "issued_by": "https://ca.example"}"#,
         r#"{"version": 5000000000}"#,
     ] {
-        std::fs::write(folder.join("acme.json"), text).expect("the test directory is writable");
-        let (mut store, warning) = AcmeStore::open(&folder).expect("the directory can be used");
+        std::fs::write(folder.path().join("acme.json"), text).expect("the test directory is writable");
+        let (mut store, warning) = AcmeStore::open(folder.path()).expect("the directory can be used");
         assert!(warning.is_some_and(|warning| warning.contains("a newer version of Dynflare")), "{text}");
         assert!(store.version_error().is_some());
         store.reload();
         store.save().await.expect("nothing is written");
-        assert_eq!(std::fs::read_to_string(folder.join("acme.json")).ok().as_deref(), Some(text));
-        assert!(!folder.join("acme.json.bad").exists());
+        assert_eq!(std::fs::read_to_string(folder.path().join("acme.json")).ok().as_deref(), Some(text));
+        assert!(!folder.path().join("acme.json.bad").exists());
     }
-    std::fs::remove_dir_all(&folder).expect("the test directory can be removed");
 }
 
 #[test]

@@ -210,17 +210,11 @@ fn write(path: &Path, entries: &Receiver<AuditEntry>, warn: &dyn Fn(String)) {
 mod tests {
     use super::*;
     use dynflare_core::name::DomainName;
-    use std::sync::atomic::{AtomicU32, Ordering};
-
-    fn folder() -> std::path::PathBuf {
-        static NEXT: AtomicU32 = AtomicU32::new(0);
-        let next = NEXT.fetch_add(1, Ordering::Relaxed);
-        std::env::temp_dir().join(format!("dynflare-audit-{}-{next}", std::process::id()))
-    }
 
     #[test]
     fn lines_contain_the_update_and_are_written_when_the_log_is_closed() {
-        let folder = folder();
+        let parent = tempfile::tempdir().expect("a temporary folder");
+        let folder = parent.path().join("state");
         let counters = Arc::new(UpdateCounters::default());
         let audit = AuditLog::open(&folder, counters, |warning| panic!("{warning}")).expect("a thread");
         let update = HostnameUpdate {
@@ -245,12 +239,12 @@ mod tests {
             r#""account":"router","from":"203.0.113.9","answer":"good","name":"home.example.org","ipv4":"203.0.113.7","ipv6":"offline"}"#
         )), "{text}");
         assert_eq!(lines[1]["answer"], "badauth");
-        std::fs::remove_dir_all(&folder).expect("the test directory can be removed");
     }
 
     #[test]
     fn a_write_error_is_reported_once() {
-        let folder = folder();
+        let parent = tempfile::tempdir().expect("a temporary folder");
+        let folder = parent.path().join("state");
         std::fs::write(&folder, "a file where the folder should be").expect("a temporary file");
         let (sender, receiver) = std::sync::mpsc::channel();
         let audit = AuditLog::open(&folder, Arc::default(), move |text| {
@@ -263,6 +257,5 @@ mod tests {
         drop(audit);
         let warnings: Vec<String> = receiver.iter().collect();
         assert_eq!(warnings.len(), 1, "{warnings:?}");
-        std::fs::remove_file(&folder).expect("the test file can be removed");
     }
 }

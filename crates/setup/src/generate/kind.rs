@@ -178,12 +178,13 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn systemd_finds_a_program_with_special_characters_in_its_path() {
-        let folder = std::env::temp_dir().join(format!("dynflare-generate-{}", std::process::id()));
+        let folder = tempfile::tempdir().expect("a temporary folder");
         for name in ["a b;c", "it's $HOME", "100%n \"x\" \\y"] {
-            let program = folder.join(name).join("dynflare");
-            std::fs::create_dir_all(folder.join(name)).expect("the temporary directory can be written");
+            let program = folder.path().join(name).join("dynflare");
+            std::fs::create_dir_all(folder.path().join(name))
+                .expect("the temporary directory can be written");
             std::os::unix::fs::symlink("/bin/true", &program).expect("a new path");
-            let unit = folder.join("test.service");
+            let unit = folder.path().join("test.service");
             let exec_start = exec_start_program(program.to_str().expect("UTF-8"));
             std::fs::write(&unit, format!("[Service]\nExecStart={exec_start} run\n")).expect("a file");
             let Some(output) = dynflare_testkit::machine::analyze(&["verify", unit.to_str().expect("UTF-8")])
@@ -192,7 +193,6 @@ mod tests {
             };
             assert!(output.status.success() && output.stderr.is_empty(), "{exec_start}: {output:?}");
         }
-        std::fs::remove_dir_all(&folder).expect("the directory exists");
     }
 
     #[test]

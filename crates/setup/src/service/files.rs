@@ -269,12 +269,10 @@ mod tests {
     #[test]
     fn a_temporary_file_of_a_killed_process_only_makes_one_attempt_fail() {
         let id = std::process::id();
-        let folder = std::env::temp_dir().join(format!("dynflare-stale-file-{id}"));
-        fs::create_dir_all(&folder).expect("the temporary directory can be written");
-        fs::write(folder.join(format!(".a.{id}")), "stale").expect("a file");
-        let replace = || replace_content(&folder.join("a"), b"new", |_| Ok(())).is_ok();
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        fs::write(folder.path().join(format!(".a.{id}")), "stale").expect("a file");
+        let replace = || replace_content(&folder.path().join("a"), b"new", |_| Ok(())).is_ok();
         assert_eq!([replace(), replace()], [false, true]);
-        assert_eq!(fs::read_to_string(folder.join("a")).expect("a file"), "new");
-        fs::remove_dir_all(&folder).expect("the folder exists");
+        assert_eq!(fs::read_to_string(folder.path().join("a")).expect("a file"), "new");
     }
 }

@@ -246,8 +246,13 @@ mod tests {
         assert_eq!(must(failing).run(), Err("the reason".to_owned()));
         assert_eq!(may(failing).run(), Ok(()));
         assert_eq!(must(&["sh", "-c", "exit 3"]).run(), Err("exit status: 3".to_owned()));
-        let once = &["sh", "-c", "f=${TMPDIR:-/tmp}/dynflare-repeat-$PPID; rm $f || { touch $f; exit 5; }"];
+
+        // The words of a command must be static.
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let marker: &str = folder.path().join("failed").display().to_string().leak();
+        let once = vec!["sh", "-c", r#"rm "$0" || { touch "$0"; exit 5; }"#, marker].leak();
         assert_eq!(repeat(once).run(), Ok(()));
+
         let missing = must(&["/nowhere/systemctl"]).run().expect_err("there is no such program");
         assert!(missing.starts_with("cannot start /nowhere/systemctl: "), "{missing}");
     }

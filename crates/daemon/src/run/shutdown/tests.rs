@@ -126,7 +126,7 @@ fn publish(directory: &Path, name: &str) {
 
 #[tokio::test(start_paused = true)]
 async fn the_last_round_keeps_changes_of_other_processes() {
-    let directory = std::env::temp_dir().join(format!("dynflare-shutdown-{}", std::process::id()));
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let environment = Environment::from([
         ("RECORDS", "cloudflare:example.org:A:home"),
         ("CLOUDFLARE_API_TOKEN", "tok-en_1"),
@@ -134,24 +134,23 @@ async fn the_last_round_keeps_changes_of_other_processes() {
     ]);
     let settings = config::load(&environment, &ConfigArguments::default(), SecretsToRead::All);
     let (settings, _) = settings.expect("the configuration is valid");
-    publish(&directory, "home.example.org");
+    publish(directory.path(), "home.example.org");
     let (actions, (sender, triggers)) = (Actions::default(), mpsc::channel(4));
     let (daemon, _status) =
-        daemon::run(settings, dependencies(&actions, triggers, StateFile::open(&directory)));
+        daemon::run(settings, dependencies(&actions, triggers, StateFile::open(directory.path())));
     let others = async {
         actions.has_failed.notified().await;
         tokio::time::sleep(Duration::from_millis(100)).await;
         sender.send(Trigger::Stop).await.expect("the daemon runs");
         actions.is_deleting.notified().await;
-        publish(&directory, "other.example.org");
+        publish(directory.path(), "other.example.org");
         // The daemon reads the state again, because the user may have corrected the cause of the failure.
         sender.send(Trigger::Kick).await.expect("the daemon still runs");
         tokio::time::sleep(Duration::from_millis(100)).await;
         actions.may_end.notify_one();
     };
     tokio::join!(daemon, others);
-    let saved_state = StateFile::open(&directory).saved_state;
-    std::fs::remove_dir_all(&directory).expect("the directory");
+    let saved_state = StateFile::open(directory.path()).saved_state;
     for name in ["home.example.org", "other.example.org"] {
         assert_eq!(saved_state.managed_values(&key(name)), ["203.0.113.7"], "{name}");
     }

@@ -49,12 +49,11 @@ mod tests {
     use std::fs;
     use std::os::unix::fs::symlink;
 
-    /// Creates a folder for a test, with a path without symbolic links.
-    pub(in super::super) fn folder(name: &str) -> PathBuf {
-        let folder = std::env::temp_dir().join(format!("dynflare-{}-{name}", std::process::id()));
-        let _gone = fs::remove_dir_all(&folder);
-        fs::create_dir_all(&folder).expect("the directory for temporary files can be written");
-        folder.canonicalize().expect("the folder exists")
+    /// Creates a folder for a test. Also returns its path without symbolic links.
+    fn folder() -> (tempfile::TempDir, PathBuf) {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let path = folder.path().canonicalize().expect("the folder exists");
+        (folder, path)
     }
 
     fn names(root: &Path, path: &str) -> Vec<String> {
@@ -65,7 +64,7 @@ mod tests {
 
     #[test]
     fn finds_the_folders_of_the_file_and_of_all_links_on_the_path() {
-        let root = folder("links");
+        let (_folder, root) = folder();
         for name in ["etc/dynflare", "map/..1", "far"] {
             fs::create_dir_all(root.join(name)).expect("a folder");
         }
@@ -79,15 +78,13 @@ mod tests {
         assert_eq!(names(&root, "far/here/a.toml"), ["far", "map", "map/..1"]);
         assert_eq!(names(&root, "etc/none/of/this.toml"), ["etc"]);
         assert_eq!(names(&root, "etc/dynflare/none.toml"), ["etc/dynflare"]);
-        fs::remove_dir_all(&root).expect("the test folder can be removed");
     }
 
     #[test]
     fn circular_links_cause_no_endless_loop() {
-        let root = folder("circle");
+        let (_folder, root) = folder();
         symlink("b", root.join("a")).expect("a link");
         symlink("a", root.join("b")).expect("a link");
         assert_eq!(names(&root, "a"), [""]);
-        fs::remove_dir_all(&root).expect("the test folder can be removed");
     }
 }

@@ -42,9 +42,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn detects_a_created_changed_and_deleted_file() {
-        let folder = std::env::temp_dir().join(format!("dynflare-{}-looked", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("the directory for temporary files can be written");
-        let file = folder.join("dynflare.toml");
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let file = folder.path().join("dynflare.toml");
         let (sender, mut triggers) = mpsc::channel(4);
         let reporter = WatcherReporter::new(TriggerKind::Config, sender);
         let mut ready = reporter.states.subscribe();
@@ -60,7 +59,7 @@ mod tests {
         assert_eq!(triggers.recv().await, changed);
         std::fs::write(&file, "version = 1\npanel = 7\n").expect("the file is writable");
         assert_eq!(triggers.recv().await, changed);
-        std::fs::remove_dir_all(&folder).expect("the test folder can be removed");
+        folder.close().expect("the test folder can be removed");
         assert_eq!(triggers.recv().await, changed);
         task.abort();
     }

@@ -7,18 +7,18 @@ use dynflare_core::incident::SentNotification;
 const START: u64 = 1_800_000_000;
 
 /// Runs `change` like a single run this many seconds after [`START`], and returns whether the file was replaced.
-fn is_saved(directory: &Directory, seconds: u64, change: impl FnOnce(&mut SavedState, u64)) -> bool {
-    let before = fs::read(directory.file()).ok();
-    let LoadedState { file, mut saved_state, .. } = StateFile::open(&directory.0);
+fn is_saved(directory: &TempDir, seconds: u64, change: impl FnOnce(&mut SavedState, u64)) -> bool {
+    let before = fs::read(state_path(directory)).ok();
+    let LoadedState { file, mut saved_state, .. } = StateFile::open(directory.path());
     saved_state.tracks.note("ipify", Family::V4, SourceRequestOutcome::Answered, START + seconds);
     change(&mut saved_state, START + seconds);
     assert!(file.expect("a file").save_after_run(&saved_state, START + seconds).is_none());
-    fs::read(directory.file()).ok() != before
+    fs::read(state_path(directory)).ok() != before
 }
 
 /// The minutes at which runs every five minutes replace the file, during two hours.
 fn saved_minutes(change: impl Fn(&mut SavedState, u64)) -> Vec<u64> {
-    let directory = Directory::new();
+    let directory = tempfile::tempdir().expect("a temporary folder");
     (0..=120).step_by(5).filter(|minute| is_saved(&directory, minute * 60, &change)).collect()
 }
 
@@ -71,21 +71,21 @@ fn a_source_that_always_fails_is_saved_when_its_breaker_opens() {
 
 #[test]
 fn a_run_after_the_clock_was_set_back_is_saved() {
-    let directory = Directory::new();
+    let directory = tempfile::tempdir().expect("a temporary folder");
     assert!(is_saved(&directory, 600, |_, _| {}));
     assert!(is_saved(&directory, 0, |_, _| {}));
 }
 
 #[test]
 fn the_time_of_an_idle_run_is_known() {
-    let directory = Directory::new();
-    let last = || last_run(&directory.0, &load_read_only(&directory.0).saved_state, START + 100_000);
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let last = || last_run(directory.path(), &load_read_only(directory.path()).saved_state, START + 100_000);
     assert_eq!(last(), None);
     for seconds in [0, 300, 3_599, 3_600, 3_900] {
         is_saved(&directory, seconds, |_, _| {});
         assert!(last() >= Some(START + seconds), "{seconds}");
     }
     assert_eq!(last(), Some(START + 3_900));
-    crate::state_file::idle::note_run(&directory.0, START + 90_000);
+    crate::state_file::idle::note_run(directory.path(), START + 90_000);
     assert_eq!(last(), Some(START + 3_600), "a run at this time would have replaced the file");
 }

@@ -49,11 +49,11 @@ fn complete() -> Vec<HistoryEvent> {
 #[test]
 fn every_kind_of_news_is_read_and_written_as_before() {
     let json = include_str!("complete.jsonl");
-    let folder = Folder::new();
-    fs::create_dir_all(&folder.0).expect("a folder");
-    fs::write(folder.0.join(FILE_NAME), json).expect("the file");
-    assert_eq!(read(&folder.0).expect("the history"), HistoryContents { events: complete(), skipped: 0 });
-    fs::remove_file(folder.0.join(FILE_NAME)).expect("the file");
-    assert!(History::open(&folder.0).extend(complete()).is_none());
-    assert_eq!(folder.text(), json);
+    let (_parent, folder) = missing_folder();
+    fs::create_dir_all(&folder).expect("a folder");
+    fs::write(folder.join(FILE_NAME), json).expect("the file");
+    assert_eq!(read(&folder).expect("the history"), HistoryContents { events: complete(), skipped: 0 });
+    fs::remove_file(folder.join(FILE_NAME)).expect("the file");
+    assert!(History::open(&folder).extend(complete()).is_none());
+    assert_eq!(saved_text(&folder), json);
 }

@@ -2,26 +2,13 @@
 
 use super::*;
 use std::fs;
-use std::sync::atomic::{AtomicU32, Ordering};
+use tempfile::TempDir;
 
-/// A folder that is deleted when the test ends.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn with(json: &str) -> Self {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let count = COUNT.fetch_add(1, Ordering::Relaxed);
-        let path = std::env::temp_dir().join(format!("dynflare-wishes-{}-{count}", std::process::id()));
-        fs::create_dir_all(&path).expect("a folder");
-        fs::write(path.join("wishes.json"), json).expect("the file");
-        Self(path)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        fs::remove_dir_all(&self.0).ok();
-    }
+/// A temporary folder with this file of pending updates.
+fn folder_with(json: &str) -> TempDir {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    fs::write(folder.path().join("wishes.json"), json).expect("the file");
+    folder
 }
 
 fn complete() -> Vec<OpenUpdate> {
@@ -43,21 +30,21 @@ fn complete() -> Vec<OpenUpdate> {
 #[test]
 fn every_field_is_read_and_written_as_before() {
     let json = include_str!("tests/complete.json");
-    let folder = Folder::with(json);
-    let (_, updates) = PendingUpdatesFile::open(&folder.0);
+    let folder = folder_with(json);
+    let (_, updates) = PendingUpdatesFile::open(folder.path());
     assert_eq!(updates, Ok(complete()));
-    fs::remove_file(folder.0.join("wishes.json")).expect("the file");
-    let (mut file, updates) = PendingUpdatesFile::open(&folder.0);
+    fs::remove_file(folder.path().join("wishes.json")).expect("the file");
+    let (mut file, updates) = PendingUpdatesFile::open(folder.path());
     assert_eq!(updates, Ok(Vec::new()));
     file.write(complete()).expect("a writable folder");
-    assert_eq!(fs::read_to_string(folder.0.join("wishes.json")).expect("the file"), json);
+    assert_eq!(fs::read_to_string(folder.path().join("wishes.json")).expect("the file"), json);
 }
 
 #[test]
 fn no_address_may_also_be_null() {
     let line = r#"{"name":"*.example.org","type":"a","address":null,"account":"","credentials":1,"later":1}"#;
-    let folder = Folder::with(&format!(r#"{{"version":1,"wishes":[{line}]}}"#));
-    let (_, updates) = PendingUpdatesFile::open(&folder.0);
+    let folder = folder_with(&format!(r#"{{"version":1,"wishes":[{line}]}}"#));
+    let (_, updates) = PendingUpdatesFile::open(folder.path());
     let expected = complete().into_iter().find(|update| update.request.address.is_none());
     assert_eq!(updates, Ok(expected.into_iter().collect()));
 }
@@ -65,26 +52,26 @@ fn no_address_may_also_be_null() {
 #[test]
 fn a_file_of_a_newer_version_is_never_changed() {
     for json in [r#"{"version":2,"wishes":[]}"#, r#"{"version":9,"updates":{}}"#] {
-        let folder = Folder::with(json);
-        let (mut file, updates) = PendingUpdatesFile::open(&folder.0);
+        let folder = folder_with(json);
+        let (mut file, updates) = PendingUpdatesFile::open(folder.path());
         assert!(updates.expect_err("it is reported").contains("was written by a newer version of Dynflare"));
         file.write(complete()).expect("nothing is written");
-        assert_eq!(fs::read_to_string(folder.0.join("wishes.json")).expect("the file"), json);
-        assert!(!folder.0.join("wishes.json.bad").exists());
+        assert_eq!(fs::read_to_string(folder.path().join("wishes.json")).expect("the file"), json);
+        assert!(!folder.path().join("wishes.json.bad").exists());
     }
 }
 
 #[test]
 fn a_file_that_cannot_be_read_is_never_changed() {
-    let folder = Folder::with("");
-    let path = folder.0.join("wishes.json");
+    let folder = folder_with("");
+    let path = folder.path().join("wishes.json");
     // Not even root can read a directory as a file.
     fs::remove_file(&path).and_then(|()| fs::create_dir_all(path.join("inside"))).expect("a folder");
-    let (mut file, updates) = PendingUpdatesFile::open(&folder.0);
+    let (mut file, updates) = PendingUpdatesFile::open(folder.path());
     let reason = updates.expect_err("it is reported");
     assert!(reason.starts_with(&format!("cannot read {}: is a directory; ", path.display())), "{reason}");
     file.write(complete()).expect("nothing is written");
-    assert!(path.join("inside").is_dir() && !folder.0.join("wishes.json.bad").exists());
+    assert!(path.join("inside").is_dir() && !folder.path().join("wishes.json.bad").exists());
 }
 
 #[test]
@@ -100,9 +87,9 @@ fn an_invalid_file_is_renamed() {
         ("{".to_owned(), "EOF while parsing an object at line 1 column 1"),
         (r#"{"version":1}"#.to_owned(), "missing field `wishes` at line 1 column 13"),
     ] {
-        let folder = Folder::with(&json);
-        let (_, updates) = PendingUpdatesFile::open(&folder.0);
-        let (path, backup) = (folder.0.join("wishes.json"), folder.0.join("wishes.json.bad"));
+        let folder = folder_with(&json);
+        let (_, updates) = PendingUpdatesFile::open(folder.path());
+        let (path, backup) = (folder.path().join("wishes.json"), folder.path().join("wishes.json.bad"));
         let expected = format!(
             "invalid state file {} ({reason}); it was renamed to {}",
             path.display(),

@@ -20,7 +20,7 @@ impl Stage {
     }
 
     fn restart(&mut self) {
-        (self.dispatcher, self.log_events) = start(context(&self.provider), &self.folder);
+        (self.dispatcher, self.log_events) = start(context(&self.provider), self.folder.path());
     }
 
     /// Waits for the next check, without a request.
@@ -32,7 +32,7 @@ impl Stage {
 
 #[tokio::test(start_paused = true)]
 async fn the_previous_address_is_not_acknowledged_while_a_write_is_stalled() {
-    let stage = stage("stalled");
+    let stage = stage();
     assert_eq!(stage.set(HOST, address(1)).await, UpdateOutcome::Changed);
     stage.stall_writes(usize::MAX);
     for last in [2, 1] {
@@ -50,7 +50,7 @@ async fn the_previous_address_is_not_acknowledged_while_a_write_is_stalled() {
 
 #[tokio::test(start_paused = true)]
 async fn a_late_write_is_undone_even_if_a_second_attempt_had_succeeded_and_after_a_restart() {
-    let mut stage = stage("undone");
+    let mut stage = stage();
     assert_eq!(stage.set(HOST, address(1)).await, UpdateOutcome::Changed);
     stage.stall_writes(1);
     for last in [2, 3] {
@@ -67,7 +67,7 @@ async fn a_late_write_is_undone_even_if_a_second_attempt_had_succeeded_and_after
 
 #[tokio::test(start_paused = true)]
 async fn a_late_write_does_not_bring_a_name_back_that_is_offline() {
-    let stage = stage("late-offline");
+    let stage = stage();
     stage.stall_writes(2);
     for desired in [address(1), DesiredAddress::Offline] {
         let outcome = stage.set(HOST, desired).await;
@@ -79,7 +79,7 @@ async fn a_late_write_does_not_bring_a_name_back_that_is_offline() {
 
 #[tokio::test(start_paused = true)]
 async fn a_confirmed_write_is_not_checked_again() {
-    let stage = stage("settled");
+    let stage = stage();
     assert_eq!(stage.set(HOST, address(1)).await, UpdateOutcome::Changed);
     let calls = stage.calls();
     pass(Duration::from_secs(600)).await;

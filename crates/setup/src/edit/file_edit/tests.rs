@@ -81,10 +81,11 @@ fn no_saved_secret_stays_in_an_account_with_another_server() {
 
 #[test]
 fn a_file_that_two_accounts_share_is_not_replaced() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
     let table = |name: &str| format!("[providers.{name}]\ntype = \"duckdns\"\ntoken = \"file:token\"\n");
     for (text, file) in [(table("a"), "token"), (table("a") + &table("b"), "a-token")] {
         // Nothing is written, but a file is only replaced if this user may write it.
-        let mut draft = draft_in(&std::env::temp_dir(), &text);
+        let mut draft = draft_in(folder.path(), &text);
         account("a", "duckdns", &[("token", "new")]).apply(&mut draft).expect("a valid change");
         assert_eq!(draft.secrets.iter().map(|(name, _)| name).collect::<Vec<_>>(), [file]);
     }
