@@ -2,9 +2,9 @@
 #![cfg(target_os = "linux")]
 
 use dynflare::config::Environment;
+use dynflare_testkit::folder::Folder;
 use rustix::process::{DumpableBehavior, dumpable_behavior};
 use std::fs;
-use std::path::Path;
 
 /// A valid configuration whose server refuses connections.
 const CONFIG: &str = r#"version = 1
@@ -18,8 +18,8 @@ providers.rfc2136 = { server = "127.0.0.1:1", transport = "tcp" }
 
 #[test]
 fn a_single_run_does_not_confine_the_calling_program() {
-    let config = Path::new(env!("CARGO_TARGET_TMPDIR")).join("library.toml");
-    fs::write(&config, CONFIG).expect("the file can be written");
+    let folder = Folder::new();
+    let config = folder.file("dynflare.toml", CONFIG);
     let words = ["dynflare".into(), "plan".into(), "--config".into(), config.clone().into()];
     assert_eq!(dynflare::cli::run(words, &Environment::default()).code(), 75);
     fs::remove_file(config).expect("a confined process could not delete it");

@@ -3,6 +3,7 @@
 use crate::cli::lab::Lab;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
+use dynflare_testkit::folder::Folder;
 
 const RECORD: &str = "cloudflare:example.org:A:home";
 
@@ -32,7 +33,7 @@ async fn detect_exits_with_3_if_no_requested_family_has_an_address() {
 
 #[tokio::test]
 async fn an_address_reported_only_by_witnesses_is_not_accepted() {
-    let folder = crate::cli::lab::Folder::new();
+    let folder = Folder::new();
     let config = "version = 1\npool = [\"seen\"]\nallow = [\"203.0.113.0/24\"]\n\
                   [sources.seen]\nspec = \"static:203.0.113.7\"\ntrust = \"witness\"\n";
     let file = folder.file("dynflare.toml", config).display().to_string();
@@ -45,7 +46,7 @@ async fn an_address_reported_only_by_witnesses_is_not_accepted() {
 #[tokio::test]
 async fn detect_quotes_a_longer_answer_and_names_the_setting_for_it() {
     let service = FakeEcho::http(EchoAnswer::Text("Your IP is 203.0.113.5".to_owned())).await;
-    let folder = crate::cli::lab::Folder::new();
+    let folder = Folder::new();
     let config = format!("version = 1\npool = [\"url:{}\"]\nquorum = 1\n", service.base());
     let file = folder.file("dynflare.toml", &config).display().to_string();
     let arguments = ["--config", &file, "detect"].map(str::to_owned).to_vec();

@@ -55,7 +55,6 @@ async fn names_a_wrong_clock_as_the_cause_and_updates_once_it_is_set() {
     ];
     let mut daemon = Daemon::start_in(
         lab,
-        "clock",
         &Start { config: &config, arguments: &["--json"], variables: &variables, behind: &[] },
     );
     let failed = daemon.says("\"event\":\"record\"").await;

@@ -1,6 +1,7 @@
 //! What the user sees about files and variables that would otherwise have no effect.
 
-use crate::cli::lab::{Folder, Ran, program};
+use crate::cli::lab::{Ran, program};
+use dynflare_testkit::folder::Folder;
 
 async fn run(words: &[&str], variables: &[(&str, &str)]) -> Ran {
     let variables = variables.iter().chain(&[("CLOUDFLARE_API_TOKEN", "test-token")]);

@@ -248,7 +248,8 @@ async fn simultaneous_runs_do_not_lose_each_others_state() {
 
 #[tokio::test]
 async fn a_daemon_continues_with_the_state_of_single_runs() {
-    let (world, state) = (World::new().await, Daemon::state("crontab"));
+    let world = World::new().await;
+    let state = Daemon::state(&world.lab);
     let config = world.lab.config(RECORD);
     let path = world.lab.folder.file("dynflare.toml", &config).display().to_string();
     let variables = [("CLOUDFLARE_API_TOKEN", REVOKED), ("STATE_DIRECTORY", &state.display().to_string())];
@@ -256,7 +257,7 @@ async fn a_daemon_continues_with_the_state_of_single_runs() {
     program(vec!["--config".to_owned(), path], variables.into()).await.exits(1);
     let left = || fs::read_to_string(state.join("memory.json")).expect("the saved state");
     assert!(left().contains("\"told\": \"failing\""), "{}", left());
-    let mut daemon = Daemon::start_in(world.lab, "crontab", &Start { config: &config, ..Start::default() });
+    let mut daemon = Daemon::start_in(world.lab, &Start { config: &config, ..Start::default() });
     daemon.says(&format!("{HOME}up to date again after ")).await;
     let history = daemon.asked(&["history"]).await.exits(0).stdout;
     assert_eq!(history.matches("failed: ").count(), 1, "{history}");

@@ -3,7 +3,6 @@
 use crate::cli::lab::{Lab, Ran, TOKEN, program};
 use dynflare_testkit::cloudflare::FakeZone;
 use rustix::process::{Pid, Signal, kill_process};
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -16,33 +15,34 @@ const RECORD: &str = "records = [\"cloudflare:example.org:A:home\"]";
 /// How long to wait for an expected message on a busy machine.
 const MESSAGE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A running daemon. The path of its state directory is short enough for a Unix socket.
+/// A running daemon.
 pub(crate) struct Daemon {
-    pub(crate) lab: Lab,
     pub(crate) state: PathBuf,
     pub(crate) child: Child,
     lines: Lines<BufReader<ChildStdout>>,
+    // The last field, so that the daemon is killed before its files are deleted.
+    pub(crate) lab: Lab,
 }
 
 impl Daemon {
     /// Starts a daemon that manages one record at the fake Cloudflare.
-    pub(crate) async fn start(name: &str, arguments: &[&str]) -> Self {
+    pub(crate) async fn start(arguments: &[&str]) -> Self {
         let lab = Lab::new().await;
         lab.cloudflare.add_zone(FakeZone::new("example.org"));
         let config = lab.config(RECORD);
-        Self::start_in(lab, name, &Start { config: &config, arguments, ..Start::default() })
+        Self::start_in(lab, &Start { config: &config, arguments, ..Start::default() })
     }
 
-    pub(crate) fn start_in(lab: Lab, name: &str, start: &Start<'_>) -> Self {
-        let state = Self::state(name);
+    pub(crate) fn start_in(lab: Lab, start: &Start<'_>) -> Self {
+        let state = Self::state(&lab);
         lab.folder.file("dynflare.toml", start.config);
         let (child, lines) = begin(&lab, &state, start);
-        Self { lab, state, child, lines }
+        Self { state, child, lines, lab }
     }
 
-    /// Returns the state directory of the daemon with this name.
-    pub(crate) fn state(name: &str) -> PathBuf {
-        std::env::temp_dir().join(format!("dfl-watched-{}-{name}", std::process::id()))
+    /// Returns the state directory of a daemon in this lab. [`Lab::run`] uses another one.
+    pub(crate) fn state(lab: &Lab) -> PathBuf {
+        lab.folder.path().join("daemon-state")
     }
 
     /// Starts another daemon in place of one that was killed.
@@ -100,7 +100,7 @@ impl Daemon {
         let status = self.child.wait().await.expect("the process ends");
         assert_eq!(status.code(), Some(0), "{output}");
         assert!(!self.state.join("control.sock").exists(), "the daemon removes its socket");
-        fs::remove_dir_all(&self.state).expect("the state directory");
+        assert!(self.state.is_dir(), "the daemon keeps its state directory");
         output
     }
 }

@@ -23,7 +23,7 @@ async fn get(at: &str, path: &str) -> String {
 
 #[tokio::test]
 async fn a_daemon_answers_status_kick_metrics_and_history() {
-    let mut daemon = Daemon::start("whole", &["--json", "--listen", "127.0.0.1:0"]).await;
+    let mut daemon = Daemon::start(&["--json", "--listen", "127.0.0.1:0"]).await;
     let note = daemon.says("status pages at http://").await;
     let note: serde_json::Value = serde_json::from_str(&note).expect("an object a line");
     assert_eq!(note["event"], "note");
@@ -58,7 +58,7 @@ async fn a_daemon_answers_status_kick_metrics_and_history() {
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn updates_records_while_nothing_reads_its_log() {
-    let mut daemon = Daemon::start("unread", &[]).await;
+    let mut daemon = Daemon::start(&[]).await;
     daemon.says("created 203.0.113.7").await;
     fill_output(daemon.child.id().expect("the process is running"));
     let current = |daemon: &Daemon| daemon.lab.cloudflare.contents("example.org", "home.example.org", "A");
@@ -80,7 +80,7 @@ async fn updates_records_while_nothing_reads_its_log() {
 #[tokio::test]
 async fn the_status_page_shows_changes_from_before_a_restart() {
     let arguments = ["--json", "--listen", "127.0.0.1:0"];
-    let mut daemon = Daemon::start("restarted", &arguments).await;
+    let mut daemon = Daemon::start(&arguments).await;
     // The change is logged before it is saved.
     let is_saved = async {
         while !daemon.asked(&["history"]).await.stdout.contains("created 203.0.113.7") {
@@ -114,7 +114,7 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
         lab.config(&format!("records = {records:?}"))
     };
     let (both, one) = (records(&["home", "nas"]), records(&["home"]));
-    let mut daemon = Daemon::start_in(lab, "fewer", &Start { config: &both, ..Start::default() });
+    let mut daemon = Daemon::start_in(lab, &Start { config: &both, ..Start::default() });
     daemon.says("created 203.0.113.7").await;
     daemon.lab.folder.file("dynflare.toml", &one);
     let is_reloaded = async {
@@ -131,7 +131,7 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
 
 #[tokio::test]
 async fn refuses_to_start_a_second_daemon_with_the_same_state_directory() {
-    let mut daemon = Daemon::start("second", &[]).await;
+    let mut daemon = Daemon::start(&[]).await;
     daemon.says("created 203.0.113.7").await;
     let config = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
     let state = daemon.state.display().to_string();
@@ -153,7 +153,7 @@ async fn refuses_to_start_a_second_daemon_with_the_same_state_directory() {
 
 #[tokio::test]
 async fn log_lines_start_with_the_time_and_an_open_listener_is_noted() {
-    let mut daemon = Daemon::start("stamped", &["--listen", "0.0.0.0:0"]).await;
+    let mut daemon = Daemon::start(&["--listen", "0.0.0.0:0"]).await;
     let line = daemon.says("created 203.0.113.7").await;
     let (stamp, rest) = line.split_at(26);
     assert!(stamp.starts_with("20") && stamp.ends_with("+00:00 "), "{line}");
@@ -167,7 +167,7 @@ async fn log_lines_start_with_the_time_and_an_open_listener_is_noted() {
 async fn retries_a_listen_address_that_is_in_use() {
     let taken = TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
     let at = taken.local_addr().expect("a bound listener has an address").to_string();
-    let mut daemon = Daemon::start("taken", &["--json", "--listen", &at]).await;
+    let mut daemon = Daemon::start(&["--json", "--listen", &at]).await;
     let note = daemon.says("cannot listen on").await;
     assert!(note.contains("; Dynflare keeps trying"), "{note}");
     drop(taken);
@@ -178,7 +178,7 @@ async fn retries_a_listen_address_that_is_in_use() {
 
 #[tokio::test]
 async fn a_new_daemon_replaces_the_socket_of_a_killed_one() {
-    let mut daemon = Daemon::start("killed", &[]).await;
+    let mut daemon = Daemon::start(&[]).await;
     daemon.says("created 203.0.113.7").await;
     daemon.child.kill().await.expect("the process can be killed");
     assert!(daemon.state.join("control.sock").exists());
@@ -186,7 +186,6 @@ async fn a_new_daemon_replaces_the_socket_of_a_killed_one() {
     daemon.again(&["-v"]);
     daemon.says("up to date").await;
     daemon.asked(&["status", "--check"]).await.exits(0);
-    fs::remove_dir_all(&daemon.state).expect("the state directory");
 }
 
 /// The provider's message after the repeated token was masked.
@@ -216,7 +215,7 @@ async fn a_daemon_never_logs_shows_or_saves_the_token() {
         lab.sources[0].set_answer(EchoAnswer::Text(TOKEN.to_owned()));
         let config = lab.config("records = [\"cloudflare:example.org:A:home\"]");
         let start = Start { config: &config, arguments, ..Start::default() };
-        let mut daemon = Daemon::start_in(lab, "hushed", &start);
+        let mut daemon = Daemon::start_in(lab, &start);
         let (mut output, mut shown) = (String::new(), String::new());
         while !daemon.asked(&["status"]).await.stdout.contains(MASKED) {
             sleep(Duration::from_millis(20)).await;

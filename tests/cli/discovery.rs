@@ -30,9 +30,9 @@ fn discovery(platform: &str) -> String {
 }
 
 /// A daemon without configured records.
-fn daemon(lab: Lab, name: &str, platform: &str) -> Daemon {
+fn daemon(lab: Lab, platform: &str) -> Daemon {
     let config = format!("{}\n{}", lab.config(""), discovery(platform));
-    Daemon::start_in(lab, name, &Start { config: &config, ..Start::default() })
+    Daemon::start_in(lab, &Start { config: &config, ..Start::default() })
 }
 
 /// A single run on the machine with this name. `platform` continues the table `[discovery]`.
@@ -106,7 +106,7 @@ async fn keeps(lab: &Lab, expected: &[&str]) {
 #[tokio::test]
 async fn a_container_has_a_record_while_it_runs() {
     let Some(host) = ContainerHost::start() else { return };
-    let mut daemon = daemon(lab().await, "docker", &format!("docker = \"{}\"", host.address()));
+    let mut daemon = daemon(lab().await, &format!("docker = \"{}\"", host.address()));
     host.run("web", &[("dynflare.name", "web.example.org, www.example.org"), ("dynflare.proxied", "true")]);
     host.run("blog", &[("external-dns.alpha.kubernetes.io/hostname", "blog.example.org")]);
     reaches(&daemon.lab, &["blog.example.org", "web.example.org", "www.example.org"]).await;
@@ -146,7 +146,7 @@ async fn a_container_has_a_record_while_it_runs() {
 #[tokio::test]
 async fn an_unreachable_platform_deletes_nothing_and_the_next_daemon_remembers_its_names() {
     let Some(mut host) = ContainerHost::start() else { return };
-    let mut daemon = daemon(lab().await, "docker-outage", &format!("docker = \"{}\"", host.address()));
+    let mut daemon = daemon(lab().await, &format!("docker = \"{}\"", host.address()));
     host.run("web", &[("dynflare.name", "web.example.org")]);
     reaches(&daemon.lab, &["web.example.org"]).await;
 
@@ -209,7 +209,7 @@ async fn the_hosts_of_reverse_proxies_have_records() {
         let Some(mut proxy) = WebProxy::start(kind, &["a.example.org", "b.example.org", "nas.lan"]) else {
             return;
         };
-        let daemon = daemon(lab().await, name, &format!("{name} = \"{}\"", proxy.api()));
+        let daemon = daemon(lab().await, &format!("{name} = \"{}\"", proxy.api()));
         reaches(&daemon.lab, &["a.example.org", "b.example.org"]).await;
         proxy.set_hosts(&["b.example.org", "c.example.org"]);
         reaches(&daemon.lab, &["b.example.org", "c.example.org"]).await;
@@ -234,7 +234,7 @@ async fn a_slow_platform_decides_the_options_of_a_name_that_a_faster_one_also_ha
         docker.set_delay(Duration::from_secs(3));
         docker.run("first", &labels(first));
         let platforms = format!("{}{name} = \"{}\"", docker.setting(), proxy.api());
-        let daemon = daemon(lab().await, &format!("slow-{name}"), &platforms);
+        let daemon = daemon(lab().await, &platforms);
         reaches(&daemon.lab, &[first]).await;
         docker.run("later", &labels(later));
         proxy.set_hosts(&[first, later]);

@@ -30,13 +30,13 @@ async fn warns_about_a_full_disk_and_saves_the_state_once_there_is_room() {
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
     let config =
         lab.config("records = [\"cloudflare:example.org:A:home\"]\nconfirm = false\nrouter_events = \"off\"");
-    let state = Daemon::state("full");
+    let state = Daemon::state(&lab);
     std::fs::create_dir_all(&state).expect("the directory can be created");
     let folder = state.display().to_string();
     let path = [("PATH", "/usr/sbin:/usr/bin:/sbin:/bin".to_owned())];
     let behind = ["unshare", "-m", "sh", "-c", FILLED, "sh", &folder];
     let start = Start { config: &config, arguments: &["--json"], variables: &path, behind: &behind };
-    let mut daemon = Daemon::start_in(lab, "full", &start);
+    let mut daemon = Daemon::start_in(lab, &start);
     let note = daemon.says("cannot save state").await;
     assert!(
         note.contains("memory.json") && note.to_lowercase().contains("no space left on device"),

@@ -106,7 +106,7 @@ async fn shows_what_a_running_daemon_cannot_update() {
     let lab = world().await;
     begin_outage(&lab);
     let config = lab.config(&format!("records = {RECORDS:?}"));
-    let daemon = Daemon::start_in(lab, "outage", &Start { config: &config, ..Start::default() });
+    let daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
     let mut shown = String::new();
     let is_shown = async {
         while !shown.contains(FAILURE) {

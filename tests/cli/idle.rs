@@ -110,7 +110,7 @@ async fn a_daemon_without_ipv6_only_reads_the_provider_once_it_has_an_address() 
             file.display(),
             lab.api()
         );
-        let mut daemon = Daemon::start_in(lab, name, &Start { config: &config, ..Start::default() });
+        let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
         wait_for_checks(&daemon, 1).await;
         daemon.lab.folder.file("address", "203.0.113.7\n");
         daemon.lab.cloudflare.clear_log();

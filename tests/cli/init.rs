@@ -1,8 +1,9 @@
 //! `dynflare init` with arguments and as a dialogue at a terminal, against a fake Cloudflare. `check` accepts the
 //! configuration that it writes, and `update` can use it.
 
-use crate::cli::lab::{Folder, Lab, Ran, TOKEN, program};
+use crate::cli::lab::{Lab, Ran, TOKEN, program};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use serde_json::{Value, json};
 use std::fs;

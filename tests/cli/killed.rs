@@ -60,15 +60,8 @@ struct World {
     dice: Arc<Dice>,
     under_way: Arc<AtomicUsize>,
     relay: SocketAddr,
-    /// Short enough for the path of a Unix socket.
     state: PathBuf,
     _api: TestHttpServer,
-}
-
-impl Drop for World {
-    fn drop(&mut self) {
-        let _gone = fs::remove_dir_all(&self.state);
-    }
 }
 
 /// A running process that will be killed.
@@ -157,7 +150,7 @@ impl World {
              confirm = false\nrouter_events = \"off\"\nsentinel = \"off\""
         );
         lab.folder.file("dynflare.toml", &lab.config_at(&more, api.base()));
-        let state = std::env::temp_dir().join(format!("dfl-killed-{}", std::process::id()));
+        let state = lab.folder.path().join("killed-state");
         Self { lab, bind, dice, under_way, relay, state, _api: api }
     }
 

@@ -3,6 +3,7 @@
 
 use crate::cli::lab::{Lab, Ran, TOKEN, program};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone, RequestFilter, ScriptedFailure};
+use dynflare_testkit::folder::Folder;
 
 const RECORD: &str = "cloudflare:example.org:A:home";
 
@@ -45,7 +46,7 @@ async fn every_failure_prints_one_json_value_with_its_exit_code() {
 
 #[tokio::test]
 async fn every_error_has_a_message_in_the_list_of_mistakes() {
-    let folder = crate::cli::lab::Folder::new();
+    let folder = Folder::new();
     let there = folder.path().display().to_string();
     folder.file("compose.yaml", "");
     let nothing = folder.file("nothing.toml", "version = 1\n").display().to_string();

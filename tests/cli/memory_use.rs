@@ -40,7 +40,6 @@ async fn memory_does_not_grow_over_thousands_of_rounds() {
     ];
     let mut daemon = Daemon::start_in(
         lab,
-        "endurance",
         &Start { config: &config, arguments: &["-v"], variables: &variables, behind: &[] },
     );
     daemon.says("created 203.0.113.7").await;

@@ -35,8 +35,8 @@ async fn get(at: &str, path: &str) -> String {
 }
 
 /// Starts a daemon and waits for its first round. Also returns the address of its status pages.
-async fn daemon(name: &str) -> (Daemon, String) {
-    let mut daemon = Daemon::start(name, &["--json", "--listen", "127.0.0.1:0"]).await;
+async fn daemon() -> (Daemon, String) {
+    let mut daemon = Daemon::start(&["--json", "--listen", "127.0.0.1:0"]).await;
     let note = daemon.says("status pages at http://").await;
     let note: serde_json::Value = serde_json::from_str(&note).expect("an object a line");
     let at = note["text"].as_str().expect("a text").rsplit('/').next().expect("an address").to_owned();
@@ -49,7 +49,7 @@ async fn metrics_count_the_requests_of_each_account_and_pass_promtool() {
     if !installed(&[PROMTOOL]) {
         return;
     }
-    let (daemon, at) = daemon("counted").await;
+    let (daemon, at) = daemon().await;
     let answer = get(&at, "/metrics").await;
     let (_, page) = answer.split_once("\r\n\r\n").expect("a body");
     let sent = daemon.lab.cloudflare.log().len();
@@ -133,11 +133,14 @@ async fn a_real_prometheus_collects_the_metrics() {
     if !installed(&[PROMETHEUS]) {
         return;
     }
-    let (daemon, at) = daemon("scraped").await;
+    let (daemon, at) = daemon().await;
     let prometheus = Prometheus::start(daemon.lab.folder.path(), &at).await;
     assert_eq!(prometheus.value("up{job=\"dynflare\"} == 1").await, "1");
     for (series, value) in SERIES {
         assert_eq!(prometheus.value(series).await, value, "{series}");
     }
+
+    // Prometheus writes to the folder of the daemon.
+    drop(prometheus);
     daemon.stop().await;
 }

@@ -128,7 +128,7 @@ async fn the_program_of_a_named_source_gets_no_credentials() {
 async fn the_daemon_follows_the_file_and_only_shows_the_public_address_as_its_own() {
     let lab = lab("192.168.1.3").await;
     let config = lab.config(&with_file(&lab, RECORDS));
-    let mut daemon = Daemon::start_in(lab, "named-source", &Start { config: &config, ..Start::default() });
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
     daemon.says("created 192.168.1.3 (from lan)").await;
     daemon.lab.folder.file("lan", "192.168.1.4");
     daemon.says("192.168.1.3 -> 192.168.1.4").await;

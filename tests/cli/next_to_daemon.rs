@@ -21,7 +21,7 @@ async fn daemon_recognizes_values_written_by_a_single_run() {
         ("RFC2136_KEY", format!("{}:{}:{}", key.algorithm, key.name, key.secret)),
     ];
     let start = Start { config: &config, variables: &variables, ..Start::default() };
-    let mut daemon = Daemon::start_in(lab, "beside", &start);
+    let mut daemon = Daemon::start_in(lab, &start);
     daemon.says("created 203.0.113.7").await;
     // The name now also has a value of another client, so only the saved state shows which value Dynflare manages.
     bind.change(&format!("update add home.{ZONE} 300 A 198.51.100.200\nsend\n"));
@@ -60,7 +60,7 @@ async fn daemon_resumes_updates_after_a_single_run_with_retry_stopped() {
     let base = server.base();
     let account = format!("base_url = \"{base}\"\nusername = \"somebody\"\npassword = \"password\"");
     let config = format!("{config}\n[providers.noip]\n{account}\n");
-    let mut daemon = Daemon::start_in(lab, "stopped", &Start { config: &config, ..Start::default() });
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
     daemon.says("noip: set to 203.0.113.7").await;
 
     server.set_behaviour(Dyndns2Behaviour::Reply(200, "abuse".to_owned()));

@@ -2,8 +2,9 @@
 //! messages or does not answer.
 
 use crate::cli::daemon::{Daemon, Start};
-use crate::cli::lab::{Folder, Lab, program};
+use crate::cli::lab::{Lab, program};
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{ResponseFuture, TestHttpServer, handler, reply};
 use rustix::process::Signal;
 use serde_json::{Value, json};
@@ -146,12 +147,12 @@ async fn the_example_topic_cannot_be_added_but_stays_valid_in_the_variable() {
 }
 
 /// Starts a daemon that sends notifications to this server.
-async fn telling(name: &str, server: &TestHttpServer) -> Daemon {
+async fn telling(server: &TestHttpServer) -> Daemon {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
     let config = lab.config("records = [\"cloudflare:example.org:A:home\"]");
     let config = format!("{config}\n[notify.webhook]\nwebhook_url = \"{}/s3cret-s3cret\"\n", server.base());
-    Daemon::start_in(lab, name, &Start { config: &config, ..Start::default() })
+    Daemon::start_in(lab, &Start { config: &config, ..Start::default() })
 }
 
 /// A server whose response depends on the number of earlier requests, and its request counter.
@@ -173,7 +174,7 @@ async fn until(told: &AtomicUsize, count: usize) {
 #[tokio::test]
 async fn an_unresponsive_target_does_not_delay_updates() {
     let (mute, count) = counting(|_| Box::pin(std::future::pending())).await;
-    let mut daemon = telling("mute", &mute).await;
+    let mut daemon = telling(&mute).await;
     daemon.says("created 203.0.113.7").await;
     until(&count, 1).await;
 
@@ -190,7 +191,7 @@ async fn an_unresponsive_target_does_not_delay_updates() {
 #[tokio::test]
 async fn a_daemon_reports_a_refusing_target_once() {
     let (server, count) = counting(|_| Box::pin(async { reply(401, "") })).await;
-    let mut daemon = telling("refused", &server).await;
+    let mut daemon = telling(&server).await;
     daemon.says("created 203.0.113.7").await;
     until(&count, 1).await;
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
@@ -211,7 +212,7 @@ async fn a_notification_waiting_for_its_retry_survives_a_configuration_reload() 
         Box::pin(async move { answer })
     };
     let (server, count) = counting(broken_at_first).await;
-    let daemon = telling("patient", &server).await;
+    let daemon = telling(&server).await;
     until(&count, 1).await;
     daemon.signal(Signal::HUP);
     timeout(Duration::from_secs(30), until(&count, 2)).await.expect("the notification is repeated");
@@ -228,7 +229,7 @@ async fn a_restarted_daemon_reports_once_that_the_configuration_is_valid_again()
     }))
     .await;
     let mut next = async || timeout(Duration::from_secs(60), messages.recv()).await.expect("a notification");
-    let mut daemon = telling("corrected", &server).await;
+    let mut daemon = telling(&server).await;
     assert!(next().await.is_some_and(|message| message.contains("203.0.113.7")));
     let path = daemon.lab.folder.path().join("dynflare.toml");
     let config = std::fs::read_to_string(&path).expect("the daemon has loaded it");

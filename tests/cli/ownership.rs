@@ -198,7 +198,7 @@ async fn deletes_only_created_records_on_shutdown_and_names_the_others() {
     let lab = world(vec![a("198.51.100.4").comment("dynflare")]).await;
     let records = "records = [\"cloudflare:example.org:A:home\", \"cloudflare:example.org:A:new\"]";
     let config = lab.config(&format!("{records}\non_stop = \"delete\"\nconfirm = false\nsentinel = \"off\""));
-    let mut daemon = Daemon::start_in(lab, "owned", &Start { config: &config, ..Start::default() });
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
     // The records are reported in this order, after all of them were updated.
     daemon.says("new.example.org").await;
     let cloudflare = daemon.lab.cloudflare.clone();

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 #[tokio::test]
 async fn page_matches_status_and_updates_live() {
     let Some(mut browser) = Browser::start() else { return };
-    let mut daemon = Daemon::start("page", &["--json", "--listen", "127.0.0.1:0"]).await;
+    let mut daemon = Daemon::start(&["--json", "--listen", "127.0.0.1:0"]).await;
     let note = daemon.says("status pages at http://").await;
     let note: Value = serde_json::from_str(&note).expect("an object a line");
     let at = note["text"].as_str().expect("a text").rsplit('/').next().expect("an address").to_owned();

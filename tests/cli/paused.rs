@@ -78,7 +78,7 @@ async fn a_paused_record_outlasts_the_daemon_and_is_still_managed_afterwards() {
     let lab = lab().await;
     let config = |record: &str| lab.config(&format!("records = [{record:?}]\non_stop = \"delete\""));
     let (active, paused) = (config(HOME), config(PAUSED));
-    let mut daemon = Daemon::start_in(lab, "paused", &Start { config: &active, ..Start::default() });
+    let mut daemon = Daemon::start_in(lab, &Start { config: &active, ..Start::default() });
     daemon.says("created 203.0.113.7").await;
 
     daemon.lab.folder.file("dynflare.toml", &paused);

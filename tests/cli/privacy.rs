@@ -1,10 +1,11 @@
 //! `privacy = "provider-only"`: which sources are asked, which are rejected, and what the program reports.
 
-use crate::cli::lab::{Folder, Lab, Ran, program};
+use crate::cli::lab::{Lab, Ran, program};
 use dynflare_provider::registry;
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
+use dynflare_testkit::folder::Folder;
 
 const BOTH: &str = "records = [\"cloudflare:example.org:A+AAAA:home\"]";
 const DYNAMIC: &str =

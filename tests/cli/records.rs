@@ -1,6 +1,7 @@
 //! `dynflare records`: the records in the zones.
 
-use crate::cli::lab::{Folder, program};
+use crate::cli::lab::program;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::json;
 

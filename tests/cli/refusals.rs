@@ -230,7 +230,7 @@ async fn a_suspension_of_an_earlier_version_is_retried() {
 async fn the_daemon_retries_an_unexplained_refusal() {
     let (lab, provider) = (Lab::new().await, Provider::start().await);
     let config = lab.config(&format!("sentinel = \"off\"\n{}", provider.duck_dns()));
-    let mut daemon = Daemon::start_in(lab, "unexplained", &Start { config: &config, ..Start::default() });
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
     daemon.says("set to 203.0.113.7").await;
     provider.account().response = Some((200, "KO"));
     change_address(&daemon.lab, "203.0.113.8");
@@ -252,7 +252,7 @@ async fn the_daemon_retries_an_unexplained_refusal() {
 
 #[tokio::test]
 async fn the_daemon_soon_repeats_a_single_refused_request_of_a_token_that_has_worked() {
-    let mut daemon = Daemon::start("stray", &["--json"]).await;
+    let mut daemon = Daemon::start(&["--json"]).await;
     daemon.says("\"outcome\":\"changed\"").await;
     let refusal = ScriptedFailure::refusal(403, 10000, "Authentication error");
     daemon.lab.cloudflare.fail_next(RequestFilter::Write, refusal);
@@ -267,7 +267,7 @@ async fn the_daemon_soon_repeats_a_single_refused_request_of_a_token_that_has_wo
 
 #[tokio::test]
 async fn the_daemon_tries_again_after_a_block_of_its_address() {
-    let mut daemon = Daemon::start("blocked-address", &["--json"]).await;
+    let mut daemon = Daemon::start(&["--json"]).await;
     daemon.says("\"outcome\":\"changed\"").await;
     daemon.lab.cloudflare.fail_next(RequestFilter::Read, ScriptedFailure::html(403, "error code: 1020"));
     daemon.signal(Signal::USR1);

@@ -4,9 +4,10 @@
 //! that support dyndns2. They contain created and taken-over records, updates that were refused or not confirmed, an
 //! account with a wrong password, and an IPv6 address that has disappeared.
 
-use crate::cli::lab::{Folder, Ran, program};
+use crate::cli::lab::{Ran, program};
 use dynflare::history;
 use dynflare::state_file::StateFile;
+use dynflare_testkit::folder::Folder;
 use serde_json::Value;
 
 const CONFIG: &str = include_str!("released/dynflare.toml");

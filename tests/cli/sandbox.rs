@@ -1,7 +1,8 @@
 //! What a command can do, and whether `dynflare check -v` shows it. `sandbox/probe.cc` looks from inside the process.
 
-use crate::cli::lab::{Folder, Lab, Ran, TOKEN};
+use crate::cli::lab::{Lab, Ran, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::skipped::{MachineLimit, skip};
 use serde_json::Value;
@@ -102,15 +103,13 @@ impl<'a> Home<'a> {
 
     /// Runs a command in which the probe tries everything.
     async fn run_with_attempts(&self, probe: &Path, command: &str) -> Ran {
-        // The path of a socket must be short.
-        let name = self.folder.path().file_name().expect("a name").to_string_lossy();
-        let socket = std::env::temp_dir().join(format!("dynflare-{name}.sock"));
+        // The socket is outside of the home directory.
+        let folder = Folder::new();
+        let socket = folder.path().join("probe.sock");
         let _listener = UnixListener::bind(&socket).expect("a new socket");
         let variables =
             [format!("LD_PRELOAD={}", probe.display()), format!("PROBE_SOCKET={}", socket.display())];
-        let ran = self.run(&variables, &[command]).await;
-        fs::remove_file(socket).expect("the socket exists");
-        ran
+        self.run(&variables, &[command]).await
     }
 }
 
@@ -280,7 +279,8 @@ async fn a_confined_run_uses_a_named_file_a_program_for_a_secret_and_a_link_in_i
 #[tokio::test]
 async fn a_confined_run_connects_to_the_socket_of_a_platform() {
     let lab = lab().await;
-    let socket = std::env::temp_dir().join(format!("dynflare-platform-{}.sock", std::process::id()));
+    let folder = Folder::new();
+    let socket = folder.path().join("platform.sock");
     let listener = tokio::net::UnixListener::bind(&socket).expect("a new socket");
     let top =
         format!("discovery = {{ docker = \"unix://{}\", domains = [\"example.org\"] }}", socket.display());
@@ -295,7 +295,6 @@ async fn a_confined_run_connects_to_the_socket_of_a_platform() {
         _ = home.run(&[], &["plan"]) => {}
         () = count => {}
     }
-    fs::remove_file(socket).expect("the socket exists");
     assert_ne!(connections, 0);
 }
 

@@ -1,7 +1,8 @@
 //! Credentials do not reach child processes, output or saved state.
 
-use crate::cli::lab::{Folder, Lab, TOKEN, program};
+use crate::cli::lab::{Lab, TOKEN, program};
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::folder::Folder;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 

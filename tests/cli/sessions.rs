@@ -91,7 +91,7 @@ async fn every_command_ends_its_session() {
 async fn the_daemon_ends_its_session_when_it_stops() {
     let (lab, pihole) = (Lab::new().await, PiHole::new().await);
     let config = pihole.config(&lab);
-    let mut daemon = Daemon::start_in(lab, "sessions", &Start { config: &config, ..Start::default() });
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
     daemon.says("created 203.0.113.7").await;
     assert_eq!(pihole.take_sessions(), (1, 1));
     daemon.stop().await;

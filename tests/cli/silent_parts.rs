@@ -43,7 +43,7 @@ async fn a_platform_that_does_not_answer_is_a_failure_everywhere() {
         lab.config("interval = \"10s\""),
         base = server.base()
     );
-    let daemon = Daemon::start_in(lab, "silent-platform", &Start { config: &config, ..Start::default() });
+    let daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
     let cause = "cannot ask docker for services";
 
     let status = daemon.shows(cause).await;
@@ -76,7 +76,7 @@ async fn monitoring_gets_its_pings_while_all_names_are_paused() {
     let settings = "interval = \"10s\"\nrecords = [\"cloudflare:example.org:A:home?paused=true\"]";
     let config =
         format!("{}\n[notify.healthchecks]\nping_url = \"{}/ping\"\n", lab.config(settings), server.base());
-    let daemon = Daemon::start_in(lab, "paused-pings", &Start { config: &config, ..Start::default() });
+    let daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
 
     wait_for(&mut requests, "/ping ").await;
     daemon.stop().await;
@@ -87,7 +87,7 @@ async fn the_next_check_notices_the_write_of_another_process_without_dns() {
     let lab = lab().await;
     let config =
         lab.config("interval = \"10s\"\nconfirm = false\nrecords = [\"cloudflare:example.org:A:home\"]");
-    let mut daemon = Daemon::start_in(lab, "other-process", &Start { config: &config, ..Start::default() });
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
     daemon.says("created 203.0.113.7").await;
 
     let file = daemon.lab.folder.path().join("dynflare.toml").display().to_string();

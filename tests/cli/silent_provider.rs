@@ -16,14 +16,14 @@ const BASIC: &str = "Basic c29tZWJvZHk6cGFzc3dvcmQ=";
 const AT_THE_LATEST: Duration = Duration::from_secs(5);
 
 /// Starts a daemon with these records, one of them at a dyndns2 server, and waits until that one is written.
-async fn daemon(name: &str, records: &str) -> (Daemon, FakeDyndns2) {
+async fn daemon(records: &str) -> (Daemon, FakeDyndns2) {
     let (lab, server) = (Lab::new().await, FakeDyndns2::start(BASIC, &["home.example.org"]).await);
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
     let account =
         format!("base_url = \"{}\"\nusername = \"somebody\"\npassword = \"password\"", server.base());
     let config = lab.config(&format!("records = [{records}]\nsentinel = \"off\""));
     let config = format!("{config}\n[providers.noip]\n{account}\n");
-    let mut daemon = Daemon::start_in(lab, name, &Start { config: &config, ..Start::default() });
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
     daemon.says("noip: set to 203.0.113.7").await;
     (daemon, server)
 }
@@ -31,7 +31,7 @@ async fn daemon(name: &str, records: &str) -> (Daemon, FakeDyndns2) {
 #[tokio::test]
 async fn an_unresponsive_provider_does_not_delay_others() {
     let records = "\"cloudflare:example.org:A:home\", \"noip:example.org:A:home\"";
-    let (mut daemon, server) = daemon("held", records).await;
+    let (mut daemon, server) = daemon(records).await;
     server.set_behaviour(Dyndns2Behaviour::Mute);
     let notified = async {
         for address in ["203.0.113.8", "203.0.113.9"] {
@@ -52,7 +52,7 @@ async fn an_unresponsive_provider_does_not_delay_others() {
 
 #[tokio::test]
 async fn status_and_shutdown_report_an_update_without_an_answer() {
-    let (daemon, server) = daemon("doubt", "\"noip:example.org:A:home\"").await;
+    let (daemon, server) = daemon("\"noip:example.org:A:home\"").await;
     server.set_behaviour(Dyndns2Behaviour::Mute);
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     daemon.signal(Signal::USR1);
@@ -71,7 +71,7 @@ async fn status_and_shutdown_report_an_update_without_an_answer() {
 
 #[tokio::test]
 async fn a_write_whose_answer_is_missing_stays_in_the_status_until_the_next_daemon_repeats_it() {
-    let (mut daemon, server) = daemon("ended", "\"noip:example.org:A:home\"").await;
+    let (mut daemon, server) = daemon("\"noip:example.org:A:home\"").await;
 
     server.set_behaviour(Dyndns2Behaviour::Mute);
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));

@@ -81,7 +81,6 @@ async fn the_daemon_is_healthy_without_a_writable_state_directory() {
     let variables = [("STATE_DIRECTORY", state.clone())];
     let mut daemon = Daemon::start_in(
         lab,
-        "unwritable",
         &Start { config: &config, arguments: &["--json"], variables: &variables, ..Start::default() },
     );
     let note = daemon.says("cannot save").await;

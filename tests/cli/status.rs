@@ -1,14 +1,14 @@
 //! `dynflare status` and `dynflare kick`, with and without a running daemon.
 
-use crate::cli::lab::{Folder, Lab, Ran, TOKEN, program};
+use crate::cli::lab::{Lab, Ran, TOKEN, program};
 use crate::cli::terminal::{at_terminal, plain};
 use dynflare::daemon::trigger::Trigger;
 use dynflare::report::history_event::RecordIdentity;
 use dynflare::report::status::{DaemonStatus, NextRound, RecordState, RecordStatus, RoundStatus};
 use dynflare::status_server::control::ControlSocket;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
-use std::fs;
-use std::path::{Path, PathBuf};
+use dynflare_testkit::folder::Folder;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::{mpsc, watch};
@@ -49,33 +49,25 @@ fn snapshot() -> DaemonStatus {
     }
 }
 
-/// A control socket that reports a given status, instead of a real daemon. The path of its directory is short enough
-/// for a Unix socket.
+/// A control socket that reports a given status, instead of a real daemon.
 struct Played {
-    folder: PathBuf,
     status: watch::Sender<Arc<DaemonStatus>>,
     triggers: mpsc::Receiver<Trigger>,
     _control: ControlSocket,
+    folder: Folder,
 }
 
 impl Played {
-    fn new(name: &str) -> Self {
-        let folder = std::env::temp_dir().join(format!("dfl-status-{}-{name}", std::process::id()));
-        fs::create_dir_all(&folder).expect("a folder");
+    fn new() -> Self {
+        let folder = Folder::new();
         let (status, seen) = watch::channel(Arc::new(snapshot()));
         let (sender, triggers) = mpsc::channel(4);
-        let control = ControlSocket::start(&folder, seen, sender).expect("the socket can be bound");
-        Self { folder, status, triggers, _control: control }
+        let control = ControlSocket::start(folder.path(), seen, sender).expect("the socket can be bound");
+        Self { status, triggers, _control: control, folder }
     }
 
     async fn asked(&self, arguments: &[&str]) -> Ran {
-        ask(&self.folder, arguments).await
-    }
-}
-
-impl Drop for Played {
-    fn drop(&mut self) {
-        fs::remove_dir_all(&self.folder).ok();
+        ask(self.folder.path(), arguments).await
     }
 }
 
@@ -87,7 +79,7 @@ async fn ask(folder: &Path, arguments: &[&str]) -> Ran {
 
 #[tokio::test]
 async fn shows_the_status_of_a_daemon_as_text_and_as_json() {
-    let daemon = Played::new("shown");
+    let daemon = Played::new();
     let shown = daemon.asked(&["status"]).await.exits(0).warns("");
     let lines: Vec<&str> = shown.stdout.lines().collect();
     assert_eq!(lines, ["up to date: 1 name · last checked 3 minutes ago, next check in 2 minutes", ROW]);
@@ -103,7 +95,7 @@ async fn shows_the_status_of_a_daemon_as_text_and_as_json() {
 
 #[tokio::test]
 async fn verbose_output_has_columns_at_a_wide_terminal_and_blocks_at_a_narrow_one() {
-    let daemon = Played::new("columns");
+    let daemon = Played::new();
     daemon.status.send_modify(|status| {
         let failing = RecordStatus {
             record: RecordIdentity {
@@ -119,7 +111,7 @@ async fn verbose_output_has_columns_at_a_wide_terminal_and_blocks_at_a_narrow_on
         };
         Arc::make_mut(status).records.push(failing);
     });
-    let folder = daemon.folder.display().to_string();
+    let folder = daemon.folder.path().display().to_string();
     let asked = ["status", "-v", "--state-dir", &folder];
     let Some((wide, code)) = at_terminal(120, &asked, &[]).await else { return };
     assert_eq!(code, 0, "{wide}");
@@ -140,7 +132,7 @@ async fn verbose_output_has_columns_at_a_wide_terminal_and_blocks_at_a_narrow_on
 
 #[tokio::test]
 async fn status_check_prints_one_line_and_sets_the_exit_code() {
-    let daemon = Played::new("check");
+    let daemon = Played::new();
     let healthy = daemon.asked(&["status", "--check"]).await.exits(0);
     assert!(healthy.stdout.starts_with("healthy: ") && healthy.stdout.lines().count() == 1, "{healthy:?}");
     daemon.status.send_modify(|status| Arc::make_mut(status).healthy_until = now() - 1);
@@ -154,7 +146,7 @@ async fn status_check_prints_one_line_and_sets_the_exit_code() {
 
 #[tokio::test]
 async fn status_and_kick_work_with_an_invalid_configuration() {
-    let daemon = Played::new("wrong");
+    let daemon = Played::new();
     let folder = Folder::new();
     let config = folder.file("dynflare.toml", "version = 1\npanel = \"many\"\nnosuch = [\n");
     let config = config.display().to_string();
@@ -164,7 +156,7 @@ async fn status_and_kick_work_with_an_invalid_configuration() {
 
 #[tokio::test]
 async fn kick_starts_a_round_immediately() {
-    let mut daemon = Played::new("kick");
+    let mut daemon = Played::new();
     daemon.asked(&["kick"]).await.exits(0).says("the daemon is checking now\n");
     assert_eq!(daemon.triggers.recv().await, Some(Trigger::Kick));
     let json = daemon.asked(&["kick", "--json"]).await.exits(0);
@@ -176,9 +168,7 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
     lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0);
-    // A symbolic link, because the path of the lab may be too long for a socket.
-    let state = std::env::temp_dir().join(format!("dfl-status-{}-last", std::process::id()));
-    std::os::unix::fs::symlink(lab.folder.path().join("state"), &state).expect("a link");
+    let state = lab.folder.path().join("state");
     let shown = ask(&state, &["status"]).await.exits(0).warns("");
     let none = format!("no daemon is running with the state directory {}", state.display());
     let lines: Vec<&str> = shown.stdout.lines().collect();
@@ -195,7 +185,6 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
         (&value["running"], &value["records"][0]["values"][0]),
         (&false.into(), &"203.0.113.7".into())
     );
-    fs::remove_file(&state).expect("the file can be deleted");
 }
 
 #[tokio::test]
@@ -219,7 +208,8 @@ async fn without_ipv6_a_rejected_token_fails_one_record_of_a_name() {
 
 #[tokio::test]
 async fn reports_that_there_is_no_saved_state_and_creates_none() {
-    let state = std::env::temp_dir().join(format!("dfl-status-{}-none", std::process::id()));
+    let folder = Folder::new();
+    let state = folder.path().join("state");
     let none = format!("no daemon is running with the state directory {}", state.display());
     let shown = ask(&state, &["status"]).await.exits(0);
     assert_eq!(shown.stdout, format!("{none}; no earlier run is recorded\n"));

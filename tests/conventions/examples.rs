@@ -5,8 +5,8 @@ use crate::guides::check_link;
 use crate::{files, root};
 use dynflare::cli::args;
 use dynflare::config::{self, ConfigArguments, Environment, SecretsToRead};
+use dynflare_testkit::folder::Folder;
 use std::fs;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 pub(crate) const DOCUMENTS: &[&str] =
     &["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md"];
@@ -36,10 +36,8 @@ pub(crate) fn configurations() -> Vec<(String, String)> {
 /// Loads a configuration from a document. It must contain records or a server.
 #[track_caller]
 fn configuration_loads(name: &str, text: &str) {
-    static NUMBER: AtomicUsize = AtomicUsize::new(0);
-    let number = NUMBER.fetch_add(1, Ordering::Relaxed);
-    let file = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("example-{number}.toml"));
-    fs::write(&file, text).expect("a file in the target folder");
+    let folder = Folder::new();
+    let file = folder.file("dynflare.toml", text);
     let mut arguments = ConfigArguments::default();
     arguments.set_config(Some(file));
     let loaded = config::load(&Environment::from_os([]), &arguments, SecretsToRead::None);
@@ -70,9 +68,8 @@ fn the_annotated_example_has_settings_of_every_group() {
 fn the_example_configuration_of_every_provider_is_valid() {
     for info in dynflare_provider::registry::all() {
         let text = info.example_configuration();
-        let file =
-            std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("provider-{}.toml", info.id));
-        fs::write(&file, &text).expect("a file in the target folder");
+        let folder = Folder::new();
+        let file = folder.file("dynflare.toml", &text);
         let mut arguments = ConfigArguments::default();
         arguments.set_config(Some(file));
         let loaded = config::load(&Environment::from_os([]), &arguments, SecretsToRead::None);

@@ -3,6 +3,7 @@
 
 use crate::examples::document;
 use crate::{files, root};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use std::process::Command;
 
@@ -121,20 +122,22 @@ fn git_on_windows_keeps_the_line_endings_of_embedded_files() {
     if !installed(&["git"]) {
         return;
     }
-    let clone = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("line-endings");
-    let _gone = std::fs::remove_dir_all(&clone);
-    std::fs::create_dir_all(&clone).expect("the target folder can be written");
+    let clone = Folder::new();
     for (name, text) in [(".gitattributes", document(".gitattributes").as_str()), ("style.css", "a\nb\n")] {
-        std::fs::write(clone.join(name), text).expect("the file can be written");
+        clone.file(name, text);
     }
     for arguments in [&["init"][..], &["add", "."], &["checkout-index", "--prefix=windows/", "style.css"]] {
         let mut git = Command::new("git");
-        let ran =
-            git.env_clear().current_dir(&clone).args(["-c", "core.autocrlf=true"]).args(arguments).output();
+        let ran = git
+            .env_clear()
+            .current_dir(clone.path())
+            .args(["-c", "core.autocrlf=true"])
+            .args(arguments)
+            .output();
         assert!(ran.as_ref().is_ok_and(|ran| ran.status.success()), "{ran:?}");
     }
     assert_eq!(
-        std::fs::read_to_string(clone.join("windows/style.css")).expect("Git has written it"),
+        std::fs::read_to_string(clone.path().join("windows/style.css")).expect("Git has written it"),
         "a\nb\n"
     );
 }

@@ -1,7 +1,7 @@
 //! Checks the CI workflows with linters, because they cannot run before they are pushed.
 
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::workflow::judge;
-use std::fs;
 
 #[test]
 fn every_workflow_is_valid_and_secure() {
@@ -21,11 +21,9 @@ fn the_linters_detect_a_misspelled_key_and_an_unpinned_action() {
     let gift = format!("{before}@v5{}", pinned.trim_start_matches(|c: char| c.is_ascii_hexdigit()));
     for (name, text, complaint) in [("slip", slip, "runs-on"), ("gift", gift, "unpinned-uses")] {
         assert_ne!(text, good, "{name}");
-        let file = std::env::temp_dir().join(format!("dynflare-{name}-{}.yml", std::process::id()));
-        fs::write(&file, text).expect("a writable folder");
-        let judged = judge(&file);
-        fs::remove_file(&file).expect("the file exists");
-        let Some(complaints) = judged else { return };
+        let folder = Folder::new();
+        let file = folder.file("workflow.yml", &text);
+        let Some(complaints) = judge(&file) else { return };
         assert!(complaints.contains(complaint), "{name}: {complaints}");
     }
 }

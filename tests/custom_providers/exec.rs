@@ -1,11 +1,12 @@
 //! The provider type `exec`, which runs a program of the user.
 
-use crate::custom_providers::{Folder, dynflare, key, name};
+use crate::custom_providers::{dynflare, key, name};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Txt};
 use dynflare_provider::exec::{ExecAdapter, ExecProviderSettings};
 use dynflare_provider::{ProviderZone, RrSetAdapter};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use std::time::Duration;
 
@@ -30,7 +31,7 @@ esac
 "#;
 
 fn settings(folder: &Folder, script: &str) -> ExecProviderSettings {
-    let script = script.replace("HERE", &folder.0.display().to_string());
+    let script = script.replace("HERE", &folder.path().display().to_string());
     let command = ["/bin/sh", "-c", &script].map(str::to_owned).to_vec();
     ExecProviderSettings { command, timeout: Duration::from_secs(30), excluded_variables: Vec::new() }
 }
@@ -54,9 +55,14 @@ async fn faults(folder: &Folder, script: &str) -> (Fault, Fault) {
     (read, writes.replace(&zone(), &step).await.expect_err("the response is invalid"))
 }
 
+/// The text of a file. It is empty if the file does not exist.
+fn file_text(folder: &Folder, name: &str) -> String {
+    std::fs::read_to_string(folder.path().join(name)).unwrap_or_default()
+}
+
 #[tokio::test]
 async fn reads_and_replaces_an_rrset_with_requests_to_the_program() {
-    let folder = Folder::new("exec-set");
+    let folder = Folder::new();
     let exec = ExecAdapter::new(settings(&folder, KEEPER));
     let key = key("home.example.org", A);
     let found = exec.find_zone(None, &key.name).await.expect("the program lists its zones");
@@ -67,7 +73,7 @@ async fn reads_and_replaces_an_rrset_with_requests_to_the_program() {
     exec.replace(&found, &step).await.expect("the value is replaced");
     let after = exec.get(&found, &key).await.expect("the RRset can be read");
     assert_eq!((after.values, after.ttl), (vec!["203.0.113.7".to_owned()], Some(120)));
-    let requests = folder.read("requests");
+    let requests = file_text(&folder, "requests");
     let last: serde_json::Value = requests
         .lines()
         .filter_map(|line| serde_json::from_str(line).ok())
@@ -91,7 +97,7 @@ async fn reads_and_replaces_an_rrset_with_requests_to_the_program() {
 
 #[tokio::test]
 async fn normalizes_the_values_that_the_program_returns() {
-    let folder = Folder::new("exec-values");
+    let folder = Folder::new();
     let exec =
         ExecAdapter::new(settings(&folder, r#"echo '{"values":["b a","\"b a\"","a"],"ttl":60,"more":1}'"#));
     let set = exec.get(&zone(), &key("example.org", Txt)).await.expect("the RRset can be read");
@@ -100,34 +106,34 @@ async fn normalizes_the_values_that_the_program_returns() {
 
 #[tokio::test]
 async fn sends_the_expected_values_as_the_program_returned_them() {
-    let folder = Folder::new("exec-order");
+    let folder = Folder::new();
     let exec = ExecAdapter::new(settings(&folder, KEEPER));
     let returned = r#""values":["203.0.113.9","203.0.113.5"]"#;
-    std::fs::write(folder.0.join("set"), format!("{{{returned},\"ttl\":60}}"))
+    std::fs::write(folder.path().join("set"), format!("{{{returned},\"ttl\":60}}"))
         .expect("the file can be written");
     let expect = exec.get(&zone(), &key("home.example.org", A)).await.expect("the RRset can be read");
     let step = RrSetReplacement { expect, values: vec!["203.0.113.7".to_owned()], ttl: 60 };
     exec.replace(&zone(), &step).await.expect("the values are replaced");
-    let requests = std::fs::read_to_string(folder.0.join("requests")).expect("the program was called");
+    let requests = std::fs::read_to_string(folder.path().join("requests")).expect("the program was called");
     assert!(requests.lines().last().is_some_and(|last| last.contains(returned)), "{requests}");
 }
 
 #[tokio::test]
 async fn does_not_overwrite_a_value_that_changed_since_it_was_read() {
-    let folder = Folder::new("exec-race");
+    let folder = Folder::new();
     let exec = ExecAdapter::new(settings(&folder, KEEPER));
     let key = key("home.example.org", A);
     let expect = exec.get(&zone(), &key).await.expect("the RRset can be read");
-    folder.write("set", "{\"values\":[\"203.0.113.9\"],\"ttl\":60}");
+    folder.file("set", "{\"values\":[\"203.0.113.9\"],\"ttl\":60}");
     let step = RrSetReplacement { expect, values: vec!["203.0.113.7".to_owned()], ttl: 120 };
     let fault = exec.replace(&zone(), &step).await.expect_err("the RRset has changed");
     assert_eq!(fault.class, FaultClass::Unconfirmed);
-    assert!(folder.read("set").contains("203.0.113.9"));
+    assert!(file_text(&folder, "set").contains("203.0.113.9"));
 }
 
 #[tokio::test]
 async fn uses_the_fault_class_that_the_program_reports() {
-    let folder = Folder::new("exec-says");
+    let folder = Folder::new();
     let script = r#"echo '{"error":{"class":"rate-limited","message":"slower","retry_after":90}}'; exit 1"#;
     for fault in <[Fault; 2]>::from(faults(&folder, script).await) {
         assert_eq!(fault.to_string(), "/bin/sh reported the error class `rate-limited` (\"slower\")");
@@ -150,7 +156,7 @@ async fn uses_the_fault_class_that_the_program_reports() {
 
 #[tokio::test]
 async fn an_invalid_response_makes_a_write_unconfirmed_and_a_read_fail() {
-    let folder = Folder::new("exec-odd");
+    let folder = Folder::new();
     for (script, class, expected) in [
         ("exit 75", FaultClass::Unavailable, "/bin/sh failed (exit status: 75)"),
         ("echo a >&2; echo b >&2; exit 3", FaultClass::Unexpected, "/bin/sh failed (exit status: 3 \"b\")"),
@@ -186,14 +192,14 @@ async fn reports_a_missing_program() {
 
 #[tokio::test]
 async fn kills_a_program_and_its_child_processes_after_a_timeout() {
-    let folder = Folder::new("exec-hangs");
+    let folder = Folder::new();
     let script = "sleep 1000 & echo $! > HERE/child; wait";
     let settings = ExecProviderSettings { timeout: Duration::from_millis(500), ..settings(&folder, script) };
     let exec = ExecAdapter::new(settings);
     let fault = exec.get(&zone(), &key("home.example.org", A)).await.expect_err("the program hangs");
     assert_eq!(fault.to_string(), "/bin/sh did not end within 0.5 s and was killed");
     assert_eq!(fault.class, FaultClass::Unavailable);
-    let child = folder.read("child");
+    let child = file_text(&folder, "child");
     let state = || std::fs::read_to_string(format!("/proc/{}/stat", child.trim())).unwrap_or_default();
     let dead = |state: &str| state.is_empty() || state.contains(") Z");
     for _ in 0..1_000 {
@@ -207,14 +213,14 @@ async fn kills_a_program_and_its_child_processes_after_a_timeout() {
 
 #[tokio::test]
 async fn does_not_pass_credentials_of_other_accounts_to_the_program() {
-    let folder = Folder::new("exec-environment");
+    let folder = Folder::new();
     // Cargo sets both variables for every test.
     let settings = ExecProviderSettings {
         excluded_variables: vec!["CARGO_PKG_NAME".to_owned()],
         ..settings(&folder, "env > HERE/environment; echo '{\"values\":[]}'")
     };
     ExecAdapter::new(settings).get(&zone(), &key("home.example.org", A)).await.expect("the server answers");
-    let environment = folder.read("environment");
+    let environment = file_text(&folder, "environment");
     assert!(
         environment.contains("CARGO_PKG_VERSION=") && !environment.contains("CARGO_PKG_NAME="),
         "{environment}"
@@ -223,8 +229,8 @@ async fn does_not_pass_credentials_of_other_accounts_to_the_program() {
 
 #[tokio::test]
 async fn a_configured_program_manages_a_record() {
-    let folder = Folder::new("exec-whole");
-    let script = folder.write("keeper", &KEEPER.replace("HERE", &folder.0.display().to_string()));
+    let folder = Folder::new();
+    let script = folder.file("keeper", &KEEPER.replace("HERE", &folder.path().display().to_string()));
     let config = format!(
         "records = [\"mine:example.org:A:home?ttl=120\"]\n[providers.mine]\ntype = \"exec\"\n\
          command = [\"/bin/sh\", \"{}\"]\n",
@@ -232,10 +238,10 @@ async fn a_configured_program_manages_a_record() {
     );
     let (exit, text) = dynflare(&folder, "update", &config).await;
     assert_eq!(exit, 0, "{text}");
-    assert_eq!(folder.read("set").trim(), "{\"values\":[\"203.0.113.7\"],\"ttl\":120}");
+    assert_eq!(file_text(&folder, "set").trim(), "{\"values\":[\"203.0.113.7\"],\"ttl\":120}");
     let (exit, text) = dynflare(&folder, "update", &config).await;
     assert_eq!(exit, 0, "{text}");
-    let writes = folder.read("requests").lines().filter(|line| line.contains("\"replace\"")).count();
+    let writes = file_text(&folder, "requests").lines().filter(|line| line.contains("\"replace\"")).count();
     assert_eq!(writes, 1, "an unchanged value is not written again");
 }
 
@@ -245,21 +251,21 @@ async fn the_example_program_in_the_documentation_manages_a_record() {
         return;
     }
     let shown = PAGE.split("```python\n").nth(1).and_then(|rest| rest.split("```").next());
-    let folder = Folder::new("exec-page");
+    let folder = Folder::new();
     // Only the path of its data file is changed.
-    let store = folder.0.join("my-dns.json").display().to_string();
+    let store = folder.path().join("my-dns.json").display().to_string();
     let program = shown.expect("the page shows one").replace("/var/lib/dynflare/my-dns.json", &store);
     assert!(program.contains(&store), "{program}");
     let config = format!(
         "records = [\"mine:auto:A:home.example.org\"]\n[providers.mine]\ntype = \"exec\"\n\
          command = [\"{PYTHON}\", \"{}\"]\n",
-        folder.write("my-dns", &program).display()
+        folder.file("my-dns", &program).display()
     );
     for kept in ["{}", "{\"home.example.org A\": {\"values\": [\"203.0.113.9\"], \"ttl\": 60}}"] {
-        folder.write("my-dns.json", kept);
+        folder.file("my-dns.json", kept);
         let (exit, text) = dynflare(&folder, "update", &config).await;
         assert_eq!(exit, 0, "{text}");
-        let sets: serde_json::Value = serde_json::from_str(&folder.read("my-dns.json")).expect("JSON");
+        let sets: serde_json::Value = serde_json::from_str(&file_text(&folder, "my-dns.json")).expect("JSON");
         assert_eq!(sets["home.example.org A"]["values"], serde_json::json!(["203.0.113.7"]), "{text}");
     }
 }

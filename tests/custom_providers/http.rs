@@ -1,6 +1,7 @@
 //! The provider type `http`, which sends requests defined by the user, over real sockets.
 
-use crate::custom_providers::{Folder, dynflare};
+use crate::custom_providers::dynflare;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use hyper::Request;
 use hyper::body::Bytes;
@@ -78,7 +79,7 @@ const EXPECTED: &str = "PUT /set/example.org/home?t=s3cr3t%2Ftoken Bearer s3cr3t
 #[tokio::test]
 async fn reads_a_readable_value_first_and_writes_it_only_once() {
     let (server, state) = server().await;
-    let folder = Folder::new("http-read");
+    let folder = Folder::new();
     let base = server.base();
     let read = format!("read = {{ url = \"{base}/show?n={{name}}\", pointer = \"/a/0/ip\" }}");
     for _ in 0..2 {
@@ -95,7 +96,7 @@ async fn reads_a_readable_value_first_and_writes_it_only_once() {
 #[tokio::test]
 async fn remembers_the_written_value_if_it_cannot_be_read() {
     let (server, state) = server().await;
-    let folder = Folder::new("http-push");
+    let folder = Folder::new();
     for _ in 0..2 {
         let (exit, text) = dynflare(&folder, "update", &config(server.base(), "")).await;
         assert_eq!(exit, 0, "{text}");
@@ -108,7 +109,7 @@ async fn remembers_the_written_value_if_it_cannot_be_read() {
 #[tokio::test]
 async fn masks_secrets_that_an_error_response_repeats() {
     let (server, state) = server().await;
-    let folder = Folder::new("http-refused");
+    let folder = Folder::new();
     let base = server.base();
     let read = format!("read = {{ url = \"{base}/show\", pointer = \"/a/0/ip\" }}");
     for (status, reply, expected) in [
@@ -134,7 +135,7 @@ async fn masks_secrets_that_an_error_response_repeats() {
 #[tokio::test]
 async fn masks_credentials_written_directly_into_a_url_or_header() {
     let (server, state) = server().await;
-    let folder = Folder::new("http-literal");
+    let folder = Folder::new();
     let base = server.base();
     let reply = "no such key: /set?host=home&key=s3cr3t%2Ftoken, s3cr3t/token, s3cr3t-word, s3cr3t-header";
     state.lock().expect("the mutex is not poisoned").answer = Some((422, reply.to_owned()));
@@ -163,6 +164,6 @@ async fn repeats_a_request_after_a_short_retry_after() {
         "records = [\"mine:example.org:A:home\"]\n[providers.mine]\ntype = \"http\"\nmethod = \"PUT\"\nurl = \"{}/{{name}}/{{ip}}\"\n",
         server.base()
     );
-    let (code, output) = dynflare(&Folder::new("retry-after"), "update", &config).await;
+    let (code, output) = dynflare(&Folder::new(), "update", &config).await;
     assert_eq!(code, 0, "{output}");
 }

@@ -2,12 +2,12 @@
 //! address.
 
 use super::run;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use hyper::{Request, Response, body::Bytes};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
@@ -75,9 +75,7 @@ async fn update(kind: Kind, settings: &str) -> (String, String) {
         async move { answer }
     }))
     .await;
-    let unique = format!("families-{kind:?}-{}-{}", settings.len(), std::process::id());
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(unique);
-    std::fs::create_dir_all(&folder).expect("the directory can be created");
+    let folder = Folder::new();
     let text = format!(
         "version = 1\nrecords = [\"dyndns2:example.org:A+AAAA:home\"]\npool = [\"here\"]\nquorum = 1\n\
          allow = [\"203.0.113.0/24\", \"2001:db8::/32\"]\n[sources.here]\nspec = \"static:{V4},{V6}\"\n\
@@ -85,13 +83,12 @@ async fn update(kind: Kind, settings: &str) -> (String, String) {
          password = \"secret\"\n{settings}\n",
         server.base()
     );
-    let file = folder.join("dynflare.toml");
+    let file = folder.path().join("dynflare.toml");
     std::fs::write(&file, text).expect("the file can be written");
     std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o600)).expect("the test owns the file");
     let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    command.arg("--config").arg(file).env("STATE_DIRECTORY", folder.join("state"));
+    command.arg("--config").arg(file).env("STATE_DIRECTORY", folder.path().join("state"));
     let output = run(command).await;
-    std::fs::remove_dir_all(&folder).ok();
     (records.text(), output)
 }
 

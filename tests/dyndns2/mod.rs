@@ -19,11 +19,12 @@ use dynflare_server::update::endpoint::{UpdateEndpoint, UpdateEndpointSettings};
 use dynflare_server::update::handler::{DesiredAddress, HostnameUpdate, UpdateHandler, UpdateOutcome};
 use dynflare_server::update::password::{HashedPassword, HashedToken};
 use dynflare_server::update::rate::ClientRateLimit;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::{downloaded, installed};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 use tokio::net::TcpListener;
@@ -65,7 +66,7 @@ struct Stage {
     shelf: Arc<Shelf>,
     counters: Arc<UpdateCounters>,
     endpoint: Option<Arc<UpdateEndpoint>>,
-    folder: PathBuf,
+    folder: Folder,
 }
 
 fn account(own: &str, password: Option<&str>, token: Option<&str>, name: &str) -> UpdateAccount {
@@ -80,12 +81,10 @@ fn account(own: &str, password: Option<&str>, token: Option<&str>, name: &str) -
 }
 
 impl Stage {
-    async fn new(test: &str) -> Self {
-        let folder =
-            Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("dyndns2-{test}-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("the directory can be created");
+    async fn new() -> Self {
+        let folder = Folder::new();
         let counters = Arc::new(UpdateCounters::default());
-        let audit = AuditLog::open(&folder, counters.clone(), |_| {}).expect("a thread");
+        let audit = AuditLog::open(folder.path(), counters.clone(), |_| {}).expect("a thread");
         let settings = UpdateEndpointSettings {
             accounts: vec![
                 account("router", Some("right"), None, "home.example.org"),
@@ -118,8 +117,7 @@ impl Stage {
     }
 
     fn file(&self, name: &str, text: &str) -> PathBuf {
-        let path = self.folder.join(name);
-        std::fs::write(&path, text).expect("the file can be written");
+        let path = self.folder.file(name, text);
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o600))
             .expect("the test owns the file");
         path
@@ -137,7 +135,7 @@ impl Stage {
         drop(self.server);
         // The log is closed when its last owner is dropped.
         drop(self.endpoint.take());
-        std::fs::read_to_string(self.folder.join(NAME)).unwrap_or_default()
+        std::fs::read_to_string(self.folder.path().join(NAME)).unwrap_or_default()
     }
 }
 
@@ -176,14 +174,14 @@ async fn ddclient_updates_a_name_and_reports_errors() {
     if !installed(&["/usr/bin/ddclient"]) {
         return;
     }
-    let stage = Stage::new("ddclient").await;
+    let stage = Stage::new().await;
     let at = stage.at();
     walk(&stage, async |name, password| {
         let text = format!(
             "daemon=0\nuse=cmd, cmd='echo {ADDRESS}'\nssl=no\nprotocol=dyndns2\nserver={at}\nlogin=router\npassword='{password}'\n{name}\n"
         );
         let file = stage.file("ddclient.conf", &text);
-        let cache = stage.folder.join("ddclient.cache");
+        let cache = stage.folder.path().join("ddclient.cache");
         std::fs::remove_file(&cache).ok();
         let mut command = Command::new("/usr/bin/ddclient");
         command.args(["-daemon=0", "-noquiet", "-verbose", "-file"]).arg(file).arg("-cache").arg(cache);
@@ -203,7 +201,7 @@ async fn inadyn_updates_a_name_and_reports_errors() {
     if !installed(&["/usr/sbin/inadyn"]) {
         return;
     }
-    let stage = Stage::new("inadyn").await;
+    let stage = Stage::new().await;
     let at = stage.at();
     walk(&stage, async |name, password| {
         let text = format!(
@@ -211,7 +209,7 @@ async fn inadyn_updates_a_name_and_reports_errors() {
              ddns-server = {at}\n  ddns-path = \"/nic/update?hostname=%h&myip=%i\"\n  checkip-command = \"echo {ADDRESS}\"\n}}\n"
         );
         let file = stage.file("inadyn.conf", &text);
-        let cache = stage.folder.join("inadyn");
+        let cache = stage.folder.path().join("inadyn");
         std::fs::remove_dir_all(&cache).ok();
         std::fs::create_dir_all(&cache).expect("a folder");
         let mut command = Command::new("/usr/sbin/inadyn");
@@ -226,7 +224,7 @@ async fn inadyn_updates_a_name_and_reports_errors() {
 async fn the_pypi_client_ddns_updates_a_name_and_reports_errors() {
     let Some(home) = downloaded("ddns") else { return };
     let program = home.join("bin/ddns");
-    let stage = Stage::new("ddns").await;
+    let stage = Stage::new().await;
     let at = stage.at();
     walk(&stage, async |name, password| {
         let mut command = Command::new(&program);
@@ -244,7 +242,7 @@ async fn dynflare_updates_a_name_with_a_password_or_a_token() {
         ("dyndns2", "server = \"ddns.example.org\"\nusername = \"router\"\npassword = \"PASSWORD\"", "home"),
         ("dynflare", "server = \"ddns.example.org\"\ntoken = \"PASSWORD\"", "a.fleet"),
     ] {
-        let stage = Stage::new(provider).await;
+        let stage = Stage::new().await;
         let (base, right) = (stage.at(), if provider == "dyndns2" { "right" } else { "a-token" });
         let run_with = async |password: &str, name: &str, run_of: &str| {
             let text = format!(
@@ -257,7 +255,7 @@ async fn dynflare_updates_a_name_with_a_password_or_a_token() {
             let file = stage.file("dynflare.toml", &text);
             let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
             // Each run has its own state directory, so that it sends the update again.
-            command.arg("--config").arg(file).env("STATE_DIRECTORY", stage.folder.join(run_of));
+            command.arg("--config").arg(file).env("STATE_DIRECTORY", stage.folder.path().join(run_of));
             run(command).await
         };
         let first = run_with(right, name, "first").await;

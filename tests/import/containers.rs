@@ -1,15 +1,15 @@
 //! The files that containers refer to are read from the disk, by `import` and with `--config`.
 
-use super::{folder, private, run, text};
+use super::{private, run, text};
+use dynflare_testkit::folder::Folder;
 use std::fs;
-use std::path::PathBuf;
 
 /// Creates a folder whose subfolder `stack` has these files.
-fn stack(name: &str, files: &[(&str, &str)]) -> PathBuf {
-    let folder = folder(name);
-    fs::create_dir(folder.join("stack")).expect("a folder");
+fn stack(files: &[(&str, &str)]) -> Folder {
+    let folder = Folder::new();
+    fs::create_dir(folder.path().join("stack")).expect("a folder");
     for (name, contents) in files {
-        let path = folder.join("stack").join(name);
+        let path = folder.path().join("stack").join(name);
         fs::write(&path, contents).expect("a file");
         private(&path);
     }
@@ -21,20 +21,18 @@ fn the_env_file_beside_a_compose_file_has_priority_over_defaults() {
     let compose = "services:\n  ddns:\n    image: oznu/cloudflare-ddns\n    env_file: ddns.env\n    environment:\n      \
                    SUBDOMAIN: ${NAME:-www}\n      PROXIED: ${ORANGE:-false}\n";
     let variables = "API_KEY=t\nZONE=example.com\n";
-    let folder = stack(
-        "dotenv",
-        &[("compose.yml", compose), (".env", "NAME=home\nORANGE=true\n"), ("ddns.env", variables)],
-    );
-    let output = run(&folder, &["import", "stack/compose.yml"]);
+    let folder =
+        stack(&[("compose.yml", compose), (".env", "NAME=home\nORANGE=true\n"), ("ddns.env", variables)]);
+    let output = run(folder.path(), &["import", "stack/compose.yml"]);
     assert!(text(&output.stdout).contains("\"cloudflare:example.com:A:home?proxied=true\""), "{output:?}");
-    let output = run(&folder, &["config", "--config", "stack/compose.yml"]);
+    let output = run(folder.path(), &["config", "--config", "stack/compose.yml"]);
     assert!(output.status.success() && text(&output.stdout).contains("A:home?proxied=true"), "{output:?}");
 
-    fs::write(folder.join("stack/ddns.env"), format!("{variables}COLOUR=blue\n")).expect("a file");
-    let output = run(&folder, &["check", "--config", "stack/compose.yml"]);
+    fs::write(folder.path().join("stack/ddns.env"), format!("{variables}COLOUR=blue\n")).expect("a file");
+    let output = run(folder.path(), &["check", "--config", "stack/compose.yml"]);
     assert_eq!(output.status.code(), Some(2));
     assert!(text(&output.stderr).contains("cannot use `COLOUR` in `ddns.env`, line 3: "), "{output:?}");
-    let output = run(&folder, &["import", "stack/compose.yml", "--json"]);
+    let output = run(folder.path(), &["import", "stack/compose.yml", "--json"]);
     let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
     assert_eq!(
         (&result["findings"][0]["file"], &result["findings"][0]["line"]),
@@ -51,13 +49,15 @@ fn a_secret_of_a_container_is_read_from_its_file_on_this_machine() {
     let volume = format!("{service}    volumes: ['./token.txt:/run/secrets/dns_token:ro']\n");
     let files =
         [("secret.yml", secret.as_str()), ("volume.yml", &volume), ("none.yml", service), ("token.txt", "t")];
-    let folder = stack("container-secret", &files);
+    let folder = stack(&files);
     for file in ["stack/secret.yml", "stack/volume.yml"] {
-        assert!(run(&folder, &["import", file, "--output", "dynflare.toml", "--force"]).status.success());
-        let output = run(&folder, &["check", "--config", "dynflare.toml"]);
+        assert!(
+            run(folder.path(), &["import", file, "--output", "dynflare.toml", "--force"]).status.success()
+        );
+        let output = run(folder.path(), &["check", "--config", "dynflare.toml"]);
         assert!(output.status.success(), "{file}: {output:?}");
     }
-    let output = run(&folder, &["import", "stack/none.yml"]);
+    let output = run(folder.path(), &["import", "stack/none.yml"]);
     assert!(text(&output.stderr).contains("`CLOUDFLARE_API_TOKEN_FILE`: this path is inside the container"));
 }
 
@@ -65,7 +65,8 @@ fn a_secret_of_a_container_is_read_from_its_file_on_this_machine() {
 fn reports_a_value_that_dynflare_would_refuse() {
     let variables =
         "CF_API_TOKEN=t\nDOMAINS=home.example.com\nIP4_PROVIDER=static:nowhere\nIP6_PROVIDER=none\n";
-    let output = run(&stack("refused-value", &[("ddns.env", variables)]), &["import", "stack/ddns.env"]);
+    let folder = stack(&[("ddns.env", variables)]);
+    let output = run(folder.path(), &["import", "stack/ddns.env"]);
     let expected = "Action required:\n  ddns.env:3 `value`: the new configuration would be invalid: ";
     assert!(text(&output.stderr).contains(expected), "{output:?}");
 }

@@ -1,6 +1,7 @@
 //! Runs the commands on the migration page with the sample file of each client, and those that the program prints.
 
-use super::{dynflare, folder, samples, text};
+use super::{dynflare, samples, text};
+use dynflare_testkit::folder::Folder;
 use std::fs;
 use std::path::Path;
 
@@ -59,9 +60,9 @@ fn every_command_on_the_migration_page_works_for_every_client() {
     let usual = commands(section("## 1. Import the settings"));
     assert_eq!(usual.len(), 3, "an import, a check, and an import with root's file: {usual:?}");
     for (client, sample, file) in CLIENTS {
-        let folder = folder(&format!("guide-{sample}"));
-        fs::copy(samples().join(sample), folder.join(file)).expect("a copy");
-        fs::copy(samples().join("ddns-updater.yml"), folder.join("ddns-updater.yml")).expect("a copy");
+        let folder = Folder::new();
+        fs::copy(samples().join(sample), folder.path().join(file)).expect("a copy");
+        fs::copy(samples().join("ddns-updater.yml"), folder.path().join("ddns-updater.yml")).expect("a copy");
         let section = section(&format!("### {client}"));
         let (own_import, further): (Vec<&str>, Vec<&str>) =
             commands(section).into_iter().partition(|line| line.starts_with("dynflare import"));
@@ -70,17 +71,18 @@ fn every_command_on_the_migration_page_works_for_every_client() {
             .map_or_else(|| usual[0].replace("ddclient.conf", file), |line| (*line).to_owned());
         // The secret for FreeDNS is still missing.
         let code = i32::from(*client == "Inadyn");
-        let printed = run(client, &folder, &format!("code=0; {import} || code=$?; test $code = {code}"));
+        let printed =
+            run(client, folder.path(), &format!("code=0; {import} || code=$?; test $code = {code}"));
         assert!(printed.starts_with("wrote dynflare.toml\n"), "{client}: {printed}");
         for line in further.into_iter().chain([usual[1]]) {
-            run(client, &folder, line);
+            run(client, folder.path(), line);
         }
         // Other systems have a different `install` command and no systemd.
         if cfg!(target_os = "linux") {
             is_installed(
                 client,
-                &folder,
-                &run(client, &folder, &format!("{import} --generate systemd --force")),
+                folder.path(),
+                &run(client, folder.path(), &format!("{import} --generate systemd --force")),
             );
         }
     }
@@ -91,12 +93,12 @@ fn every_command_on_the_migration_page_works_for_every_client() {
 fn a_file_that_only_root_can_read_is_imported_from_standard_input() {
     let page = page();
     let command = commands(&page).into_iter().find(|line| line.starts_with("sudo cat /etc/ddclient.conf | "));
-    let folder = folder("guide-root");
-    fs::copy(samples().join("ddclient.conf"), folder.join("ddclient.conf")).expect("a copy");
+    let folder = Folder::new();
+    fs::copy(samples().join("ddclient.conf"), folder.path().join("ddclient.conf")).expect("a copy");
     let command = command.expect("the page shows it").replace("sudo cat /etc/", "cat ");
-    let printed = run("ddclient", &folder, &command);
+    let printed = run("ddclient", folder.path(), &command);
     assert!(printed.starts_with("wrote dynflare.toml\n"), "{printed}");
-    run("ddclient", &folder, "dynflare check --config dynflare.toml");
+    run("ddclient", folder.path(), "dynflare check --config dynflare.toml");
 }
 
 #[cfg(unix)]
@@ -104,9 +106,9 @@ fn a_file_that_only_root_can_read_is_imported_from_standard_input() {
 fn the_import_names_the_command_of_the_page_that_starts_the_service() {
     let command = "dynflare service install --config dynflare.toml";
     assert!(commands(&page()).contains(&format!("sudo {command}").as_str()));
-    let folder = folder("guide-service");
-    fs::copy(samples().join("oznu.yml"), folder.join("oznu.yml")).expect("a copy");
-    let output = super::run(&folder, &["import", "oznu.yml", "--output", "dynflare.toml"]);
+    let folder = Folder::new();
+    fs::copy(samples().join("oznu.yml"), folder.path().join("oznu.yml")).expect("a copy");
+    let output = super::run(folder.path(), &["import", "oznu.yml", "--output", "dynflare.toml"]);
     assert!(text(&output.stderr).ends_with(&format!("{command}`\n")), "{output:?}");
 }
 

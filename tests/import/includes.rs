@@ -1,16 +1,16 @@
 //! The files that `inadyn.conf` includes are read, by `import` and with `--config`.
 
-use super::{folder, private, run, text};
+use super::{private, run, text};
+use dynflare_testkit::folder::Folder;
 use std::fs;
-use std::path::PathBuf;
 
 /// Creates a folder with these files, and an `inadyn.conf` that includes `path`.
-fn including(name: &str, path: &str, files: &[(&str, &str)]) -> PathBuf {
-    let folder = folder(name);
+fn including(path: &str, files: &[(&str, &str)]) -> Folder {
+    let folder = Folder::new();
     let main = format!("provider noip.com {{\n  include(\"{path}\")\n  hostname = home.example.org\n}}\n");
     for (name, contents) in [&[("inadyn.conf", main.as_str())], files].concat() {
-        fs::write(folder.join(name), contents).expect("a file");
-        private(&folder.join(name));
+        fs::write(folder.path().join(name), contents).expect("a file");
+        private(&folder.path().join(name));
     }
     folder
 }
@@ -18,27 +18,27 @@ fn including(name: &str, path: &str, files: &[(&str, &str)]) -> PathBuf {
 #[test]
 fn included_settings_are_imported_with_their_places() {
     let files = [("login", "username = me\ninclude(\"secret\")\n"), ("secret", "\npassword = made\n")];
-    let folder = including("include", "login", &files);
+    let folder = including("login", &files);
 
-    let output = run(&folder, &["import", "inadyn.conf"]);
+    let output = run(folder.path(), &["import", "inadyn.conf"]);
     assert!(output.status.success() && text(&output.stdout).contains("username = \"me\""), "{output:?}");
     assert!(text(&output.stderr).contains("noip-password: the value at secret:2"), "{output:?}");
 
-    let output = run(&folder, &["check", "--config", "inadyn.conf"]);
+    let output = run(folder.path(), &["check", "--config", "inadyn.conf"]);
     assert!(output.status.success(), "{output:?}");
 }
 
 #[test]
 fn a_file_that_is_elsewhere_is_asked_for_and_can_be_passed() {
     for path in ["/nonexistent/login", "~/login"] {
-        let folder = including("include-copy", path, &[("login", "username = me\npassword = made\n")]);
+        let folder = including(path, &[("login", "username = me\npassword = made\n")]);
 
-        let output = run(&folder, &["import", "inadyn.conf"]);
+        let output = run(folder.path(), &["import", "inadyn.conf"]);
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         assert!(text(&output.stderr).contains("to `dynflare import` as well"), "{output:?}");
 
         for [first, second] in [["inadyn.conf", "login"], ["login", "inadyn.conf"]] {
-            let output = run(&folder, &["import", first, second, "--include-secrets"]);
+            let output = run(folder.path(), &["import", first, second, "--include-secrets"]);
             assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
             assert!(text(&output.stdout).contains("password = \"made\""), "{output:?}");
         }
@@ -47,8 +47,8 @@ fn a_file_that_is_elsewhere_is_asked_for_and_can_be_passed() {
 
 #[test]
 fn a_file_must_not_include_itself() {
-    let folder = including("include-loop", "a", &[("a", "include(\"b\")"), ("b", "\ninclude(\"a\")")]);
-    let output = run(&folder, &["import", "inadyn.conf"]);
+    let folder = including("a", &[("a", "include(\"b\")"), ("b", "\ninclude(\"a\")")]);
+    let output = run(folder.path(), &["import", "inadyn.conf"]);
     assert_eq!(output.status.code(), Some(2));
     assert!(
         text(&output.stderr).contains("b`, line 2: with this `include`, a file includes itself"),
@@ -60,14 +60,14 @@ fn a_file_must_not_include_itself() {
 fn files_that_are_included_many_times_count_towards_the_limit() {
     let large = format!("# {}\n", "x".repeat(1 << 20));
     let many = "include(\"large\")\n".repeat(20);
-    let folder = including("include-limit", "many", &[("many", &many), ("large", &large)]);
-    let output = run(&folder, &["import", "inadyn.conf"]);
+    let folder = including("many", &[("many", &many), ("large", &large)]);
+    let output = run(folder.path(), &["import", "inadyn.conf"]);
     assert!(text(&output.stderr).contains("more than 16 MiB of other files"), "{output:?}");
 }
 
 #[test]
 fn a_missing_file_causes_the_same_warning_as_a_provider_that_is_not_imported() {
-    let folder = folder("include-missing");
+    let folder = Folder::new();
     let section = "provider duckdns.org {\nusername = made\nhostname = a.duckdns.org\n}\n";
     for (start, has_warning) in [
         ("include(\"/nonexistent/file\")", true),
@@ -75,8 +75,8 @@ fn a_missing_file_causes_the_same_warning_as_a_provider_that_is_not_imported() {
         ("provider unknown.example {\nhostname = a.example.org\n}", true),
         ("fake-address = true", false),
     ] {
-        fs::write(folder.join("inadyn.conf"), format!("{start}\n{section}")).expect("a file");
-        let output = run(&folder, &["import", "inadyn.conf", "--output", "dynflare.toml", "--force"]);
+        fs::write(folder.path().join("inadyn.conf"), format!("{start}\n{section}")).expect("a file");
+        let output = run(folder.path(), &["import", "inadyn.conf", "--output", "dynflare.toml", "--force"]);
         assert!(output.status.success(), "{output:?}");
         assert_eq!(
             text(&output.stderr).contains("warning: records may be missing"),
@@ -88,9 +88,9 @@ fn a_missing_file_causes_the_same_warning_as_a_provider_that_is_not_imported() {
 
 #[test]
 fn a_missing_file_with_all_sections_is_named() {
-    let folder = folder("include-all");
-    fs::write(folder.join("inadyn.conf"), "include(\"/nonexistent/file\")\n").expect("a file");
-    let output = run(&folder, &["import", "inadyn.conf", "--from", "inadyn"]);
+    let folder = Folder::new();
+    fs::write(folder.path().join("inadyn.conf"), "include(\"/nonexistent/file\")\n").expect("a file");
+    let output = run(folder.path(), &["import", "inadyn.conf", "--from", "inadyn"]);
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     assert!(text(&output.stderr).contains("cannot read `/nonexistent/file`"), "{output:?}");
 }

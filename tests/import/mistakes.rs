@@ -1,11 +1,12 @@
 //! The exact error messages for files that cannot be imported.
 
-use super::{dynflare, folder, run, text};
+use super::{dynflare, run, text};
+use dynflare_testkit::folder::Folder;
 use std::fs;
 
 #[test]
 fn names_the_file_and_line_of_an_import_error() {
-    let folder = folder("mistakes");
+    let folder = Folder::new();
     let binary: &[u8] = b"\x7fELF\x02\x01\x01\x00";
     let cases: [(&str, &[u8], &str); 6] = [
         (
@@ -39,28 +40,28 @@ fn names_the_file_and_line_of_an_import_error() {
         ),
     ];
     for (name, octets, expected) in cases {
-        fs::write(folder.join(name), octets).expect("a file");
-        let output = run(&folder, &["import", name]);
+        fs::write(folder.path().join(name), octets).expect("a file");
+        let output = run(folder.path(), &["import", name]);
         assert_eq!((text(&output.stderr).as_str(), output.status.code()), (expected, Some(2)), "{name}");
         assert!(output.stdout.is_empty(), "{name}");
     }
-    let huge = fs::File::create(folder.join("huge.conf")).expect("a file");
+    let huge = fs::File::create(folder.path().join("huge.conf")).expect("a file");
     huge.set_len(1 << 30).expect("a sparse file");
-    let output = run(&folder, &["import", "huge.conf"]);
+    let output = run(folder.path(), &["import", "huge.conf"]);
     assert_eq!(text(&output.stderr), "error: cannot import `huge.conf`: it is larger than 4 MiB\n");
-    let output = run(&folder, &["import", "nowhere.conf"]);
+    let output = run(folder.path(), &["import", "nowhere.conf"]);
     assert_eq!(text(&output.stderr), "error: cannot read `nowhere.conf`: no such file or directory\n");
-    let output = run(&folder, &["import", "."]);
+    let output = run(folder.path(), &["import", "."]);
     assert_eq!(text(&output.stderr), "error: cannot read `.`: it is a directory\n");
 }
 
 #[test]
 fn a_name_needs_its_provider_if_there_are_credentials_of_several() {
-    let folder = folder("several-providers");
+    let folder = Folder::new();
     let import = |records: &str| {
         let variables = format!("RECORDS={records}\nCLOUDFLARE_API_TOKEN=made\nDUCKDNS_TOKEN=made\n");
-        fs::write(folder.join("own.env"), variables).expect("a file");
-        let output = run(&folder, &["import", "own.env"]);
+        fs::write(folder.path().join("own.env"), variables).expect("a file");
+        let output = run(folder.path(), &["import", "own.env"]);
         (output.status.code(), text(&output.stdout), text(&output.stderr))
     };
     let (code, _, report) = import("home.example.org");
@@ -74,9 +75,9 @@ fn a_name_needs_its_provider_if_there_are_credentials_of_several() {
 
 #[test]
 fn prints_errors_as_json_if_requested() {
-    let folder = folder("json");
-    fs::write(folder.join("empty.conf"), "").expect("a file");
-    let output = run(&folder, &["import", "empty.conf", "--json"]);
+    let folder = Folder::new();
+    fs::write(folder.path().join("empty.conf"), "").expect("a file");
+    let output = run(folder.path(), &["import", "empty.conf", "--json"]);
     let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
     assert_eq!(result["mistakes"][0]["message"], "cannot import `empty.conf`: it is empty");
     assert_eq!((result["exit"].as_i64(), output.status.code()), (Some(2), Some(2)));
@@ -84,8 +85,8 @@ fn prints_errors_as_json_if_requested() {
 
 #[test]
 fn suggests_a_correction_for_a_misspelled_client() {
-    let folder = folder("slip");
-    let output = run(&folder, &["import", "--from", "ddclinet", "x"]);
+    let folder = Folder::new();
+    let output = run(folder.path(), &["import", "--from", "ddclinet", "x"]);
     let warnings = text(&output.stderr);
     assert!(warnings.starts_with("error: invalid value 'ddclinet' for '--from <CLIENT>'"), "{warnings}");
     assert!(warnings.contains("tip: a similar value exists: 'ddclient'"), "{warnings}");
@@ -94,10 +95,13 @@ fn suggests_a_correction_for_a_misspelled_client() {
 
 #[test]
 fn a_file_without_any_usable_record_is_an_error() {
-    let folder = folder("nothing");
-    fs::write(folder.join("a.conf"), "protocol=googledomains, login=me, password=x home.example.org\n")
-        .expect("a file");
-    let output = dynflare(&folder).args(["import", "a.conf"]).output().expect("the program starts");
+    let folder = Folder::new();
+    fs::write(
+        folder.path().join("a.conf"),
+        "protocol=googledomains, login=me, password=x home.example.org\n",
+    )
+    .expect("a file");
+    let output = dynflare(folder.path()).args(["import", "a.conf"]).output().expect("the program starts");
     assert_eq!(output.status.code(), Some(1));
     assert!(text(&output.stdout).contains("records = [] # no record could be imported"));
     let warnings = text(&output.stderr);
@@ -110,7 +114,7 @@ fn a_file_without_any_usable_record_is_an_error() {
 
 #[test]
 fn names_the_settings_file_of_a_container_unless_it_is_imported_as_well() {
-    let folder = folder("volumes");
+    let folder = Folder::new();
     let images = [
         ("ddclient", "lscr.io/linuxserver/ddclient:latest", "ddclient.conf"),
         ("inadyn", "troglobit/inadyn", "inadyn.conf"),
@@ -122,31 +126,31 @@ fn names_the_settings_file_of_a_container_unless_it_is_imported_as_well() {
     };
     for (client, image, file) in images {
         let compose = format!("services:\n  ddns:\n    image: {image}\n    volumes: [./config:/config]\n");
-        fs::write(folder.join("compose.yml"), compose).expect("a file");
-        let output = run(&folder, &["import", "compose.yml"]);
+        fs::write(folder.path().join("compose.yml"), compose).expect("a file");
+        let output = run(folder.path(), &["import", "compose.yml"]);
         assert_eq!(output.status.code(), Some(1), "{client}");
         assert!(text(&output.stderr).contains(&message(client, file)), "{}", text(&output.stderr));
     }
     let compose = "services:\n  ddns:\n    image: linuxserver/ddclient\n";
-    fs::write(folder.join("compose.yml"), compose).expect("a file");
+    fs::write(folder.path().join("compose.yml"), compose).expect("a file");
     fs::write(
-        folder.join("ddclient.conf"),
+        folder.path().join("ddclient.conf"),
         "use=web\nprotocol=noip, login=me, password=x home.example.org\n",
     )
     .expect("a file");
-    let output = run(&folder, &["import", "compose.yml", "ddclient.conf"]);
+    let output = run(folder.path(), &["import", "compose.yml", "ddclient.conf"]);
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
     assert!(!text(&output.stderr).contains("import that file"), "{}", text(&output.stderr));
 }
 
 #[test]
 fn a_device_with_an_invalid_host_id_does_not_get_the_address_of_this_machine() {
-    let folder = folder("host-id");
+    let folder = Folder::new();
     let variables =
         "CLOUDFLARE_API_TOKEN=x\nDOMAINS=nas.example.org{hostid6=attic},tv.example.org{hostid6=::5}\n";
     for (prefix, expected) in [("", 2), ("IP6_DEFAULT_PREFIX_LEN=128\n", 1)] {
-        fs::write(folder.join("ddns.env"), format!("{variables}{prefix}")).expect("a file");
-        let output = run(&folder, &["import", "ddns.env"]);
+        fs::write(folder.path().join("ddns.env"), format!("{variables}{prefix}")).expect("a file");
+        let output = run(folder.path(), &["import", "ddns.env"]);
         let configuration = text(&output.stdout);
         assert!(configuration.contains("\"cloudflare:auto:A:nas.example.org\""), "{configuration}");
         assert!(!configuration.contains("AAAA:nas"), "{configuration}");

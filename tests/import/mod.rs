@@ -12,6 +12,7 @@ mod peers;
 mod remarks;
 mod results;
 
+use dynflare_testkit::folder::Folder;
 use std::ffi::OsStr;
 use std::fs;
 use std::io::Write;
@@ -32,14 +33,6 @@ fn names() -> Vec<String> {
     });
     names.sort();
     names
-}
-
-/// Creates an empty directory for a test.
-fn folder(name: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("import").join(name);
-    let _gone = fs::remove_dir_all(&folder);
-    fs::create_dir_all(&folder).expect("a folder in the target folder");
-    folder
 }
 
 /// The program with only those environment variables that the samples refer to.
@@ -94,7 +87,8 @@ fn every_sample_has_the_expected_configuration_and_report() {
     let write = std::env::var_os("DYNFLARE_WRITE_SAMPLES").is_some();
     let names = names();
     assert!(names.len() >= 18, "{names:?}");
-    let report_file = folder("reports").join("report.txt");
+    let folder = Folder::new();
+    let report_file = folder.path().join("report.txt");
     for name in names {
         let mut arguments = vec!["import", &name, "--report", report_file.to_str().expect("a UTF-8 path")];
         arguments.extend(further(&name));
@@ -122,10 +116,10 @@ fn every_sample_has_the_expected_configuration_and_report() {
 fn the_import_of_every_sample_reports_the_same_errors_as_check() {
     let mut incomplete = Vec::new();
     for name in names() {
-        let folder = folder(&format!("same-errors-{name}"));
-        fs::copy(samples().join(&name), folder.join(&name)).expect("a copy");
+        let folder = Folder::new();
+        fs::copy(samples().join(&name), folder.path().join(&name)).expect("a copy");
         let without_variables = |arguments: &[&str]| {
-            let output = dynflare(&folder).env_clear().args(arguments).arg("--json").output();
+            let output = dynflare(folder.path()).env_clear().args(arguments).arg("--json").output();
             let output = output.expect("the program starts");
             let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
             (output.status.code(), result)
@@ -151,15 +145,15 @@ const TSIG_KEY: &str = "key \"ddclient\" {\n\talgorithm hmac-sha256;\n\tsecret \
 #[test]
 fn check_accepts_the_configuration_of_every_sample() {
     for name in names() {
-        let folder = folder(&name);
-        fs::copy(samples().join(&name), folder.join(&name)).expect("a copy");
+        let folder = Folder::new();
+        fs::copy(samples().join(&name), folder.path().join(&name)).expect("a copy");
         let mut arguments = vec!["import", &name, "--output", "dynflare.toml", "--json"];
         arguments.extend(further(&name));
-        let output = run(&folder, &arguments);
+        let output = run(folder.path(), &arguments);
         assert_eq!(output.status.code(), Some(expected_exit_code(&name)), "{name}: {}", text(&output.stderr));
         let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
         for secret in result["secrets"].as_array().expect("a list") {
-            let file = folder.join("dynflare.secrets").join(secret["file"].as_str().expect("a name"));
+            let file = folder.path().join("dynflare.secrets").join(secret["file"].as_str().expect("a name"));
             if secret["there"] == true {
                 assert!(mode_is_private(&file), "{}", file.display());
             } else {
@@ -170,21 +164,21 @@ fn check_accepts_the_configuration_of_every_sample() {
                 private(&file);
             }
         }
-        assert!(mode_is_private(&folder.join("dynflare.toml")));
+        assert!(mode_is_private(&folder.path().join("dynflare.toml")));
         // Creates the secret files of the other client as well.
-        let written = fs::read_to_string(folder.join("dynflare.toml")).expect("the configuration");
-        let secret = folder.join("secret");
+        let written = fs::read_to_string(folder.path().join("dynflare.toml")).expect("the configuration");
+        let secret = folder.path().join("secret");
         fs::write(&secret, "from-a-file").expect("a file");
         private(&secret);
-        let key = folder.join("tsig.key");
+        let key = folder.path().join("tsig.key");
         fs::write(&key, TSIG_KEY).expect("a file");
         private(&key);
         let here = written
             .replace("file:/etc/ddclient/tsig.key", &format!("file:{}", key.display()))
             .replace("file:/run/secrets/cloudflare_token", &format!("file:{}", secret.display()))
             .replace("file:/run/secrets/cloudflare", &format!("file:{}", secret.display()));
-        fs::write(folder.join("dynflare.toml"), here).expect("a file");
-        let checked = run(&folder, &["check", "--config", "dynflare.toml"]);
+        fs::write(folder.path().join("dynflare.toml"), here).expect("a file");
+        let checked = run(folder.path(), &["check", "--config", "dynflare.toml"]);
         let output_text = format!("{}{}", text(&checked.stdout), text(&checked.stderr));
         assert_eq!(checked.status.code(), Some(0), "{name}: {output_text}\n{written}");
         assert!(output_text.starts_with("the configuration is valid"), "{name}: {output_text}");
@@ -213,21 +207,30 @@ fn private(_: &Path) {}
 
 #[test]
 fn writes_a_secret_only_to_its_file() {
-    let folder = folder("secrets");
-    fs::write(folder.join("ddclient.conf"), "protocol=noip, login=me, password=hushhush home.example.org\n")
-        .expect("a file");
-    let printed = run(&folder, &["import", "ddclient.conf"]);
+    let folder = Folder::new();
+    fs::write(
+        folder.path().join("ddclient.conf"),
+        "protocol=noip, login=me, password=hushhush home.example.org\n",
+    )
+    .expect("a file");
+    let printed = run(folder.path(), &["import", "ddclient.conf"]);
     assert!(!text(&printed.stdout).contains("hushhush") && !text(&printed.stderr).contains("hushhush"));
-    let json = run(&folder, &["import", "ddclient.conf", "--json"]);
+    let json = run(folder.path(), &["import", "ddclient.conf", "--json"]);
     assert!(!text(&json.stdout).contains("hushhush"));
-    let whole = run(&folder, &["import", "ddclient.conf", "--include-secrets"]);
+    let whole = run(folder.path(), &["import", "ddclient.conf", "--include-secrets"]);
     assert!(text(&whole.stdout).contains("password = \"hushhush\""), "{}", text(&whole.stdout));
-    let output =
-        run(&folder, &["import", "ddclient.conf", "--output", "dynflare.toml", "--report", "report.txt"]);
-    let written = fs::read_to_string(folder.join("dynflare.secrets/noip-password")).expect("the secret");
+    let output = run(
+        folder.path(),
+        &["import", "ddclient.conf", "--output", "dynflare.toml", "--report", "report.txt"],
+    );
+    let written =
+        fs::read_to_string(folder.path().join("dynflare.secrets/noip-password")).expect("the secret");
     assert_eq!(written, "hushhush\n");
     for file in ["dynflare.toml", "report.txt"] {
-        assert!(!fs::read_to_string(folder.join(file)).expect("a file").contains("hushhush"), "{file}");
+        assert!(
+            !fs::read_to_string(folder.path().join(file)).expect("a file").contains("hushhush"),
+            "{file}"
+        );
     }
     assert_eq!(text(&output.stdout), "wrote dynflare.toml\nwrote dynflare.secrets/noip-password\n");
     assert!(!text(&output.stderr).contains("hushhush"), "{}", text(&output.stderr));
@@ -235,57 +238,69 @@ fn writes_a_secret_only_to_its_file() {
 
 #[test]
 fn does_not_overwrite_files_without_force() {
-    let folder = folder("force");
-    fs::write(folder.join("ddclient.conf"), "protocol=noip, login=me, password=one home.example.org\n")
-        .expect("a file");
+    let folder = Folder::new();
+    fs::write(
+        folder.path().join("ddclient.conf"),
+        "protocol=noip, login=me, password=one home.example.org\n",
+    )
+    .expect("a file");
     let arguments = ["import", "ddclient.conf", "--output", "dynflare.toml"];
-    assert_eq!(run(&folder, &arguments).status.code(), Some(0));
-    let again = run(&folder, &arguments);
+    assert_eq!(run(folder.path(), &arguments).status.code(), Some(0));
+    let again = run(folder.path(), &arguments);
     assert_eq!(again.status.code(), Some(2));
     assert_eq!(
         text(&again.stderr),
         "error: `dynflare.toml` already exists; nothing was written\n  hint: use `--force` to overwrite it\n"
     );
     // An existing secret file also prevents the import.
-    fs::remove_file(folder.join("dynflare.toml")).expect("a file");
-    let again = run(&folder, &arguments);
+    fs::remove_file(folder.path().join("dynflare.toml")).expect("a file");
+    let again = run(folder.path(), &arguments);
     assert_eq!(
         text(&again.stderr),
         "error: `dynflare.secrets/noip-password` already exists; nothing was written\n  hint: use `--force` to overwrite it\n"
     );
-    assert!(!folder.join("dynflare.toml").exists());
-    fs::write(folder.join("ddclient.conf"), "protocol=noip, login=me, password=two home.example.org\n")
-        .expect("a file");
-    let forced = run(&folder, &["import", "ddclient.conf", "--output", "dynflare.toml", "--force"]);
+    assert!(!folder.path().join("dynflare.toml").exists());
+    fs::write(
+        folder.path().join("ddclient.conf"),
+        "protocol=noip, login=me, password=two home.example.org\n",
+    )
+    .expect("a file");
+    let forced = run(folder.path(), &["import", "ddclient.conf", "--output", "dynflare.toml", "--force"]);
     assert_eq!(forced.status.code(), Some(0), "{}", text(&forced.stderr));
-    let secret = folder.join("dynflare.secrets/noip-password");
+    let secret = folder.path().join("dynflare.secrets/noip-password");
     assert_eq!(fs::read_to_string(&secret).expect("the secret"), "two\n");
     assert!(mode_is_private(&secret));
-    let left: Vec<_> =
-        fs::read_dir(&folder).expect("a folder").map(|entry| entry.expect("an entry").file_name()).collect();
+    let left: Vec<_> = fs::read_dir(folder.path())
+        .expect("a folder")
+        .map(|entry| entry.expect("an entry").file_name())
+        .collect();
     assert_eq!(left.len(), 3, "no temporary file is left: {left:?}");
 }
 
 #[test]
 fn creates_the_directory_for_secrets_that_the_user_must_add() {
-    let folder = folder("absent");
+    let folder = Folder::new();
     fs::write(
-        folder.join("inadyn.conf"),
+        folder.path().join("inadyn.conf"),
         "provider freedns\n{\n  username = me\n  password = hushhush\n  hostname = some.mooo.com\n}\n",
     )
     .expect("a file");
-    let output = run(&folder, &["import", "inadyn.conf", "--output", "dynflare.toml"]);
+    let output = run(folder.path(), &["import", "inadyn.conf", "--output", "dynflare.toml"]);
     assert_eq!(output.status.code(), Some(1), "{}", text(&output.stderr));
     assert_eq!(text(&output.stdout), "wrote dynflare.toml\n");
     assert!(text(&output.stderr).contains("  dynflare.secrets/freedns-token: "), "{}", text(&output.stderr));
-    fs::write(folder.join("dynflare.secrets/freedns-token"), "filled-in").expect("the folder is there");
+    fs::write(folder.path().join("dynflare.secrets/freedns-token"), "filled-in")
+        .expect("the folder is there");
 }
 
 #[test]
 fn generates_a_systemd_configuration_with_credentials() {
-    let folder = folder("service");
-    fs::write(folder.join("ddclient.conf"), "protocol=noip, login=me, password=hushhush home.example.org\n")
-        .expect("a file");
+    let folder = Folder::new();
+    fs::write(
+        folder.path().join("ddclient.conf"),
+        "protocol=noip, login=me, password=hushhush home.example.org\n",
+    )
+    .expect("a file");
     let arguments = [
         "import",
         "ddclient.conf",
@@ -296,13 +311,13 @@ fn generates_a_systemd_configuration_with_credentials() {
         "--include-secrets",
     ];
     assert_eq!(
-        run(&folder, &arguments).status.code(),
+        run(folder.path(), &arguments).status.code(),
         Some(2),
         "`--include-secrets` and credentials exclude each other"
     );
-    let output = run(&folder, &arguments[..6]);
+    let output = run(folder.path(), &arguments[..6]);
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
-    let original = folder.join("dynflare.toml");
+    let original = folder.path().join("dynflare.toml");
     let expected = "wrote dynflare.toml\nwrote dynflare.secrets/noip-password\n\
                     wrote dynflare.systemd/dynflare.toml\n\
                     wrote dynflare.systemd/dynflare.service\nwrote dynflare.systemd/dynflare.socket\n\n\
@@ -318,19 +333,20 @@ fn generates_a_systemd_configuration_with_credentials() {
     let printed = text(&output.stdout);
     let lines = printed.split_inclusive('\n').filter(|line| !line.ends_with(" /usr/local/bin/dynflare\n"));
     assert_eq!(lines.collect::<String>(), format!("{expected}{}.\n", original.display()));
-    let read = |name: &str| fs::read_to_string(folder.join("dynflare.systemd").join(name)).expect("a file");
+    let read =
+        |name: &str| fs::read_to_string(folder.path().join("dynflare.systemd").join(name)).expect("a file");
     assert!(read("dynflare.toml").contains("\npassword = \"file:noip-password\"\n"));
 }
 
 #[test]
 fn imports_standard_input_and_several_files_into_one_configuration() {
-    let folder = folder("several");
+    let folder = Folder::new();
     fs::write(
-        folder.join("config.json"),
+        folder.path().join("config.json"),
         r#"{"settings": [{"provider": "duckdns", "domain": "a.duckdns.org", "token": "t"}]}"#,
     )
     .expect("a file");
-    let mut command = dynflare(&folder);
+    let mut command = dynflare(folder.path());
     command
         .args(["import", "config.json", "-"])
         .stdin(Stdio::piped())

@@ -1,6 +1,7 @@
 //! Checks that the other clients accept their sample files. They run without a network, so nothing is sent.
 
-use super::{folder, samples, text};
+use super::{samples, text};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use std::fs;
 use std::path::Path;
@@ -28,12 +29,12 @@ fn inadyn_accepts_its_sample() {
 
 #[test]
 fn ddclient_accepts_its_sample_except_for_the_intentional_mistake() {
-    let folder = folder("ddclient");
-    let file = folder.join("ddclient.conf");
+    let folder = Folder::new();
+    let file = folder.path().join("ddclient.conf");
     fs::copy(samples().join("ddclient.conf"), &file).expect("a copy");
     #[cfg(unix)]
     super::private(&file);
-    let (file, cache) = (file.to_str().expect("UTF-8"), folder.join("cache"));
+    let (file, cache) = (file.to_str().expect("UTF-8"), folder.path().join("cache"));
     let arguments =
         ["-daemon=0", "-noexec", "-verbose", "-file", file, "-cache", cache.to_str().expect("UTF-8")];
     let Some(output) = without_network("/usr/bin/ddclient", &arguments) else {
@@ -63,15 +64,15 @@ fn names_in_requests(debug_output: &str) -> Vec<String> {
 
 #[test]
 fn the_imported_names_are_those_that_ddclient_updates() {
-    let folder = folder("ddclient-names");
-    let file = folder.join("ddclient.conf");
+    let folder = Folder::new();
+    let file = folder.path().join("ddclient.conf");
     let settings = "use=ip, ip=192.0.2.1\nzone=example.com, wildcard=yes, login=me, password=made\n\
                 protocol=easydns\na.example.org\nprotocol=noip, host=b.example.org c.example.org\n\
                 protocol=dyndns2, server=dyn.dns.he.net d.example.org\n";
     fs::write(&file, settings).expect("a file");
     #[cfg(unix)]
     super::private(&file);
-    let (path, cache) = (file.to_str().expect("UTF-8"), folder.join("cache"));
+    let (path, cache) = (file.to_str().expect("UTF-8"), folder.path().join("cache"));
     let arguments = [
         "-daemon=0",
         "-noexec",
@@ -85,7 +86,7 @@ fn the_imported_names_are_those_that_ddclient_updates() {
     let Some(output) = without_network("/usr/bin/ddclient", &arguments) else {
         return;
     };
-    let imported = text_of_import(&folder);
+    let imported = text_of_import(folder.path());
     let record = |line: &str| {
         let text = line.trim().strip_prefix('"')?.split('"').next()?;
         text.rsplit(':').next().map(str::to_owned)

@@ -1,7 +1,8 @@
 //! Remarks about what Dynflare lacks become false when it gets a new setting, command or provider.
 
-use super::{folder, run, samples, text};
+use super::{run, samples, text};
 use dynflare_config::{KEYS, OPTIONS};
+use dynflare_testkit::folder::Folder;
 use std::fs;
 use std::path::Path;
 
@@ -68,7 +69,8 @@ fn no_remark_denies_a_setting_or_command_that_exists() {
         );
     }
 
-    let help = text(&run(&folder("commands"), &["--help"]).stdout);
+    let folder = Folder::new();
+    let help = text(&run(folder.path(), &["--help"]).stdout);
     let commands = help.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     let names = KEYS.iter().map(|key| key.name).chain(OPTIONS.iter().map(|option| option.key));
     let words: Vec<&str> = names.chain(commands).flat_map(|name| name.split('_')).collect();

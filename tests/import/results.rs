@@ -1,6 +1,7 @@
 //! An import either writes a valid configuration, or no file.
 
-use super::{folder, run, text};
+use super::{run, text};
+use dynflare_testkit::folder::Folder;
 use std::fs;
 use std::path::Path;
 use std::process::Output;
@@ -42,10 +43,10 @@ fn ordinary_files_work_after_an_import_and_as_they_are() {
             1,
         ),
     ] {
-        let folder = folder("ordinary");
-        assert!(import(&folder, &contents, &[]).status.success(), "{contents}");
+        let folder = Folder::new();
+        assert!(import(folder.path(), &contents, &[]).status.success(), "{contents}");
         for file in ["dynflare.toml", "input"] {
-            let output = run(&folder, &["check", "--config", file]);
+            let output = run(folder.path(), &["check", "--config", file]);
             let expected = format!("the configuration is valid: {records} record");
             assert!(text(&output.stdout).starts_with(&expected), "{contents}\n{output:?}");
         }
@@ -61,53 +62,55 @@ fn a_failed_import_leaves_no_file() {
         (format!("{variables}HEALTHCHECKS=made\n"), "report.txt", 1),
         (DDCLIENT.to_owned(), "input/report.txt", 2),
     ] {
-        let folder = folder("failed");
-        let output = import(&folder, &contents, &["--report", report]);
+        let folder = Folder::new();
+        let output = import(folder.path(), &contents, &["--report", report]);
         assert_eq!(output.status.code(), Some(code), "{contents}\n{output:?}");
         assert!(output.stdout.is_empty() && !text(&output.stderr).contains("made"), "{output:?}");
-        assert_eq!(fs::read_dir(&folder).expect("a folder").count(), 1, "{contents}");
+        assert_eq!(fs::read_dir(folder.path()).expect("a folder").count(), 1, "{contents}");
     }
 }
 
 #[test]
 fn a_failed_import_keeps_an_existing_configuration() {
-    let folder = folder("kept");
-    fs::write(folder.join("dynflare.toml"), "earlier").expect("a file");
-    let output = import(&folder, "protocol=unknown\nhome.example.org\n", &["--force"]);
+    let folder = Folder::new();
+    fs::write(folder.path().join("dynflare.toml"), "earlier").expect("a file");
+    let output = import(folder.path(), "protocol=unknown\nhome.example.org\n", &["--force"]);
     assert!(
         output.status.code() == Some(2) && text(&output.stderr).contains("was not replaced"),
         "{output:?}"
     );
-    assert_eq!(fs::read_to_string(folder.join("dynflare.toml")).expect("the file"), "earlier");
+    assert_eq!(fs::read_to_string(folder.path().join("dynflare.toml")).expect("the file"), "earlier");
 }
 
 #[test]
 fn remarks_that_need_no_action_are_only_counted_without_a_report() {
-    let (folder, contents) = (folder("counted"), format!("syslog=yes\npid=/run/ddclient.pid\n{DDCLIENT}"));
-    let printed = text(&import(&folder, &contents, &[]).stderr);
+    let folder = Folder::new();
+    let contents = format!("syslog=yes\npid=/run/ddclient.pid\n{DDCLIENT}");
+    let printed = text(&import(folder.path(), &contents, &[]).stderr);
     assert!(printed.contains("Not needed: 2 settings;") && !printed.contains("`pid`"), "{printed}");
 
-    let printed = text(&import(&folder, &contents, &["--force", "--report", "report.txt"]).stderr);
-    let report = fs::read_to_string(folder.join("report.txt")).expect("the report");
+    let printed = text(&import(folder.path(), &contents, &["--force", "--report", "report.txt"]).stderr);
+    let report = fs::read_to_string(folder.path().join("report.txt")).expect("the report");
     assert!(printed.contains("`pid`") && report.contains("`pid`"), "{printed}{report}");
 }
 
 #[test]
 fn the_service_is_not_recommended_while_an_action_is_required() {
     let contents = "provider freedns {\nusername = a\npassword = made\nhostname = a.example.org\n}\n";
-    let printed = text(&import(&folder("action"), contents, &[]).stderr);
+    let folder = Folder::new();
+    let printed = text(&import(folder.path(), contents, &[]).stderr);
     assert!(printed.contains("`dynflare plan --config") && !printed.contains("service install"), "{printed}");
 }
 
 #[test]
 fn a_file_of_inadyn_1_is_named_as_such() {
-    let folder = folder("inadyn-1");
+    let folder = Folder::new();
     for contents in
         ["system default@no-ip.com\npassword made\n", "--username a --password made --alias a.example.org\n"]
     {
         let (detected, named) =
-            (import(&folder, contents, &[]), import(&folder, contents, &["--from", "inadyn"]));
-        for output in [detected, named, run(&folder, &["check", "--config", "input"])] {
+            (import(folder.path(), contents, &[]), import(folder.path(), contents, &["--from", "inadyn"]));
+        for output in [detected, named, run(folder.path(), &["check", "--config", "input"])] {
             assert!(text(&output.stderr).contains("it has the format of Inadyn 1"), "{output:?}");
         }
     }
@@ -115,7 +118,7 @@ fn a_file_of_inadyn_1_is_named_as_such() {
 
 #[test]
 fn an_excerpt_shows_the_keys_of_its_line_but_no_values() {
-    let folder = folder("excerpt");
+    let folder = Folder::new();
     for (contents, excerpt) in [
         (
             "docker run -e API_KEY=made -e ZONE=example.com -e ZEBRA=made oznu/cloudflare-ddns",
@@ -132,29 +135,35 @@ fn an_excerpt_shows_the_keys_of_its_line_but_no_values() {
         ),
         ("provider duckdns.org {\npassword = \"made\n}", "| password ***"),
     ] {
-        fs::write(folder.join("input"), contents).expect("a file");
-        let printed = text(&run(&folder, &["check", "--config", "input"]).stderr);
+        fs::write(folder.path().join("input"), contents).expect("a file");
+        let printed = text(&run(folder.path(), &["check", "--config", "input"]).stderr);
         assert!(printed.contains(excerpt) && !printed.contains("made"), "{printed}");
     }
 }
 
 #[test]
 fn neither_the_report_nor_the_result_replaces_another_file() {
-    let folder = folder("own-files");
-    fs::write(folder.join("notes"), "my notes").expect("a file");
+    let folder = Folder::new();
+    fs::write(folder.path().join("notes"), "my notes").expect("a file");
     for further in [&["--report", "notes"][..], &["--report", "./input", "--force"]] {
-        assert_eq!(import(&folder, DDCLIENT, further).status.code(), Some(2), "{further:?}");
+        assert_eq!(import(folder.path(), DDCLIENT, further).status.code(), Some(2), "{further:?}");
     }
-    assert_eq!(run(&folder, &["import", "input", "--output", "input", "--force"]).status.code(), Some(2));
+    assert_eq!(
+        run(folder.path(), &["import", "input", "--output", "input", "--force"]).status.code(),
+        Some(2)
+    );
 
-    assert_eq!(fs::read_to_string(folder.join("input")).expect("the input"), DDCLIENT);
-    assert_eq!(fs::read_to_string(folder.join("notes")).expect("the notes"), "my notes");
+    assert_eq!(fs::read_to_string(folder.path().join("input")).expect("the input"), DDCLIENT);
+    assert_eq!(fs::read_to_string(folder.path().join("notes")).expect("the notes"), "my notes");
 }
 
 #[test]
 fn the_report_cannot_be_a_file_of_the_result() {
     for report in ["dynflare.toml", "../same-report/dynflare.toml", "dynflare.secrets/cloudflare-token"] {
-        let folder = folder("same-report");
+        let parent = Folder::new();
+        let folder = parent.path().join("same-report");
+        fs::create_dir(&folder).expect("a folder");
+
         let output = import(&folder, DDCLIENT, &["--report", report, "--force"]);
         assert_eq!(output.status.code(), Some(2), "{output:?}");
         assert!(text(&output.stderr).contains("both `--output` and `--report`"), "{output:?}");
@@ -165,16 +174,20 @@ fn the_report_cannot_be_a_file_of_the_result() {
 #[test]
 fn one_of_several_imports_at_once_writes_all_files() {
     for attempt in 0..5 {
-        let folder = folder("at-once");
-        fs::write(folder.join("input"), DDCLIENT).expect("a file");
+        let folder = Folder::new();
+        fs::write(folder.path().join("input"), DDCLIENT).expect("a file");
         let successes = std::thread::scope(|scope| {
-            let start = || scope.spawn(|| run(&folder, &["import", "input", "--output", "dynflare.toml"]));
+            let start =
+                || scope.spawn(|| run(folder.path(), &["import", "input", "--output", "dynflare.toml"]));
             let outputs = [start(), start(), start()].map(|thread| thread.join().expect("no panic"));
             outputs.iter().filter(|output| output.status.success()).count()
         });
 
         assert_eq!(successes, 1, "attempt {attempt}");
-        assert!(run(&folder, &["check", "--config", "dynflare.toml"]).status.success(), "attempt {attempt}");
+        assert!(
+            run(folder.path(), &["check", "--config", "dynflare.toml"]).status.success(),
+            "attempt {attempt}"
+        );
     }
 }
 
@@ -195,9 +208,9 @@ fn private_addresses_stay_refused_and_secrets_stay_hidden() {
         ),
         (command, "pool = [\"<to be filled in>\"]", 1),
     ] {
-        let folder = folder("guards");
-        fs::write(folder.join("input"), &contents).expect("a file");
-        let output = run(&folder, &["import", "input"]);
+        let folder = Folder::new();
+        fs::write(folder.path().join("input"), &contents).expect("a file");
+        let output = run(folder.path(), &["import", "input"]);
         let shown = text(&output.stdout) + &text(&output.stderr);
         assert_eq!(output.status.code(), Some(code), "{shown}");
         assert!(shown.contains(expected) && !shown.contains("made"), "{shown}");
@@ -227,18 +240,19 @@ fn a_placeholder_fails_the_check_until_it_is_replaced() {
     ] {
         // The source is in `pool` if all records have it, and otherwise in a table.
         for further_host in ["", other_host] {
-            let folder = folder("placeholder");
-            let output = import(&folder, &(DDCLIENT.replace("use=web", source) + further_host), &[]);
+            let folder = Folder::new();
+            let output = import(folder.path(), &(DDCLIENT.replace("use=web", source) + further_host), &[]);
             assert_eq!(output.status.code(), Some(1), "{output:?}");
             assert!(text(&output.stderr).contains("replace `<to be filled in>` with"), "{output:?}");
 
-            let configuration = fs::read_to_string(folder.join("dynflare.toml")).expect("the file is kept");
+            let configuration =
+                fs::read_to_string(folder.path().join("dynflare.toml")).expect("the file is kept");
             assert!(configuration.contains(written) && !configuration.contains("made"), "{configuration}");
-            let check = || run(&folder, &["check", "--config", "dynflare.toml"]).status.code();
+            let check = || run(folder.path(), &["check", "--config", "dynflare.toml"]).status.code();
             assert_eq!(check(), Some(2), "{configuration}");
 
             let completed = configuration.replace("<to be filled in>", replacement);
-            fs::write(folder.join("dynflare.toml"), &completed).expect("a file");
+            fs::write(folder.path().join("dynflare.toml"), &completed).expect("a file");
             assert_eq!(check(), Some(0), "{completed}");
         }
     }
@@ -248,38 +262,38 @@ fn a_placeholder_fails_the_check_until_it_is_replaced() {
 fn a_variable_that_is_not_set_is_named_and_the_file_is_kept() {
     let compose = "services:\n  ddns:\n    image: favonia/cloudflare-ddns\n    environment:\n      \
                    CLOUDFLARE_API_TOKEN: ${OTHER_TOKEN:?required}\n      DOMAINS: home.example.com\n";
-    let folder = folder("unset-variable");
-    for output in [import(&folder, compose, &[]), run(&folder, &["import", "input"])] {
+    let folder = Folder::new();
+    for output in [import(folder.path(), compose, &[]), run(folder.path(), &["import", "input"])] {
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         let printed = text(&output.stderr);
         assert!(printed.contains("the variable `OTHER_TOKEN` is not set"), "{printed}");
         assert!(!printed.contains("service install"), "{printed}");
     }
-    assert!(folder.join("dynflare.toml").is_file());
+    assert!(folder.path().join("dynflare.toml").is_file());
 }
 
 #[cfg(unix)]
 #[test]
 fn the_import_does_not_run_the_command_for_a_secret() {
-    let folder = folder("secret-command");
+    let folder = Folder::new();
     let variables = "RECORDS=cloudflare:example.com:A:home\nCLOUDFLARE_API_TOKEN=cmd:/bin/mkdir started\n";
-    let output = import(&folder, variables, &[]);
-    assert!(output.status.success() && !folder.join("started").exists(), "{output:?}");
+    let output = import(folder.path(), variables, &[]);
+    assert!(output.status.success() && !folder.path().join("started").exists(), "{output:?}");
 
-    run(&folder, &["check", "--config", "dynflare.toml"]);
-    assert!(folder.join("started").exists(), "`check` runs it");
+    run(folder.path(), &["check", "--config", "dynflare.toml"]);
+    assert!(folder.path().join("started").exists(), "`check` runs it");
 }
 
 #[test]
 fn an_existing_file_for_a_missing_secret_is_named() {
-    let folder = folder("earlier-secret");
-    assert!(import(&folder, "protocol=duckdns,password=made a\n", &[]).status.success());
+    let folder = Folder::new();
+    assert!(import(folder.path(), "protocol=duckdns,password=made a\n", &[]).status.success());
 
-    let printed = text(&import(&folder, "protocol=duckdns b\n", &["--force"]).stderr);
+    let printed = text(&import(folder.path(), "protocol=duckdns b\n", &["--force"]).stderr);
     let (_, list) = printed.split_once("already exist and will be used").expect(&printed);
     assert!(list.contains("duckdns-token: ") && !printed.contains("Save these secrets"), "{printed}");
 
-    let output = import(&folder, "protocol=duckdns b\n", &["--force", "--json"]);
+    let output = import(folder.path(), "protocol=duckdns b\n", &["--force", "--json"]);
     let result: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
     assert_eq!(result["secrets"][0]["uses_existing_file"], true);
 }
@@ -287,7 +301,8 @@ fn an_existing_file_for_a_missing_secret_is_named() {
 #[test]
 fn a_secret_of_text_and_a_variable_is_asked_for_as_a_whole() {
     let contents = "[[domains]]\ntype = \"he\"\nhostname = \"example.org\"\npassword = \"made{{END}}\"\nrecords = [\"a\"]\n";
-    let output = import(&folder("partial-secret"), contents, &[]);
+    let folder = Folder::new();
+    let output = import(folder.path(), contents, &[]);
     let printed = text(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{printed}");
     assert!(
@@ -324,15 +339,15 @@ fn a_change_from_http_to_https_needs_action_at_an_unknown_server() {
         (ddclient("ssl=yes, server=192.0.2.1:81"), false),
         (inadyn.to_owned(), true),
     ] {
-        let folder = folder("scheme");
-        let output = import(&folder, &contents, &[]);
+        let folder = Folder::new();
+        let output = import(folder.path(), &contents, &[]);
         let printed = text(&output.stderr);
         assert!(output.status.success() && !printed.contains("made"), "{contents}{printed}");
         for part in ["Action required:", "add `base_url = \"http://192.0.2.1:81\"`", "resolve the remarks"] {
             assert_eq!(printed.contains(part), needs_action, "{contents}{printed}");
         }
         // The server may support HTTPS, so the file can still be used as it is.
-        assert!(run(&folder, &["check", "--config", "input"]).status.success(), "{contents}");
+        assert!(run(folder.path(), &["check", "--config", "input"]).status.success(), "{contents}");
     }
 }
 
@@ -346,11 +361,11 @@ fn the_login_in_the_url_of_a_source_becomes_a_header() {
     for (contents, name) in
         [(&*ddclient, "own"), (&format!("web-skip=IP\n{ddclient}{other_host}"), "page"), (variables, "own")]
     {
-        let folder = folder("source-login");
-        let output = import(&folder, contents, &[]);
+        let folder = Folder::new();
+        let output = import(folder.path(), contents, &[]);
         assert!(output.status.success(), "{output:?}");
 
-        let read = |name: &str| fs::read_to_string(folder.join(name)).expect(name);
+        let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect(name);
         let file = format!("dynflare.secrets/sources-{name}-headers-Authorization");
         assert_eq!(read(&file), "Basic YTptYWRlQA==\n");
         let configuration = read("dynflare.toml");

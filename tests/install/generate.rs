@@ -1,7 +1,8 @@
 //! `dynflare generate`: the printed and written files, and its errors.
 
-use crate::install::{dynflare, folder, root, text};
+use crate::install::{dynflare, root, text};
 use dynflare_testkit::compose;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use std::fs;
 
@@ -20,10 +21,10 @@ fn prints_a_single_file_with_the_path_of_the_program() {
 
 #[test]
 fn writes_several_files_and_does_not_overwrite_existing_ones() {
-    let place = folder("generate");
+    let place = Folder::new();
     let words =
         ["--config", "/x/home.toml", "generate", "systemd", "--program", "/usr/bin/dynflare", "--output"];
-    let at = place.display().to_string();
+    let at = place.path().display().to_string();
     let run = || dynflare(&[&words[..], &[&at]].concat());
     let first = run();
     assert_eq!(
@@ -42,10 +43,10 @@ fn writes_several_files_and_does_not_overwrite_existing_ones() {
         )
     );
     for name in ["dynflare.service", "dynflare.socket"] {
-        let written = fs::read_to_string(place.join(name)).expect("the file was written");
+        let written = fs::read_to_string(place.path().join(name)).expect("the file was written");
         assert_eq!(written, file(&format!("systemd/{name}")));
     }
-    fs::remove_file(place.join("dynflare.service")).expect("the file was written");
+    fs::remove_file(place.path().join("dynflare.service")).expect("the file was written");
     let again = run();
     assert_eq!(
         (again.status.code(), text(&again.stderr)),
@@ -57,28 +58,28 @@ fn writes_several_files_and_does_not_overwrite_existing_ones() {
             )
         )
     );
-    assert!(!place.join("dynflare.service").exists());
+    assert!(!place.path().join("dynflare.service").exists());
 }
 
 #[test]
 fn the_steps_for_systemd_install_the_secrets_of_the_configuration() {
-    let place = folder("credentials");
-    let config = place.join("home.toml").display().to_string();
+    let place = Folder::new();
+    let config = place.path().join("home.toml").display().to_string();
     let text = "version = 1\n[providers.cloudflare]\ntoken = \"credential:cf\"\n\
                 [notify.ntfy]\ntopic = \"credential:ntfy-topic\"\n";
     fs::write(&config, text).expect("the directory exists");
-    let at = place.join("unit").display().to_string();
+    let at = place.path().join("unit").display().to_string();
     let words = ["--config", &config, "generate", "systemd", "--program", "/bin/true", "--output", &at];
     let ran = dynflare(&words);
     let steps = self::text(&ran.stdout);
-    let source = place.display();
+    let source = place.path().display();
     for name in ["cf", "ntfy-topic"] {
         assert!(
             steps.contains(&format!("install -m 640 -g dynflare {source}/{name} /etc/dynflare/\n")),
             "{steps}"
         );
     }
-    let unit = place.join("unit/dynflare.service");
+    let unit = place.path().join("unit/dynflare.service");
     let written = fs::read_to_string(&unit).expect("the file was written");
 
     // The manual page is not installed.
@@ -95,10 +96,10 @@ fn other_users_cannot_read_the_files_that_can_contain_secrets() {
     use std::os::unix::fs::MetadataExt as _;
 
     for (kind, name) in [("compose", "compose.yaml"), ("kubernetes", "cloudflare-token")] {
-        let place = folder(&format!("private-{kind}"));
-        dynflare(&["generate", kind, "--output", &place.display().to_string()]);
+        let place = Folder::new();
+        dynflare(&["generate", kind, "--output", &place.path().display().to_string()]);
         assert_eq!(
-            place.join(name).metadata().expect("the file was written").mode() & 0o777,
+            place.path().join(name).metadata().expect("the file was written").mode() & 0o777,
             0o600,
             "{name}"
         );
@@ -139,7 +140,8 @@ fn the_next_steps_contain_the_directory_of_the_files() {
         ("launchd", &["install -m 644 AT/io.github.dynflare.plist /Library/LaunchDaemons/"]),
         ("windows", &["/XML \"AT/dynflare.xml\""]),
     ] {
-        let at = folder(&format!("next-{kind}")).display().to_string();
+        let folder = Folder::new();
+        let at = folder.path().display().to_string();
         let printed = text(&dynflare(&["generate", kind, "--output", &at]).stdout);
         for part in expected {
             assert!(printed.contains(&part.replace("AT", &at)), "{part} in {printed}");
@@ -162,7 +164,9 @@ fn rejects_an_unknown_kind_and_an_invalid_program_path() {
 #[cfg(unix)]
 #[test]
 fn a_crontab_runs_a_program_with_special_characters_in_its_path() {
-    let directory = folder("generate $(touch injected) 100% it's; <b>");
+    let folder = Folder::new();
+    let directory = folder.path().join("generate $(touch injected) 100% it's; <b>");
+    fs::create_dir(&directory).expect("a new directory");
     let program = directory.join("dynflare");
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_dynflare"), &program).expect("a new path");
     let ran = dynflare(&["generate", "cron", "--program", program.to_str().expect("UTF-8")]);
@@ -234,7 +238,8 @@ fn the_init_scripts_have_valid_syntax_with_every_path() {
         let words = ["--config", config, "generate", kind, "--program", "/usr/bin/dynflare"];
         let script = text(&dynflare(&words).stdout);
         assert!(script.contains(line), "{script}");
-        let path = folder(&format!("script-{kind}")).join("dynflare");
+        let folder = Folder::new();
+        let path = folder.path().join("dynflare");
         fs::write(&path, &script).expect("the file can be written");
         let check =
             std::process::Command::new("/bin/sh").arg("-n").arg(&path).output().expect("there is a shell");
@@ -284,7 +289,8 @@ fn the_compose_file_is_valid_and_the_linter_detects_a_mistake() {
     let good = root().join("etc/container/compose.yaml");
     let Some(complaints) = compose::judge(&good) else { return };
     assert_eq!(complaints, "");
-    let slip = folder("compose").join("compose.yaml");
+    let folder = Folder::new();
+    let slip = folder.path().join("compose.yaml");
     fs::write(&slip, file("container/compose.yaml").replace("read_only:", "readonly:"))
         .expect("the file can be written");
     let complaints = compose::judge(&slip).expect("the linter is installed");

@@ -1,10 +1,11 @@
 //! Runs the small static program for routers, and the container image with it, as a user would.
 
-use crate::install::{folder, root, text};
+use crate::install::{root, text};
 use dynflare_testkit::cargo::cargo;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::container::Image;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::requirements::installed;
 use std::fs;
@@ -54,9 +55,15 @@ fn packed() -> Option<PathBuf> {
     if !installed(&["buildah", "podman", "readelf", "strip"]) {
         return None;
     }
+
+    // The archive is used until the process ends, so it cannot be in a `Folder`.
+    let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("image");
+    let _gone = fs::remove_dir_all(&place);
+    fs::create_dir_all(&place).expect("the target folder can be written");
+
     let ran = cargo(root())
         .args(["run", "--quiet", "--package", "xtask", "--", "package", "image"])
-        .args([program(), &folder("image")])
+        .args([program(), &place])
         .output()
         .expect("cargo runs");
     assert!(ran.status.success(), "{}", text(&ran.stderr));
@@ -69,7 +76,8 @@ fn packed() -> Option<PathBuf> {
 #[test]
 fn the_small_program_names_the_feature_that_a_command_or_setting_needs() {
     let Some(_image) = image() else { return };
-    let config = folder("small").join("dynflare.toml");
+    let folder = Folder::new();
+    let config = folder.path().join("dynflare.toml");
     fs::write(&config, "version = 1\n[serve]\nlisten = \"127.0.0.1:8080\"\n")
         .expect("the file can be written");
     let run = |words: &[&str]| {
@@ -94,10 +102,11 @@ struct World {
     /// Options that mount the configuration and the token at the paths that the program reads.
     mounts: [String; 2],
     _servers: (TestHttpServer, Vec<FakeEcho>),
+    _folder: Folder,
 }
 
 impl World {
-    async fn new(name: &str) -> Self {
+    async fn new() -> Self {
         let cloudflare = FakeCloudflare::new();
         cloudflare.add_token(TOKEN, FakePermissions::all());
         cloudflare.add_zone(FakeZone::new("example.org"));
@@ -106,17 +115,16 @@ impl World {
         for _ in 0..3 {
             sources.push(FakeEcho::http(EchoAnswer::Text("203.0.113.7\n".to_owned())).await);
         }
-        let place = folder(name);
-        let (config, token) = (place.join("dynflare.toml"), place.join("token"));
-        fs::write(&config, configuration(&api, &sources)).expect("the file can be written");
-        fs::write(&token, TOKEN).expect("the file can be written");
+        let folder = Folder::new();
+        let config = folder.file("dynflare.toml", &configuration(&api, &sources));
+        let token = folder.file("token", TOKEN);
         fs::set_permissions(&token, fs::Permissions::from_mode(0o400)).expect("the test owns the file");
         chown(&token, Some(USER), Some(USER)).expect("tests with containers run as root");
         let mounts = [
             format!("--volume={}:/etc/dynflare/dynflare.toml:ro", config.display()),
             format!("--volume={}:/run/secrets/token:ro", token.display()),
         ];
-        Self { cloudflare, mounts, _servers: (api, sources) }
+        Self { cloudflare, mounts, _servers: (api, sources), _folder: folder }
     }
 }
 
@@ -144,7 +152,7 @@ fn configuration(api: &TestHttpServer, sources: &[FakeEcho]) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_image_runs_a_round_read_only_and_as_any_user() {
     let Some(image) = image() else { return };
-    let world = World::new("image-round").await;
+    let world = World::new().await;
     // The state directory is read-only in the first run and writable in the second.
     let mut messages = Vec::new();
     let image = Arc::new(image);
@@ -177,8 +185,8 @@ fn the_container_needs_only_variables() {
 #[test]
 fn the_image_contains_time_zones_and_the_ca_certificates_of_the_system() {
     let Some(image) = image() else { return };
-    let token = folder("image-token").join("token");
-    fs::write(&token, TOKEN).expect("the file can be written");
+    let folder = Folder::new();
+    let token = folder.file("token", TOKEN);
     fs::set_permissions(&token, fs::Permissions::from_mode(0o400)).expect("the test owns the file");
     chown(&token, Some(USER), Some(USER)).expect("tests with containers run as root");
     let volume = format!("--volume={}:/run/secrets/token:ro", token.display());

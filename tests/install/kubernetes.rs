@@ -1,6 +1,7 @@
 //! The Kubernetes manifests and the Helm chart, as far as they can be checked without a cluster.
 
-use crate::install::{folder, root, text};
+use crate::install::{root, text};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::kubernetes::KubernetesTools;
 use std::fs;
 use std::path::PathBuf;
@@ -46,14 +47,19 @@ fn the_deployment_and_the_cron_job_are_valid_and_restricted() {
 #[test]
 fn two_replicas_and_discovery_only_need_uncommented_lines() {
     let Some(tools) = KubernetesTools::find() else { return };
-    let place = folder("replicas");
-    let ran = crate::install::dynflare(&["generate", "kubernetes", "--output", &place.display().to_string()]);
+    let place = Folder::new();
+    let ran = crate::install::dynflare(&[
+        "generate",
+        "kubernetes",
+        "--output",
+        &place.path().display().to_string(),
+    ]);
     assert!(ran.status.success(), "{}", text(&ran.stderr));
-    let file = place.join("kustomization.yaml");
+    let file = place.path().join("kustomization.yaml");
     let lines = fs::read_to_string(&file).expect("the file");
     let lines = lines.replace("\n#  - ", "\n  - ").replace("\n#patches:", "\npatches:");
     fs::write(&file, lines).expect("the file can be written");
-    let built = tools.kustomize(&place);
+    let built = tools.kustomize(place.path());
     let manifests = text(&built.stdout);
     assert!(built.status.success(), "{}", text(&built.stderr));
     let report = tools.validate(&manifests).unwrap_or_else(|why| panic!("{why}\n{manifests}"));
@@ -76,10 +82,15 @@ fn detects_a_mistake_in_a_manifest() {
 #[test]
 fn kustomize_accepts_the_generated_manifests() {
     let Some(tools) = KubernetesTools::find() else { return };
-    let place = folder("kubernetes");
-    let ran = crate::install::dynflare(&["generate", "kubernetes", "--output", &place.display().to_string()]);
+    let place = Folder::new();
+    let ran = crate::install::dynflare(&[
+        "generate",
+        "kubernetes",
+        "--output",
+        &place.path().display().to_string(),
+    ]);
     assert!(ran.status.success(), "{}", text(&ran.stderr));
-    let built = tools.kustomize(&place);
+    let built = tools.kustomize(place.path());
     assert!(built.status.success(), "{}", text(&built.stderr));
     assert_eq!(text(&built.stdout), text(&tools.kustomize(&etc("kubernetes/base")).stdout));
 }

@@ -1,7 +1,8 @@
 //! Installs and removes the package for OpenWrt, in a system with BusyBox and stand-ins for OpenWrt's own scripts.
 
-use crate::install::{folder, image, root, text};
+use crate::install::{image, root, text};
 use dynflare_testkit::cargo::cargo;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::skipped::{MachineLimit, skip};
 use std::fs;
@@ -21,29 +22,30 @@ fn the_package_for_openwrt_passes_all_values_on_and_leaves_nothing_behind() {
         return;
     }
     let applets = Command::new("busybox").arg("--list").output().expect("busybox is installed").stdout;
-    let system = folder("openwrt");
+    let system = Folder::new();
     for directory in ["bin", "dev", "etc", "proc"] {
-        fs::create_dir(system.join(directory)).expect("a new directory");
+        fs::create_dir(system.path().join(directory)).expect("a new directory");
     }
     let busybox = Command::new("sh").args(["-c", "command -v busybox"]).output().expect("there is a shell");
-    fs::copy(text(&busybox.stdout).trim(), system.join("bin/busybox")).expect("busybox can be copied");
+    fs::copy(text(&busybox.stdout).trim(), system.path().join("bin/busybox")).expect("busybox can be copied");
     for applet in text(&applets).lines().filter(|applet| *applet != "busybox") {
-        symlink("busybox", system.join("bin").join(applet)).expect("a new link");
+        symlink("busybox", system.path().join("bin").join(applet)).expect("a new link");
     }
     for (file, place) in [("rc.common", "etc/rc.common"), ("test.sh", "test.sh")] {
         let source = root().join("tests/install/openwrt").join(file);
-        fs::copy(source, system.join(place)).expect("the file is part of the repository");
+        fs::copy(source, system.path().join(place)).expect("the file is part of the repository");
     }
+    let packages = Folder::new();
     let packed = cargo(root())
         .args(["run", "--quiet", "--package", "xtask", "--", "package", "ipk"])
-        .args([image::program(), &folder("ipk")])
+        .args([image::program(), packages.path()])
         .output()
         .expect("cargo runs");
     assert!(packed.status.success(), "{}", text(&packed.stderr));
-    fs::copy(text(&packed.stdout).trim(), system.join("package.ipk")).expect("xtask printed the path");
+    fs::copy(text(&packed.stdout).trim(), system.path().join("package.ipk")).expect("xtask printed the path");
 
     let words = ["--mount", "--net", "--pid", "--fork", "sh", "-c", ENTER, "sh"];
-    let ran = Command::new("unshare").args(words).arg(&system).output().expect("unshare is installed");
+    let ran = Command::new("unshare").args(words).arg(system.path()).output().expect("unshare is installed");
     let (version, processor) = (env!("CARGO_PKG_VERSION"), std::env::consts::ARCH);
     let expected = format!(
         r#"this package is for {processor}; install dynflare_{version}_{processor}.ipk on this device

@@ -1,7 +1,8 @@
 //! The project tasks for a release, as far as they need no optimized build.
 
-use crate::install::{folder, root, text};
+use crate::install::{root, text};
 use dynflare_testkit::cargo::cargo;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -33,22 +34,23 @@ fn output(command: &mut Command) -> Vec<u8> {
 
 #[test]
 fn tasks_print_the_command_for_a_missing_toolchain_and_do_not_run_it() {
-    let tools = folder("no-toolchain");
-    write_program(&tools.join("rustup"), "#!/bin/sh\ntouch \"$0.called\"\n");
+    let tools = Folder::new();
+    write_program(&tools.path().join("rustup"), "#!/bin/sh\ntouch \"$0.called\"\n");
     for task in ["build", "emulate", "reproducible", "release"] {
-        let ran = xtask(&tools, &[task, "armv7l-linux"]);
+        let ran = xtask(tools.path(), &[task, "armv7l-linux"]);
         let error = text(&ran.stderr);
         assert!(
             !ran.status.success() && error.contains("run `rustup component add rust-src`"),
             "{task}: {error}"
         );
-        assert!(!tools.join("rustup.called").exists(), "{task}");
+        assert!(!tools.path().join("rustup.called").exists(), "{task}");
     }
 }
 
 #[test]
 fn a_release_with_the_tag_of_another_version_fails_before_anything_else() {
-    let ran = xtask(&folder("wrong-tag"), &["release", "--tag", "v0.0.0"]);
+    let tools = Folder::new();
+    let ran = xtask(tools.path(), &["release", "--tag", "v0.0.0"]);
     let expected = format!(
         "the tag is v0.0.0, but Cargo.toml has the version {VERSION}; change it, or tag v{VERSION}\n"
     );
@@ -57,28 +59,29 @@ fn a_release_with_the_tag_of_another_version_fails_before_anything_else() {
 
 #[test]
 fn every_step_of_publishing_refuses_another_repository_before_it_starts_a_tool() {
-    let tools = folder("wrong-repository");
+    let tools = Folder::new();
     for tool in ["buildah", "gh"] {
-        write_program(&tools.join(tool), "#!/bin/sh\ntouch \"${0%/*}/called\"\n");
+        write_program(&tools.path().join(tool), "#!/bin/sh\ntouch \"${0%/*}/called\"\n");
     }
     let tag = format!("v{VERSION}");
     for (step, argument) in [("check", &*tag), ("image", "."), ("files", ".")] {
-        let ran = xtask(&tools, &["publish", step, argument, "other/name"]);
+        let ran = xtask(tools.path(), &["publish", step, argument, "other/name"]);
         let error = text(&ran.stderr);
         assert!(!ran.status.success() && error.starts_with("cannot publish in other/name: "), "{error}");
     }
 
     let own = env!("CARGO_PKG_REPOSITORY").trim_start_matches("https://github.com/");
-    assert!(xtask(&tools, &["publish", "check", &tag, own]).status.success());
-    assert!(!xtask(&tools, &["publish", "check", "v0.0.0", own]).status.success());
+    assert!(xtask(tools.path(), &["publish", "check", &tag, own]).status.success());
+    assert!(!xtask(tools.path(), &["publish", "check", "v0.0.0", own]).status.success());
     for step in ["image", "files"] {
-        let error = text(&xtask(&tools, &["publish", step, &tools.to_string_lossy(), own]).stderr);
+        let error =
+            text(&xtask(tools.path(), &["publish", step, &tools.path().to_string_lossy(), own]).stderr);
         assert!(
             error.ends_with("/dynflare-x86_64-linux is missing, and every release needs it\n"),
             "{error}"
         );
     }
-    assert!(!tools.join("called").exists());
+    assert!(!tools.path().join("called").exists());
 }
 
 #[test]
@@ -95,15 +98,17 @@ fn packages_of_a_static_program_have_its_architecture_and_licences_and_need_no_l
         return;
     }
     // BusyBox is a small static program. With this header, it is one for RISC-V (ELF gABI, `e_machine`).
-    let place = folder("static-packages");
+    let place = Folder::new();
     let mut program = fs::read("/bin/busybox").expect("BusyBox is installed");
     program[18] = 243;
-    let path = place.join("program");
+    let path = place.path().join("program");
     write_program(&path, &program);
-    write_program(&place.join("qemu-riscv64"), "#!/bin/sh\necho \"$2 for $3\"\n");
+    write_program(&place.path().join("qemu-riscv64"), "#!/bin/sh\necho \"$2 for $3\"\n");
     let package = |kind: &str| {
-        let ran =
-            xtask(&place, &["package", kind, &path.to_string_lossy(), &place.join(kind).to_string_lossy()]);
+        let ran = xtask(
+            place.path(),
+            &["package", kind, &path.to_string_lossy(), &place.path().join(kind).to_string_lossy()],
+        );
         assert!(ran.status.success(), "{}", text(&ran.stderr));
         text(&ran.stdout).trim().to_owned()
     };
@@ -112,12 +117,12 @@ fn packages_of_a_static_program_have_its_architecture_and_licences_and_need_no_l
     assert!(deb.ends_with(&format!("/dynflare_{VERSION}_riscv64.deb")), "{deb}");
     let control = text(&output(Command::new("dpkg-deb").args(["--field", &deb])));
     assert!(control.contains("\nArchitecture: riscv64\n") && !control.contains("Depends"), "{control}");
-    output(Command::new("dpkg-deb").args(["--extract", &deb]).arg(&place));
-    assert!(fs::read(place.join("usr/bin/dynflare")).is_ok_and(|packed| packed == program));
-    let completions = fs::read_to_string(place.join("usr/share/bash-completion/completions/dynflare"));
+    output(Command::new("dpkg-deb").args(["--extract", &deb]).arg(place.path()));
+    assert!(fs::read(place.path().join("usr/bin/dynflare")).is_ok_and(|packed| packed == program));
+    let completions = fs::read_to_string(place.path().join("usr/share/bash-completion/completions/dynflare"));
     assert_eq!(completions.expect("the package has the file"), "completions for bash\n");
 
-    let licenses = fs::read_to_string(place.join(LICENSES)).expect("the package has the file");
+    let licenses = fs::read_to_string(place.path().join(LICENSES)).expect("the package has the file");
     assert!(licenses.contains("\nmusl ") && licenses.contains("\nrustls-"));
 
     let format = "%{ARCH} [%{REQUIRENAME} ][%{FILENAMES}=%{FILESIZES} ]";

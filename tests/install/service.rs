@@ -1,7 +1,8 @@
 //! `dynflare service`: what it creates, keeps and deletes, on a system with fake init systems.
 //! `tests/machine/installation.rs` uses a real systemd.
 
-use crate::install::{folder, text};
+use crate::install::text;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::skipped::{MachineLimit, skip};
 use serde_json::Value;
@@ -48,12 +49,12 @@ const ENTER: &str = "mount --bind /usr \"$1/usr\" && mount --bind \"$1/local\" \
 
 /// A system with a root directory of its own.
 struct FakeSystem {
-    root: PathBuf,
+    root: Folder,
 }
 
 impl FakeSystem {
     /// Creates a system with this directory in `/run`, by which the init system is recognized.
-    fn new(name: &str, manager: &str) -> Option<Self> {
+    fn new(manager: &str) -> Option<Self> {
         if !rustix::process::geteuid().is_root() {
             skip(MachineLimit::NotRoot);
             return None;
@@ -61,7 +62,7 @@ impl FakeSystem {
         if !installed(&["unshare", "chroot", "setpriv"]) {
             return None;
         }
-        let system = Self { root: folder(&format!("service-{name}")) };
+        let system = Self { root: Folder::new() };
         for directory in [
             "bin",
             "dev",
@@ -75,23 +76,23 @@ impl FakeSystem {
             "var/lib",
             "var/log",
         ] {
-            fs::create_dir_all(system.root.join(directory)).expect("a new directory");
+            fs::create_dir_all(system.root.path().join(directory)).expect("a new directory");
         }
-        fs::create_dir_all(system.root.join("run").join(manager)).expect("a new directory");
-        fs::remove_dir(system.root.join("bin")).expect("the directory is empty");
+        fs::create_dir_all(system.root.path().join("run").join(manager)).expect("a new directory");
+        fs::remove_dir(system.root.path().join("bin")).expect("the directory is empty");
         for directory in ["bin", "lib", "lib64", "sbin"] {
-            symlink(format!("usr/{directory}"), system.root.join(directory)).expect("a new link");
+            symlink(format!("usr/{directory}"), system.root.path().join(directory)).expect("a new link");
         }
         for program in ["systemctl", "rc-service", "rc-update", "journalctl"] {
             system.write(&format!("opt/fake/{program}"), FAKE_MANAGER);
-            let path = system.root.join("opt/fake").join(program);
+            let path = system.root.path().join("opt/fake").join(program);
             fs::set_permissions(path, fs::Permissions::from_mode(0o755)).expect("the test owns the file");
         }
         system.write("etc/passwd", "root:x:0:0:root:/root:/bin/sh\nada:x:1000:1000::/home/ada:/bin/sh\n");
         if manager.starts_with("systemd") {
             system.write("etc/passwd", &(system.read("etc/passwd") + "dynflare:x:990:990::/:/bin/false\n"));
         }
-        let program = system.root.join("opt/dynflare");
+        let program = system.root.path().join("opt/dynflare");
         // If this process opened the file, children of other tests could inherit it, and the program would be "busy".
         let copied = Command::new("cp").arg(env!("CARGO_BIN_EXE_dynflare")).arg(program).status();
         assert!(copied.expect("cp starts").success());
@@ -99,17 +100,17 @@ impl FakeSystem {
     }
 
     fn write(&self, path: &str, text: &str) {
-        let path = self.root.join(path);
+        let path = self.root.path().join(path);
         let directory = path.parent().expect("a file is in a directory");
         fs::create_dir_all(directory).and_then(|()| fs::write(&path, text)).expect("the file can be written");
     }
 
     fn read(&self, path: &str) -> String {
-        fs::read_to_string(self.root.join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+        fs::read_to_string(self.root.path().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
     }
 
     fn mode(&self, path: &str) -> u32 {
-        fs::metadata(self.root.join(path)).expect("the file exists").mode() & 0o777
+        fs::metadata(self.root.path().join(path)).expect("the file exists").mode() & 0o777
     }
 
     /// Runs a command as root, with these variables.
@@ -119,7 +120,7 @@ impl FakeSystem {
 
     fn command(&self, variables: &[&str], words: &[&str]) -> Command {
         let mut command = Command::new("unshare");
-        command.args(["--mount", "--net", "sh", "-c", ENTER, "sh"]).arg(&self.root);
+        command.args(["--mount", "--net", "sh", "-c", ENTER, "sh"]).arg(self.root.path());
         command.args(["env", "-i", "HOME=/root", "PATH=/opt/fake:/usr/bin:/usr/sbin:/bin"]);
         command.args(variables).args(words);
         command
@@ -143,7 +144,7 @@ impl FakeSystem {
     /// All files below these directories, with their content, except the logs of the fakes.
     fn files(&self) -> BTreeSet<(PathBuf, Vec<u8>)> {
         let mut found = BTreeSet::new();
-        let mut directories = ["etc", "local", "var"].map(|name| self.root.join(name)).to_vec();
+        let mut directories = ["etc", "local", "var"].map(|name| self.root.path().join(name)).to_vec();
         while let Some(directory) = directories.pop() {
             for entry in fs::read_dir(directory).expect("the directory exists") {
                 let path = entry.expect("a readable entry").path();
@@ -157,13 +158,6 @@ impl FakeSystem {
     }
 }
 
-impl Drop for FakeSystem {
-    fn drop(&mut self) {
-        // It contains copies of the program.
-        fs::remove_dir_all(&self.root).ok();
-    }
-}
-
 const RESTARTED: &str = "restarted the service, which also starts with the system";
 const STARTED: &str = "started the service, which also starts with the system";
 const UNTESTED: &str = "could not be tested, because Cloudflare does not answer";
@@ -171,7 +165,7 @@ const UNIT: &str = "etc/systemd/system/dynflare.service";
 
 #[test]
 fn installs_a_name_and_a_token_and_removes_everything_again() {
-    let Some(system) = FakeSystem::new("name", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     let before = system.files();
     let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
     let install = ["install", "home.example.org"];
@@ -238,12 +232,12 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
 
 #[test]
 fn keeps_the_configuration_and_the_unit_that_the_user_has_created() {
-    let Some(system) = FakeSystem::new("kept", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     let config = "version = 1\nrecords = [\"cloudflare:example.org:A:home\"]\n\
                   [providers.cloudflare]\ntoken = \"file:my-token\"\n";
     system.write("etc/dynflare/dynflare.toml", config);
     system.write("etc/dynflare/my-token", TOKEN);
-    let token = system.root.join("etc/dynflare/my-token");
+    let token = system.root.path().join("etc/dynflare/my-token");
     fs::set_permissions(token, fs::Permissions::from_mode(0o600)).expect("the test owns the file");
     system.write("root/other.toml", &config.replace("home", "other").replace("file:my-token", TOKEN));
     system.write(UNIT, "[Service]\nExecStart=/usr/bin/dynflare run\n");
@@ -273,7 +267,7 @@ fn keeps_the_configuration_and_the_unit_that_the_user_has_created() {
 
 #[test]
 fn uses_the_configuration_of_the_user_who_runs_sudo_and_separates_its_secrets() {
-    let Some(system) = FakeSystem::new("sudo", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     system.write(
         "home/ada/.config/dynflare/dynflare.toml",
         &format!(
@@ -293,7 +287,7 @@ fn uses_the_configuration_of_the_user_who_runs_sudo_and_separates_its_secrets() 
 
 #[test]
 fn adds_a_name_with_the_saved_credentials_and_keeps_the_rest_of_the_configuration() {
-    let Some(system) = FakeSystem::new("add", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     let config = "etc/dynflare/dynflare.toml";
     let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
     system.service(&[&token], &["install", "home.example.org"]);
@@ -332,7 +326,7 @@ fn adds_a_name_with_the_saved_credentials_and_keeps_the_rest_of_the_configuratio
 
 #[test]
 fn a_failure_names_what_was_done_and_how_to_undo_it() {
-    let Some(system) = FakeSystem::new("broken", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     let before = system.files();
     system.write("run/broken", "");
     let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
@@ -362,21 +356,21 @@ fn a_failure_names_what_was_done_and_how_to_undo_it() {
 
 #[test]
 fn a_package_neither_starts_a_stopped_service_nor_loads_a_configuration_of_another_user() {
-    let Some(system) = FakeSystem::new("package", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     assert_eq!(system.service(&[], &["upgrade"]).0, [""; 0], "nothing is installed");
     system
         .service(&[&format!("CLOUDFLARE_API_TOKEN={TOKEN}")], &["install", "cloudflare:example.org:A:home"]);
     assert_eq!(system.service(&[], &["upgrade"]).0, ["restarted the service"]);
 
-    fs::remove_file(system.root.join("run/active")).expect("the service is running");
+    fs::remove_file(system.root.path().join("run/active")).expect("the service is running");
     system.write(UNIT, "an earlier version");
     assert_eq!(system.service(&[], &["upgrade"]).0, [format!("replaced /{UNIT}")]);
-    assert!(!system.root.join("run/active").exists());
+    assert!(!system.root.path().join("run/active").exists());
 
     system.write("run/failed", "");
     assert_eq!(system.service(&[], &["upgrade"]).0, ["restarted the service"]);
 
-    std::os::unix::fs::chown(system.root.join("etc/dynflare/dynflare.toml"), Some(1000), None)
+    std::os::unix::fs::chown(system.root.path().join("etc/dynflare/dynflare.toml"), Some(1000), None)
         .expect("root can do this");
     let ran = system.run(&[], &["/opt/dynflare", "service", "upgrade"]);
     assert!(
@@ -387,7 +381,7 @@ fn a_package_neither_starts_a_stopped_service_nor_loads_a_configuration_of_anoth
 
 #[test]
 fn other_users_get_the_command_with_sudo() {
-    let Some(system) = FakeSystem::new("user", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     let before = system.files();
     let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
     let user = ["setpriv", "--reuid", "1000", "--clear-groups", "/opt/dynflare", "service"];
@@ -402,7 +396,7 @@ fn other_users_get_the_command_with_sudo() {
 
 #[test]
 fn shows_the_state_and_the_log_of_the_service() {
-    let Some(system) = FakeSystem::new("status", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     let status = || system.run(&[], &["/opt/dynflare", "service", "status"]);
     let ran = status();
     assert_eq!(ran.status.code(), Some(1), "{ran:?}");
@@ -421,7 +415,7 @@ fn shows_the_state_and_the_log_of_the_service() {
 
 #[test]
 fn a_followed_log_ends_with_the_program() {
-    let Some(system) = FakeSystem::new("follow", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     let mut program = system.command(&[], &["/opt/dynflare", "service", "logs", "--follow"]);
     let mut program = program.spawn().expect("unshare is installed");
     assert!(program.wait().expect("the program has ended").success());
@@ -437,7 +431,7 @@ const LAST_ANSWERS: &str =
 
 #[test]
 fn the_last_question_of_init_installs_the_service() {
-    let Some(system) = FakeSystem::new("init", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     if !installed(&["/usr/bin/python3"]) {
         return;
     }
@@ -472,7 +466,7 @@ fn the_last_question_of_init_installs_the_service() {
 
 #[test]
 fn a_second_setup_replaces_the_configuration_of_the_service_only_if_it_can_start() {
-    let Some(system) = FakeSystem::new("again", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     if !installed(&["/usr/bin/python3"]) {
         return;
     }
@@ -521,7 +515,7 @@ fn a_second_setup_replaces_the_configuration_of_the_service_only_if_it_can_start
 
 #[test]
 fn init_mentions_the_configuration_of_the_service_that_it_extends() {
-    let Some(system) = FakeSystem::new("init-again", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     if !installed(&["/usr/bin/python3"]) {
         return;
     }
@@ -553,7 +547,7 @@ sys.exit(setup.returncode)
 
 #[test]
 fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_command() {
-    let Some(system) = FakeSystem::new("browser", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     if !installed(&["ip", "python3"]) {
         return;
     }
@@ -567,8 +561,8 @@ fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_c
         let ran = system.run(&[], &["sh", "-c", &line]);
         let shown = text(&ran.stdout);
         assert!(ran.status.success() && !shown.contains(TOKEN), "{shown}{}", text(&ran.stderr));
-        fs::remove_dir_all(system.root.join("tmp")).expect("the test owns the directory");
-        fs::create_dir(system.root.join("tmp")).expect("a new directory");
+        fs::remove_dir_all(system.root.path().join("tmp")).expect("the test owns the directory");
+        fs::create_dir(system.root.path().join("tmp")).expect("a new directory");
         shown
     };
     let accept = |user: &str| accept_name(user, "home");
@@ -579,7 +573,7 @@ fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_c
         shown.contains("<pre>sudo /opt/dynflare service install --yes --config /tmp/home.toml</pre>"),
         "{shown}"
     );
-    assert!(!system.root.join(UNIT).exists(), "{shown}");
+    assert!(!system.root.path().join(UNIT).exists(), "{shown}");
 
     let shown = accept("");
     assert!(shown.contains("Dynflare is running") && shown.contains(STARTED), "{shown}");
@@ -594,7 +588,7 @@ fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_c
     assert!(["A:home\"", "A:office\""].iter().all(|record| config.contains(record)), "{config}");
 
     system.write("run/broken", "");
-    fs::remove_file(system.root.join(UNIT)).expect("the service is installed");
+    fs::remove_file(system.root.path().join(UNIT)).expect("the service is installed");
     let shown = accept("sh -c '\"$@\" || test $? = 1' sh");
     assert!(shown.contains("The service could not be installed"), "{shown}");
     assert!(shown.contains("Job for dynflare.service failed"), "{shown}");
@@ -602,10 +596,10 @@ fn the_last_page_of_the_setup_in_the_browser_installs_the_service_or_shows_the_c
 
 #[test]
 fn the_service_may_save_changes_from_the_browser_in_the_target_of_a_linked_configuration() {
-    let Some(system) = FakeSystem::new("linked-target", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     system.write("srv/my files/dynflare.toml", "version = 1\nrecords = []\n");
-    fs::create_dir(system.root.join("etc/dynflare")).expect("a new directory");
-    symlink("/srv/my files/dynflare.toml", system.root.join("etc/dynflare/dynflare.toml"))
+    fs::create_dir(system.root.path().join("etc/dynflare")).expect("a new directory");
+    symlink("/srv/my files/dynflare.toml", system.root.path().join("etc/dynflare/dynflare.toml"))
         .expect("a new link");
     system.service(&[], &["install"]);
     let drop_in = system.read("etc/systemd/system/dynflare.service.d/service-install-link.conf");
@@ -614,7 +608,7 @@ fn the_service_may_save_changes_from_the_browser_in_the_target_of_a_linked_confi
 
 #[test]
 fn installs_an_init_script_for_openrc() {
-    let Some(system) = FakeSystem::new("openrc", "openrc") else { return };
+    let Some(system) = FakeSystem::new("openrc") else { return };
     let before = system.files();
     let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
     let (steps, _) = system.service(&[&token], &["install", "home.example.org"]);
@@ -633,7 +627,7 @@ fn installs_an_init_script_for_openrc() {
 
 #[test]
 fn a_service_of_openrc_that_ends_at_once_is_no_success() {
-    let Some(system) = FakeSystem::new("openrc-ends", "openrc") else { return };
+    let Some(system) = FakeSystem::new("openrc") else { return };
     system.write("run/ends-at-once", "");
     let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
     let ran = system.run(&[&token], &["/opt/dynflare", "service", "install", "home.example.org"]);
@@ -648,9 +642,9 @@ fn a_service_of_openrc_that_ends_at_once_is_no_success() {
 
 #[test]
 fn a_system_without_a_supported_init_system_gets_a_hint() {
-    let Some(system) = FakeSystem::new("none", "nothing") else { return };
+    let Some(system) = FakeSystem::new("nothing") else { return };
     let ran = system.run(&[], &["/opt/dynflare", "service", "install"]);
     assert_eq!(ran.status.code(), Some(1), "{ran:?}");
     assert!(text(&ran.stderr).contains("hint: run `dynflare generate cron`"), "{ran:?}");
-    assert!(Path::new(&system.root.join("etc")).exists());
+    assert!(Path::new(&system.root.path().join("etc")).exists());
 }

@@ -1,9 +1,10 @@
 //! Names that the objects of a real API server request.
 
-use crate::cli::lab::{Folder, Lab, TOKEN};
+use crate::cli::lab::{Lab, TOKEN};
 use crate::kubernetes::replica::{Replica, prepare_namespace};
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::folder::Folder;
 use rustix::process::Signal;
 use std::fs;
 use std::time::Duration;

@@ -1,7 +1,8 @@
 //! Starts replicas of the daemon with the service account of a pod, and follows their output.
 
-use crate::cli::lab::{Folder, Lab};
+use crate::cli::lab::Lab;
 use dynflare_testkit::api_server::TestCluster;
+use dynflare_testkit::folder::Folder;
 use rustix::process::{Pid, Signal, kill_process};
 use std::process::Stdio;
 use std::time::Duration;

@@ -2,6 +2,7 @@
 //! address.
 
 use crate::lab::{combined_output, dynflare};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{
     Lab, LabHost, LabLocaltunnelServer, LabProcess, LabServer, LabSshServer, LabTopology, Miniupnpd,
@@ -10,7 +11,6 @@ use dynflare_testkit::lab::{
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use serde_json::Value;
 use std::fmt::Write as _;
-use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The hosts on the simulated Internet. The number is the last part of their IPv4 and IPv6 addresses.
@@ -54,7 +54,6 @@ const AT_HOME: [&str; 5] = ["interface", "router", "pcp", "nat-pmp", "upnp"];
 struct World {
     lab: Lab,
     config: String,
-    folder: PathBuf,
     _authority: CertificateAuthority,
     _servers: [TestHttpServer; 4],
     _daemons: Vec<LabServer>,
@@ -62,6 +61,7 @@ struct World {
     _router: Miniupnpd,
     _own: LabProcess,
     _pem: PemFiles,
+    _folder: Folder,
     // The last field, so that the next lab starts only after this one has been removed.
     _turn: MutexGuard<'static, ()>,
 }
@@ -76,8 +76,7 @@ impl World {
         let hosts: Vec<(&str, &str)> =
             hosts.iter().flatten().map(|(name, address)| (*name, address.as_str())).collect();
         lab.hosts(LabHost::HOME, &hosts);
-        let folder = std::env::temp_dir().join(format!("dynflare-every-{}-{shape:?}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("the directory can be created");
+        let folder = Folder::new();
         let authority = CertificateAuthority::new();
         let identity = authority.issue(&NAMES.map(|(name, _)| name), CertificateValidity::Current);
         let pem = PemFiles::new(&identity);
@@ -108,8 +107,8 @@ impl World {
             LabLocaltunnelServer::start(&lab, "198.51.100.90:3000")?,
         );
         let router = Miniupnpd::start(&lab)?;
-        let (own, key) = own_server(&lab, &pem, &folder);
-        let script = folder.join("open.sh");
+        let (own, key) = own_server(&lab, &pem, folder.path());
+        let script = folder.path().join("open.sh");
         let text = format!(
             "echo 'terms: https://example.org/terms'\necho 'your url is: https://nginx.example.org:8443'\nexec {}\n",
             tunnels.0.command(9003).replace("{port}", "$1")
@@ -118,7 +117,7 @@ impl World {
         let mut config = format!(
             "version = 1\nca_file = \"{}\"\nallow = [\"203.0.113.0/24\", \"2001:db8::/32\"]\nstate_dir = \"{}\"\npool = [\n",
             authority.file().display(),
-            folder.display()
+            folder.path().display()
         );
         let names = SOURCES.iter().map(|(name, ..)| *name).chain(AT_HOME);
         config.extend(names.map(|name| format!("  \"{name}\",\n")));
@@ -132,12 +131,11 @@ impl World {
                 .replace("{lt}", &tunnels.1.command("calmcat"));
             writeln!(config, "[sources.{name}]\nspec = \"{spec}\"\n{more}").expect("writing to a String");
         }
-        let file = folder.join("dynflare.toml");
+        let file = folder.path().join("dynflare.toml");
         std::fs::write(&file, config).expect("the file can be written");
         Some(Self {
             lab,
             config: file.display().to_string(),
-            folder,
             _authority: authority,
             _servers: servers,
             _daemons: daemons,
@@ -145,6 +143,7 @@ impl World {
             _router: router,
             _own: own,
             _pem: pem,
+            _folder: folder,
             _turn: turn,
         })
     }
@@ -188,12 +187,6 @@ const ATTEMPTS: u32 = 4;
 
 /// Only one of these labs runs at a time, because two are too much for a small machine.
 static TURN: Mutex<()> = Mutex::new(());
-
-impl Drop for World {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.folder);
-    }
-}
 
 /// The configuration of nginx as the public end of some tunnels. It also adds a forged header from a client.
 fn edges(pem: &PemFiles) -> String {

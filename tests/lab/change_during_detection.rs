@@ -1,6 +1,7 @@
 //! An address that changes during its detection.
 
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, PacketAction, echo};
 use std::time::{Duration, Instant};
@@ -34,17 +35,16 @@ async fn follows_an_ipv6_address_that_changes_during_a_round() {
         .collect();
     servers.push(TestHttpServer::http_on(lab.listen(LabHost::INTERNET, "198.51.100.90:80"), fake.handler()));
 
-    let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("midway");
-    std::fs::create_dir_all(&folder).expect("the target folder can be written");
+    let folder = Folder::new();
     let pool: Vec<String> = addresses.iter().map(|address| format!("\"url:http://{address}/\"")).collect();
     let text = format!(
         "version = 1\nrecords = [\"cloudflare:example.com:AAAA:home\"]\npool = [{}]\nallow = [\"2001:db8::/32\"]\n\
          confirm = false\n\
          router_events = \"off\"\nstate_dir = \"{}\"\n[providers.cloudflare]\nbase_url = \"http://198.51.100.90/client/v4\"\ntoken = \"{TOKEN}\"\n",
         pool.join(", "),
-        folder.join("state").display()
+        folder.path().join("state").display()
     );
-    let file = folder.join("dynflare.toml").display().to_string();
+    let file = folder.path().join("dynflare.toml").display().to_string();
     std::fs::write(&file, text).expect("the file can be written");
 
     // Two operators see the old address. Packets to the other three are blocked at home until the address has

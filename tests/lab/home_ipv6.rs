@@ -34,11 +34,11 @@ struct Home {
 static STARTS: AtomicU32 = AtomicU32::new(0);
 
 impl Home {
-    fn new(name: &str) -> Option<Self> {
+    fn new() -> Option<Self> {
         if !installed(&["radvd"]) {
             return None;
         }
-        let world = World::new(name)?;
+        let world = World::new()?;
         let prepared = world.lab.run_in(LabHost::HOME, &["sh", "-c", HOME]);
         assert!(prepared.status.success(), "{}", combined_output(&prepared));
         Some(Self { world })
@@ -49,8 +49,9 @@ impl Home {
     fn advertise(&self, host: LabHost, prefixes: &[(&str, u32)]) -> LabProcess {
         // A part of the previous radvd may still lock its file for a moment.
         let start = STARTS.fetch_add(1, Ordering::Relaxed);
-        let file =
-            |name: &str| self.world.folder.join(format!("{}-{start}-{name}", host.0)).display().to_string();
+        let file = |name: &str| {
+            self.world.folder.path().join(format!("{}-{start}-{name}", host.0)).display().to_string()
+        };
         let (config, pid) = (file("radvd.conf"), file("radvd.pid"));
         let prefix = |(prefix, preferred): &(&str, u32)| {
             format!("prefix {prefix}::/64 {{ AdvValidLifetime 7200; AdvPreferredLifetime {preferred}; }};\n")
@@ -71,7 +72,7 @@ impl Home {
              allow = [\"2001:db8::/32\"]\nschedule = \"on events only\"\nconfirm = false\nrouter_events = \"off\"\n\
              state_dir = \"{}\"\n\
              [providers.cloudflare]\nbase_url = \"http://{}/client/v4\"\ntoken = \"{TOKEN}\"\n",
-            self.world.folder.join("state").display(),
+            self.world.folder.path().join("state").display(),
             v4(PROVIDER),
         );
         self.world.run_with(LabHost::HOME, &text)
@@ -130,7 +131,7 @@ impl Home {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn publishes_the_stable_address_once_although_advertisements_renew_it() {
-    let Some(home) = Home::new("renewals") else { return };
+    let Some(home) = Home::new() else { return };
     let _router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let daemon = home.run();
     let stable = format!("{OLD}:{STABLE}");
@@ -144,7 +145,7 @@ async fn publishes_the_stable_address_once_although_advertisements_renew_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn publishes_the_stable_address_although_services_see_the_temporary_one() {
-    let Some(home) = Home::new("temporary") else { return };
+    let Some(home) = Home::new() else { return };
     let world = &home.world;
     let _router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let stable = format!("{OLD}:{STABLE}");
@@ -174,7 +175,7 @@ async fn publishes_the_stable_address_although_services_see_the_temporary_one() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn publishes_the_new_address_when_the_router_deprecates_the_old_prefix() {
-    let Some(home) = Home::new("deprecated") else { return };
+    let Some(home) = Home::new() else { return };
     let router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let daemon = home.run();
     home.wait_until_published(&daemon, &format!("{OLD}:{STABLE}"));
@@ -186,7 +187,7 @@ async fn publishes_the_new_address_when_the_router_deprecates_the_old_prefix() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn publishes_the_new_address_after_the_router_has_forgotten_the_old_prefix() {
-    let Some(home) = Home::new("forgotten") else { return };
+    let Some(home) = Home::new() else { return };
     let router = home.advertise(LabHost::ROUTER, &[(OLD, 3600)]);
     let daemon = home.run();
     let old = home.wait_until_published(&daemon, &format!("{OLD}:{STABLE}"));
@@ -204,7 +205,7 @@ async fn publishes_the_new_address_after_the_router_has_forgotten_the_old_prefix
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn keeps_the_published_address_if_one_of_two_routers_is_silent() {
-    let Some(mut home) = Home::new("two-routers") else { return };
+    let Some(mut home) = Home::new() else { return };
     let lab = &mut home.world.lab;
     lab.add(SECOND);
     let second = lab.name(SECOND);
@@ -244,9 +245,9 @@ async fn a_dhcpv6_address_stays_published_until_its_prefix_is_no_longer_advertis
     if !installed(&["dhclient", "dnsmasq"]) {
         return;
     }
-    let Some(home) = Home::new("dhcpv6") else { return };
+    let Some(home) = Home::new() else { return };
     let lab = &home.world.lab;
-    let file = |name: &str| home.world.folder.join(name).display().to_string();
+    let file = |name: &str| home.world.folder.path().join(name).display().to_string();
     let range = format!("--dhcp-range={OLD}::1000,{OLD}::1fff,64,2h");
     let leases = format!("--dhcp-leasefile={}", file("leases"));
     let server = ["dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--port=0", "--interface=lan0"];

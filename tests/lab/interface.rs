@@ -1,6 +1,7 @@
 //! The `interface` source with addresses of a real kernel, set manually or by the advertisements of a real router.
 
 use crate::lab::{combined_output, dynflare};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
 use dynflare_testkit::requirements::installed;
 use serde_json::Value;
@@ -92,10 +93,9 @@ fn selects_the_stable_address_in_the_advertised_preferred_prefix() {
     if !installed(&["radvd"]) {
         return;
     }
-    let folder = std::env::temp_dir().join(format!("dynflare-radvd-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("the directory can be created");
-    let (config, process) = (folder.join("radvd.conf"), folder.join("radvd.pid"));
-    std::fs::write(&config, ADVERTISING).expect("the file can be written");
+    let folder = Folder::new();
+    let config = folder.file("radvd.conf", ADVERTISING);
+    let process = folder.path().join("radvd.pid");
     let proc = "cd /proc/sys/net/ipv6/conf/lan0 && echo 2 > use_tempaddr && echo 1 > accept_ra";
     let set = lab.run_in(LabHost::HOME, &["sh", "-c", proc]);
     assert!(set.status.success(), "{}", combined_output(&set));
@@ -118,6 +118,4 @@ fn selects_the_stable_address_in_the_advertised_preferred_prefix() {
     assert!(address.starts_with("2001:db8:1:200:"), "{found:#}");
     // The stable address contains the hardware address (RFC 4291, appendix A).
     assert!(address.contains("ff:fe"), "{found:#}");
-
-    let _gone = std::fs::remove_dir_all(folder);
 }

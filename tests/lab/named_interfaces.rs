@@ -19,7 +19,7 @@ fn addresses(world: &World, host: &str) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_name_follows_its_own_interface() {
-    let Some(world) = World::new("named-interfaces") else { return };
+    let Some(world) = World::new() else { return };
     let daemon = world.run_with(LabHost::HOME, &config(&world));
     daemon.wait_for("the source `interface:mesh0` failed: interface mesh0 does not exist");
     assert_eq!(world.contents(), [world.lab.wan().to_string()]);
@@ -44,7 +44,7 @@ async fn each_name_follows_its_own_interface() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_private_address_is_only_used_if_the_interface_has_no_public_one() {
-    let Some(world) = World::new("named-choice") else { return };
+    let Some(world) = World::new() else { return };
     let config = config(&world).replace("interface:mesh0", "interface:lan0?prefix=fd00::/8");
     // The unique local address has the longest lifetime.
     world.lab.ip(

@@ -3,9 +3,9 @@
 
 use crate::lab::{combined_output, dynflare};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, PacketAction, echo};
-use std::path::PathBuf;
 use std::process::Output;
 
 const OPERATORS: u8 = 5;
@@ -28,13 +28,13 @@ enum Ill {
 struct World {
     lab: Lab,
     fake: FakeCloudflare,
-    folder: PathBuf,
+    folder: Folder,
     runs: std::cell::Cell<u32>,
     _servers: Vec<TestHttpServer>,
 }
 
 impl World {
-    fn new(name: &str) -> Option<Self> {
+    fn new() -> Option<Self> {
         let lab = Lab::new(LabTopology::Plain)?;
         let fake = FakeCloudflare::new();
         fake.add_token(TOKEN, FakePermissions::all());
@@ -53,8 +53,7 @@ impl World {
             servers.push(TestHttpServer::http_on(listen(81), lie("203.0.113.66".to_owned())));
             servers.push(TestHttpServer::http_on(listen(82), lie(format!("203.0.113.1{number}0"))));
         }
-        let folder = std::env::temp_dir().join(format!("dynflare-panel-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("the directory can be created");
+        let folder = Folder::new();
         Some(Self { lab, fake, folder, runs: std::cell::Cell::new(0), _servers: servers })
     }
 
@@ -93,21 +92,15 @@ impl World {
              allow = [\"203.0.113.0/24\"]\nstate_dir = \"{}/{run}\"\n\
              [providers.cloudflare]\nbase_url = \"http://198.51.100.90/client/v4\"\ntoken = \"{TOKEN}\"\n",
             pool.join(", "),
-            self.folder.display()
+            self.folder.path().display()
         );
-        let file = self.folder.join("dynflare.toml").display().to_string();
+        let file = self.folder.path().join("dynflare.toml").display().to_string();
         std::fs::write(&file, text).expect("the file can be written");
         dynflare(&self.lab, LabHost::HOME, &["update", "--config", &file])
     }
 
     fn contents(&self) -> Vec<String> {
         self.fake.contents("example.com", "home.example.com", "A")
-    }
-}
-
-impl Drop for World {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.folder);
     }
 }
 
@@ -119,7 +112,7 @@ fn subsets(size: u32) -> Vec<Vec<u8>> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn any_two_of_five_operators_can_fail_without_effect_on_the_result() {
-    let Some(world) = World::new("two") else { return };
+    let Some(world) = World::new() else { return };
     let truths = ["203.0.113.6", "203.0.113.5"];
     let sets: Vec<Vec<u8>> = (0..=2).flat_map(subsets).collect();
     assert_eq!(sets.len(), 16);
@@ -139,7 +132,7 @@ async fn any_two_of_five_operators_can_fail_without_effect_on_the_result() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_nothing_if_three_of_five_operators_are_down_or_disagree() {
-    let Some(world) = World::new("three") else { return };
+    let Some(world) = World::new() else { return };
     world.lab.set_wan("203.0.113.6".parse().expect("an address"));
     for ill in [Ill::Dead, Ill::Lying] {
         for set in subsets(3) {

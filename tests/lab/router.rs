@@ -3,6 +3,7 @@
 
 use crate::lab::{combined_output, dynflare};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, Miniupnpd, PacketAction};
 
@@ -116,15 +117,14 @@ async fn a_router_decides_alone_only_if_the_user_gives_it_a_vote() {
     fake.add_token(TOKEN, FakePermissions::all());
     fake.add_zone(FakeZone::new("example.com"));
     let _provider = TestHttpServer::http_on(lab.listen(LabHost::HOME, "192.168.77.50:80"), fake.handler());
-    let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("router-votes");
-    std::fs::create_dir_all(&folder).expect("the target folder can be written");
-    let config = folder.join("dynflare.toml").display().to_string();
+    let folder = Folder::new();
+    let config = folder.path().join("dynflare.toml").display().to_string();
     let update = |trust: &str| {
         let lines = format!(
             "version = 1\nrecords = [\"cloudflare:example.com:A:home\"]\npool = [\"mine\"]\nquorum = 1\n\
              state_dir = \"{}\"\n[sources.mine]\nspec = \"nat-pmp\"\ntrust = \"{trust}\"\n\
              [providers.cloudflare]\nbase_url = \"http://192.168.77.50/client/v4\"\ntoken = \"{TOKEN}\"\n",
-            folder.join("state").display()
+            folder.path().join("state").display()
         );
         std::fs::write(&config, lines).expect("the file can be written");
         dynflare(&lab, LabHost::HOME, &["update", "--config", &config])
@@ -138,10 +138,9 @@ async fn a_router_decides_alone_only_if_the_user_gives_it_a_vote() {
 }
 
 /// Runs `dynflare doctor --router` at home for a record whose provider is a script. Returns the output.
-fn doctor(lab: &Lab, name: &str, seen: &str) -> String {
-    let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("doctor-{name}"));
-    std::fs::create_dir_all(&folder).expect("the target folder can be written");
-    let (script, config) = (folder.join("provider"), folder.join("dynflare.toml"));
+fn doctor(lab: &Lab, seen: &str) -> String {
+    let folder = Folder::new();
+    let (script, config) = (folder.path().join("provider"), folder.path().join("dynflare.toml"));
     let answers = "#!/bin/sh\ncase $(cat) in\n*list-zones*) echo '{\"zones\": [\"example.org\"]}' ;;\n\
                    *) echo '{\"values\": [], \"ttl\": null}' ;;\nesac\n";
     let lines = format!(
@@ -151,7 +150,7 @@ fn doctor(lab: &Lab, name: &str, seen: &str) -> String {
     );
     std::fs::write(&script, answers).expect("the file can be written");
     std::fs::write(&config, lines).expect("the file can be written");
-    let (config, state) = (config.display().to_string(), folder.join("state").display().to_string());
+    let (config, state) = (config.display().to_string(), folder.path().join("state").display().to_string());
     combined_output(&dynflare(
         lab,
         LabHost::HOME,
@@ -162,10 +161,10 @@ fn doctor(lab: &Lab, name: &str, seen: &str) -> String {
 #[test]
 fn doctor_with_router_reports_nat_between_this_machine_and_the_internet() {
     let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
-    let silent = doctor(&lab, "silent", "198.51.100.200");
+    let silent = doctor(&lab, "198.51.100.200");
     assert!(silent.contains("behind a router (NAT)"), "{silent}");
     let Some(_router) = Miniupnpd::start(&lab) else { return };
-    let output_text = doctor(&lab, "carrier", "198.51.100.200");
+    let output_text = doctor(&lab, "198.51.100.200");
     let line =
         output_text.lines().find(|line| line.contains("connection: ") && line.contains("carrier-grade NAT"));
     assert!(line.is_some_and(|line| !line.starts_with("ok:")), "{output_text}");

@@ -9,11 +9,11 @@ mod start_without_network;
 
 use crate::lab::{combined_output, dynflare};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology, echo};
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 pub(super) const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
@@ -37,12 +37,12 @@ pub(super) fn v6(server: u8) -> String {
 pub(super) struct World {
     pub(super) lab: Lab,
     pub(super) fake: FakeCloudflare,
-    pub(super) folder: PathBuf,
+    pub(super) folder: Folder,
     _servers: Vec<TestHttpServer>,
 }
 
 impl World {
-    pub(super) fn new(name: &str) -> Option<Self> {
+    pub(super) fn new() -> Option<Self> {
         let lab = Lab::new(LabTopology::Plain)?;
         let fake = FakeCloudflare::new();
         fake.add_token(TOKEN, FakePermissions::all());
@@ -55,8 +55,7 @@ impl World {
         for address in [format!("{}:80", v4(PROVIDER)), format!("[{}]:80", v6(PROVIDER))] {
             servers.push(TestHttpServer::http_on(listen(address), fake.handler()));
         }
-        let folder = std::env::temp_dir().join(format!("dynflare-running-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("the directory can be created");
+        let folder = Folder::new();
         Some(Self { lab, fake, folder, _servers: servers })
     }
 
@@ -73,7 +72,7 @@ impl World {
              allow = [\"203.0.113.0/24\", \"192.0.2.0/24\"]\nconfirm = false\nrouter_events = \"off\"\n\
              state_dir = \"{}\"\n\
              [providers.cloudflare]\nbase_url = \"http://{provider}/client/v4\"\ntoken = \"{TOKEN}\"\n",
-            self.folder.join("state").display()
+            self.folder.path().join("state").display()
         )
     }
 
@@ -85,7 +84,7 @@ impl World {
     /// Runs a command at home with this configuration, checks its exit code, and returns its output.
     #[track_caller]
     pub(super) fn command(&self, arguments: &[&str], config: &str, exit: i32) -> String {
-        let file = self.folder.join("command.toml").display().to_string();
+        let file = self.folder.path().join("command.toml").display().to_string();
         std::fs::write(&file, config).expect("the file can be written");
         std::fs::set_permissions(&file, Permissions::from_mode(0o600)).expect("a new file");
         let output = dynflare(&self.lab, LabHost::HOME, &[arguments, &["--config", &file]].concat());
@@ -96,7 +95,7 @@ impl World {
 
     /// Starts the daemon on a host with this configuration.
     pub(super) fn run_with(&self, place: LabHost, config: &str) -> LabProcess {
-        let file = self.folder.join("dynflare.toml").display().to_string();
+        let file = self.folder.path().join("dynflare.toml").display().to_string();
         std::fs::write(&file, config).expect("the file can be written");
         self.lab.spawn_in(place, &["env", "-i", env!("CARGO_BIN_EXE_dynflare"), "run", "--config", &file])
     }
@@ -112,11 +111,5 @@ impl World {
             assert!(Instant::now() < end, "the provider was never asked: {}", daemon.log());
             std::thread::sleep(Duration::from_millis(10));
         }
-    }
-}
-
-impl Drop for World {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.folder);
     }
 }

@@ -1,6 +1,7 @@
 //! Tests of the lab itself: each server must see the address that the other tests expect.
 
 use crate::lab::{combined_output, dynflare};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, PacketAction, echo};
 use dynflare_testkit::nameserver::KEYS;
@@ -69,14 +70,13 @@ async fn updates_a_real_name_server_from_home() {
     let Some(bind) = LabBind::start(&lab) else { return };
     let _echoes = echoes(&lab);
     let key = format!("{}:{}:{}", KEYS[0].algorithm, KEYS[0].name, KEYS[0].secret);
-    let folder = std::env::temp_dir().join(format!("dynflare-ground-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("the directory can be created");
-    let file = folder.join("dynflare.toml").display().to_string();
+    let folder = Folder::new();
+    let file = folder.path().join("dynflare.toml").display().to_string();
     let text = format!(
         "version = 1\nrecords = [\"rfc2136:example.org:A+AAAA:home\"]\nquorum = 1\n\
          pool = [\"url:http://echo.example.com/\"]\nallow = [\"203.0.113.0/24\", \"2001:db8::/32\"]\n\
          state_dir = \"{}\"\n[providers.rfc2136]\nserver = \"{}\"\nkey = \"{key}\"\n",
-        folder.display(),
+        folder.path().display(),
         LabBind::V4,
     );
     std::fs::write(&file, text).expect("the file can be written");
@@ -103,7 +103,6 @@ async fn updates_a_real_name_server_from_home() {
     bind.change(&lab, "update add other.example.org 60 TXT \"by hand\"");
     let output_text = lab.dig(LabHost::HOME, LabBind::V6, &["+short", "other.example.org", "TXT"]);
     assert_eq!(output_text.trim(), "\"by hand\"");
-    let _gone = std::fs::remove_dir_all(folder);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

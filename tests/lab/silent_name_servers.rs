@@ -1,8 +1,8 @@
 //! The name servers do not answer.
 
 use crate::lab::{combined_output, dynflare};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
-use std::path::Path;
 
 /// The address of a name server that never answers.
 const SILENT: &str = "198.51.100.50";
@@ -12,14 +12,13 @@ async fn every_command_names_the_name_servers_that_do_not_answer() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
     let _silent = lab.udp(LabHost::INTERNET, &format!("{SILENT}:53"));
     lab.resolver(LabHost::HOME, SILENT);
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("unresolved");
-    std::fs::create_dir_all(&folder).expect("the target folder can be written");
-    let config = folder.join("dynflare.toml").display().to_string();
+    let folder = Folder::new();
+    let config = folder.path().join("dynflare.toml").display().to_string();
     let output = |command: &str, deadline: &str| {
         let text = format!(
             "version = 1\nrecords = [\"cloudflare:example.org:A:home\"]\npool = [\"url:https://ip.example.net\"]\n\
              quorum = 1\ndeadline = {deadline:?}\nstate_dir = {:?}\n[providers.cloudflare]\ntoken = \"{:x<40}\"\n",
-            folder.join("state"),
+            folder.path().join("state"),
             "cfut_"
         );
         std::fs::write(&config, text).expect("the file can be written");

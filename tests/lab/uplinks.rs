@@ -2,9 +2,9 @@
 
 use crate::lab::combined_output;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, PacketAction, echo};
-use std::path::PathBuf;
 use std::process::Output;
 
 /// The second router.
@@ -19,13 +19,13 @@ const LTE_V6: &str = "2001:db8:88::50";
 /// A home with two routers: `fibre` is `lan0` and the default route, `lte` is `lan1`.
 struct Site {
     lab: Lab,
-    folder: PathBuf,
+    folder: Folder,
     fake: FakeCloudflare,
     _servers: Vec<TestHttpServer>,
 }
 
 impl Site {
-    fn new(name: &str) -> Option<Self> {
+    fn new() -> Option<Self> {
         let mut lab = Lab::new(LabTopology::Plain)?;
         lab.add(SECOND);
         lab.cable((LabHost::HOME, "lan1"), (SECOND, "lan0"));
@@ -91,8 +91,7 @@ impl Site {
         let mut servers: Vec<TestHttpServer> = hosts.iter().map(|(_, address)| listen(address)).collect();
         servers
             .push(TestHttpServer::http_on(lab.listen(LabHost::INTERNET, "198.51.100.90:80"), fake.handler()));
-        let folder = std::env::temp_dir().join(format!("dynflare-uplinks-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("a folder");
+        let folder = Folder::new();
         Some(Self { lab, folder, fake, _servers: servers })
     }
 
@@ -104,9 +103,9 @@ impl Site {
             "version = 1\nrecords = [{records}]\npool = [{}]\nallow = [\"203.0.113.0/24\", \"192.0.2.0/24\", \"2001:db8::/32\"]\n\
              state_dir = \"{}\"\n[providers.cloudflare]\nbase_url = \"http://198.51.100.90/client/v4\"\ntoken = \"cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno\"\n{uplinks}",
             pool.join(", "),
-            self.folder.display()
+            self.folder.path().display()
         );
-        let file = self.folder.join("dynflare.toml");
+        let file = self.folder.path().join("dynflare.toml");
         std::fs::write(&file, text).expect("the file can be written");
         let file = file.display().to_string();
         crate::lab::dynflare(&self.lab, LabHost::HOME, &[command, "--config", &file, "-v"])
@@ -123,19 +122,13 @@ impl Site {
     }
 }
 
-impl Drop for Site {
-    fn drop(&mut self) {
-        std::fs::remove_dir_all(&self.folder).ok();
-    }
-}
-
 /// Both uplinks, selected by their interfaces.
 const BOTH: &str =
     "[uplink.fibre]\ninterface = \"lan0\"\n[uplink.lte]\ninterface = \"lan1\"\nprovider_calls = true\n";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn detects_the_addresses_of_two_uplinks_in_both_families() {
-    let Some(site) = Site::new("two") else { return };
+    let Some(site) = Site::new() else { return };
     let records = ["default", "fibre?uplink=fibre", "lte?uplink=lte", "all?uplink=all"]
         .map(|name| format!("\"cloudflare:example.com:A+AAAA:{name}\""));
     let output = site.run("update", &records.join(", "), BOTH);
@@ -159,7 +152,7 @@ async fn detects_the_addresses_of_two_uplinks_in_both_families() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn contacts_the_provider_over_the_uplink_only_if_configured() {
-    let Some(site) = Site::new("calls") else { return };
+    let Some(site) = Site::new() else { return };
     // Blocks the provider at the first router.
     site.lab.block(LabHost::ROUTER, "ip daddr 198.51.100.90", PacketAction::Reject);
     let record = "\"cloudflare:example.com:A:lte?uplink=lte\"";
@@ -173,7 +166,7 @@ async fn contacts_the_provider_over_the_uplink_only_if_configured() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_uplink_can_be_selected_by_interface_address_or_mark() {
-    let Some(site) = Site::new("binds") else { return };
+    let Some(site) = Site::new() else { return };
     for binding in
         ["address = [\"192.168.88.50\", \"2001:db8:88::50\"]", "mark = 0x10", "interface = \"lan1\""]
     {
@@ -191,7 +184,7 @@ async fn an_uplink_can_be_selected_by_interface_address_or_mark() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_unavailable_uplink_fails_and_does_not_use_another_one() {
-    let Some(site) = Site::new("absent") else { return };
+    let Some(site) = Site::new() else { return };
     for binding in ["interface = \"gone0\"", "address = \"192.168.99.9\""] {
         let uplinks = format!("[uplink.w]\n{binding}\n");
         let output = site.run("update", "\"cloudflare:example.com:A:w?uplink=w\"", &uplinks);
@@ -213,7 +206,7 @@ async fn an_unavailable_uplink_fails_and_does_not_use_another_one() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_record_with_a_list_of_uplinks_fails_over_and_returns_after_the_hold_down() {
-    let Some(site) = Site::new("list") else { return };
+    let Some(site) = Site::new() else { return };
     let held = |hold_down: &str| {
         format!(
             "[uplink.fibre]\ninterface = \"lan0\"\nhold_down = \"{hold_down}\"\n[uplink.lte]\ninterface = \"lan1\"\n"

@@ -11,8 +11,8 @@ const CAUSE: &str = "is probably that of your VPN, because the connection goes t
 const START: &str = "route add 0.0.0.0/1 via 192.0.2.1\nroute add 128.0.0.0/1 via 192.0.2.1";
 
 /// A home with the interface `wg0`, which has no routes to the Internet yet.
-fn with_vpn(name: &str) -> Option<World> {
-    let world = World::new(name)?;
+fn with_vpn() -> Option<World> {
+    let world = World::new()?;
     world.lab.cable((LabHost::HOME, "wg0"), (LabHost::INTERNET, "vpn0"));
     world.lab.ip(LabHost::INTERNET, "addr add 192.0.2.1/24 dev vpn0\nlink set vpn0 up");
     world.lab.ip(LabHost::HOME, &format!("addr add {EXIT}/24 dev wg0\nlink set wg0 up"));
@@ -21,7 +21,7 @@ fn with_vpn(name: &str) -> Option<World> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
-    let Some(world) = with_vpn("vpn-commands") else { return };
+    let Some(world) = with_vpn() else { return };
     let config = format!("failing_after = 1\n{}", world.usual_config());
     world.command(&["update"], &config, 0);
     world.lab.ip(LabHost::HOME, START);
@@ -44,7 +44,7 @@ async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_vpn_that_was_always_there_is_published_with_a_warning_that_stays() {
-    let Some(world) = with_vpn("vpn-always") else { return };
+    let Some(world) = with_vpn() else { return };
     let config = world.usual_config();
     world.lab.ip(LabHost::HOME, START);
     for (command, exit) in
@@ -63,7 +63,7 @@ async fn a_vpn_that_was_always_there_is_published_with_a_warning_that_stays() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_daemon_keeps_the_address_until_the_vpn_ends() {
-    let Some(world) = with_vpn("vpn-daemon") else { return };
+    let Some(world) = with_vpn() else { return };
     let config = format!("schedule = \"on events only\"\nsentinel = \"off\"\n{}", world.usual_config());
     let daemon = world.run_with(LabHost::HOME, &config);
     daemon.wait_for(&format!("-> {OWN}"));
@@ -81,7 +81,7 @@ async fn the_daemon_keeps_the_address_until_the_vpn_ends() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
-    let Some(world) = World::new("vpn-driver") else { return };
+    let Some(world) = World::new() else { return };
     // No program reads from the tunnel, so only the source address of the connections is in it.
     world.lab.ip(
         LabHost::HOME,
@@ -100,7 +100,7 @@ async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_the_connections_to_the_services_decide_whether_a_vpn_is_in_the_way() {
-    let Some(world) = with_vpn("vpn-split") else { return };
+    let Some(world) = with_vpn() else { return };
     let config = world.usual_config();
     world.command(&["update"], &config, 0);
 
@@ -116,7 +116,7 @@ async fn only_the_connections_to_the_services_decide_whether_a_vpn_is_in_the_way
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_address_of_a_transparent_proxy_is_not_published() {
-    let Some(world) = World::new("fake-ip") else { return };
+    let Some(world) = World::new() else { return };
     let names = ["a.example.net", "b.example.org", "c.example.com"];
     let config = world.config(names, &v4(PROVIDER));
     let resolve_to = |addresses: [&str; 3]| {
@@ -139,7 +139,7 @@ async fn the_address_of_a_transparent_proxy_is_not_published() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_source_that_was_reached_is_not_said_to_be_blocked() {
-    let Some(world) = World::new("not-blocked") else { return };
+    let Some(world) = World::new() else { return };
     for (source, hint) in [
         ("static:104.28.0.7", "hint: turn off Cloudflare WARP"),
         ("interface:pppoe-wan", "hint: start the connection that creates pppoe-wan"),

@@ -6,37 +6,17 @@ use dynflare_core::address::Family;
 use dynflare_net::{ConnectionRoute, Network, NetworkSettings};
 use dynflare_source::interception::{InterceptionFinding, InterceptionProbes, ProbeAnswer, judge, observe};
 use dynflare_source::{AddressFilters, SourceQuestion};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology};
 use dynflare_testkit::requirements::installed;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
 const ZONE: &str = "whoami.example.org";
 const NAME_SERVERS: [&str; 2] = ["198.51.100.50", "2001:db8:cafe::50"];
 const STUN_SERVERS: [&str; 2] = ["198.51.100.30", "2001:db8:cafe::30"];
-
-/// A directory for a server's files. It is deleted at the end of the test.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Self {
-        let path = std::env::temp_dir().join(format!("dynflare-lab-{name}-{}", std::process::id()));
-        fs::create_dir_all(&path).expect("the temporary directory can be written");
-        Self(path)
-    }
-
-    fn path(&self) -> &Path {
-        &self.0
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
 
 /// Starts Knot on port 53 with a zone that returns the client's address.
 fn knot(lab: &Lab, folder: &Path) -> LabProcess {
@@ -93,7 +73,7 @@ fn dns_and_stun_servers_return_the_routers_address_and_follow_a_change() {
         return;
     }
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
-    let folder = Folder::new("whoami");
+    let folder = Folder::new();
     let _servers = (knot(&lab, folder.path()), coturn(&lab, folder.path()));
     for address in ["203.0.113.5", "203.0.113.77"] {
         lab.set_wan(address.parse().expect("an address"));
@@ -118,7 +98,7 @@ fn detects_a_router_that_intercepts_dns_queries() {
         return;
     }
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
-    let folder = Folder::new("interception");
+    let folder = Folder::new();
     let _knot = knot(&lab, folder.path());
     let wan = lab.wan();
     let find = || {

@@ -4,41 +4,21 @@
 //! a table in `vps`.
 
 use crate::machine::vps::{ADDRESSES, GUIDE, VPS, Vps, after, between, commands};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology};
 use dynflare_testkit::machine::PATIENCE;
 use dynflare_testkit::requirements::installed;
-use std::path::PathBuf;
 use std::process::Output;
 use std::time::Instant;
 
 const CLIENTS: [&str; 4] = ["curl", "ddclient", "inadyn", "turnutils_natdiscovery"];
 
-/// A directory for files at home. It is deleted at the end of the test.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new() -> Self {
-        let path = std::env::temp_dir().join(format!("dynflare-walk-{}", std::process::id()));
-        let _gone = std::fs::remove_dir_all(&path);
-        std::fs::create_dir_all(&path).expect("the temporary directory can be written");
-        Self(path)
-    }
-
-    /// Writes a file that only its owner can read. Returns its path.
-    fn file(&self, name: &str, text: &str) -> String {
-        use std::os::unix::fs::PermissionsExt as _;
-        let path = self.0.join(name);
-        std::fs::write(&path, text).expect("the file can be written");
-        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o600))
-            .expect("the test owns the file");
-        path.display().to_string()
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.0);
-    }
+/// Writes a file that only its owner can read. Returns its path.
+fn write_private(folder: &Folder, name: &str, text: &str) -> String {
+    use std::os::unix::fs::PermissionsExt as _;
+    let path = folder.file(name, text);
+    std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o600)).expect("the test owns the file");
+    path.display().to_string()
 }
 
 fn combined_output(output: &Output) -> String {
@@ -100,7 +80,7 @@ impl Home<'_> {
 
     fn dynflare(&self, arguments: &[&str]) -> Output {
         let mut command = self.lab.command_in(LabHost::HOME, "env");
-        command.arg("-i").arg(format!("STATE_DIRECTORY={}/state", self.folder.0.display()));
+        command.arg("-i").arg(format!("STATE_DIRECTORY={}/state", self.folder.path().display()));
         command.arg(env!("CARGO_BIN_EXE_dynflare")).args(arguments);
         command.output().expect("the program can be started")
     }
@@ -120,9 +100,9 @@ impl Home<'_> {
                 ),
                 1,
             )
-            .replacen("/etc/dynflare/token", &self.folder.file("token", token), 1)
+            .replacen("/etc/dynflare/token", &write_private(&self.folder, "token", token), 1)
             .replacen(&shown, &format!("\"{public_key}\""), 1);
-        self.folder.file("dynflare.toml", &config)
+        write_private(&self.folder, "dynflare.toml", &config)
     }
 }
 
@@ -242,8 +222,8 @@ fn ddclient_sets(home: &Home<'_>, lines: &str) {
         "daemon=0\nssl_ca_file={}\nuse=web, web=https://dyn.example.org/ip\n",
         home.vps.roots.display()
     );
-    let file = home.folder.file("ddclient.conf", &(own + lines + "\n"));
-    let cache = home.folder.0.join("ddclient.cache").display().to_string();
+    let file = write_private(&home.folder, "ddclient.conf", &(own + lines + "\n"));
+    let cache = home.folder.path().join("ddclient.cache").display().to_string();
     // The name of the server has only an IPv4 address here. Otherwise ddclient might send an IPv6 address.
     home.lab.hosts(LabHost::HOME, &[("dyn.example.org", ADDRESSES[0])]);
     let line = format!("ddclient -daemon=0 -noquiet -verbose -file {file} -cache {cache}");
@@ -259,8 +239,8 @@ fn inadyn_sets(home: &Home<'_>, lines: &str) {
     let lines = lines.trim_end().strip_suffix('}').expect("a section");
     let own = format!("allow-ipv6 = false\nca-trust-file = \"{}\"\n", home.vps.roots.display());
     let text = format!("{own}{lines}    checkip-command = \"echo {wan}\"\n}}\n");
-    let file = home.folder.file("inadyn.conf", &text);
-    let cache = home.folder.0.join("inadyn");
+    let file = write_private(&home.folder, "inadyn.conf", &text);
+    let cache = home.folder.path().join("inadyn");
     std::fs::create_dir_all(&cache).expect("the directory can be created");
     let line = format!("inadyn -1 -n --no-pidfile -l debug -f {file} --cache-dir={}", cache.display());
     let output = home.run(LabHost::HOME, &line);

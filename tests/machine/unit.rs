@@ -1,22 +1,21 @@
 //! Checks of the systemd unit files without running them.
 
 use crate::machine::servers::{SERVICE, SOCKET, inside};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::machine::analyze;
-use std::path::PathBuf;
 use std::process::Output;
 
 /// Writes the units to a separate directory, with an existing program and without links to manual pages, which are
 /// not installed.
-fn files(name: &str) -> PathBuf {
-    let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("units-{name}"));
-    std::fs::create_dir_all(&folder).expect("a folder in the target folder");
+fn files() -> Folder {
+    let folder = Folder::new();
     let plain = |text: &str| {
         let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("Documentation=man:")).collect();
         lines.join("\n")
     };
     for (name, text) in [("dynflare.service", SERVICE), ("dynflare.socket", SOCKET)] {
         let text = inside(&plain(text)).replace("/opt/dynflare", "/bin/true");
-        std::fs::write(folder.join(name), text).expect("the file can be written");
+        folder.file(name, &text);
     }
     folder
 }
@@ -27,8 +26,8 @@ fn combined_output(output: &Output) -> String {
 
 #[test]
 fn the_units_contain_only_settings_that_systemd_knows() {
-    let folder = files("verify");
-    let path = |name| folder.join(name).display().to_string();
+    let folder = files();
+    let path = |name| folder.path().join(name).display().to_string();
     let units = ["dynflare.service", "dynflare.socket"].map(path);
     let arguments: Vec<&str> = std::iter::once("verify").chain(units.iter().map(String::as_str)).collect();
     let Some(output) = analyze(&arguments) else { return };
@@ -37,7 +36,8 @@ fn the_units_contain_only_settings_that_systemd_knows() {
 
 #[test]
 fn the_service_is_sandboxed_as_far_as_a_network_service_can_be() {
-    let path = files("security").join("dynflare.service").display().to_string();
+    let folder = files();
+    let path = folder.path().join("dynflare.service").display().to_string();
     let Some(output) = analyze(&["security", "--offline=true", "--threshold=13", &path]) else { return };
     assert!(output.status.success(), "{}", combined_output(&output));
 }

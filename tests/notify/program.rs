@@ -4,46 +4,29 @@ use crate::notify::{WithValue, changed, deliver, network, of};
 use dynflare::notify::NotificationSettings;
 use dynflare::notify::settings::ChannelFieldValue;
 use dynflare_core::fault::FaultClass;
-use std::path::PathBuf;
+use dynflare_testkit::folder::Folder;
 use std::time::Duration;
 
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Self {
-        let path =
-            PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("notify-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&path).expect("a folder in the target folder");
-        Self(path)
-    }
-
-    fn read(&self, name: &str) -> String {
-        std::fs::read_to_string(self.0.join(name)).unwrap_or_default()
-    }
-
-    /// A shell script as the program.
-    fn script(&self, text: &str) -> NotificationSettings {
-        let text = text.replace("HERE", &self.0.display().to_string());
-        of("program")
-            .with_value("command", ChannelFieldValue::List(vec!["/bin/sh".into(), "-c".into(), text]))
-    }
+/// The text of a file. It is empty if the file does not exist.
+fn file_text(folder: &Folder, name: &str) -> String {
+    std::fs::read_to_string(folder.path().join(name)).unwrap_or_default()
 }
 
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.0);
-    }
+/// A shell script as the program. `HERE` stands for the folder.
+fn shell_script(folder: &Folder, text: &str) -> NotificationSettings {
+    let text = text.replace("HERE", &folder.path().display().to_string());
+    of("program").with_value("command", ChannelFieldValue::List(vec!["/bin/sh".into(), "-c".into(), text]))
 }
 
 #[tokio::test]
 async fn a_program_receives_the_event_as_json_and_in_variables_but_no_credentials() {
-    let folder = Folder::new("given");
-    let mut settings = folder.script("cat > HERE/input; env > HERE/environment");
+    let folder = Folder::new();
+    let mut settings = shell_script(&folder, "cat > HERE/input; env > HERE/environment");
     settings.excluded_variables = vec!["CARGO_PKG_NAME".to_owned()];
     deliver(settings, &network(), &changed()).await.expect("the program succeeds");
-    let input: serde_json::Value = serde_json::from_str(&folder.read("input")).expect("JSON");
+    let input: serde_json::Value = serde_json::from_str(&file_text(&folder, "input")).expect("JSON");
     assert_eq!((&input["kind"], &input["to"][0]), (&"changed".into(), &"203.0.113.7".into()));
-    let environment = folder.read("environment");
+    let environment = file_text(&folder, "environment");
     for line in [
         "DYNFLARE_ACCOUNT=cloudflare",
         "DYNFLARE_FROM=203.0.113.5",
@@ -64,8 +47,8 @@ async fn a_program_receives_the_event_as_json_and_in_variables_but_no_credential
 
 #[tokio::test]
 async fn passes_arguments_unchanged_and_without_a_shell() {
-    let folder = Folder::new("arguments");
-    let target = folder.0.join("$(x) ; * 'y'").display().to_string();
+    let folder = Folder::new();
+    let target = folder.path().join("$(x) ; * 'y'").display().to_string();
     let settings = of("program").with_value(
         "command",
         ChannelFieldValue::List(vec!["/usr/bin/touch".into(), "--".into(), target.clone()]),
@@ -76,9 +59,13 @@ async fn passes_arguments_unchanged_and_without_a_shell() {
 
 #[tokio::test]
 async fn reports_a_failed_program_with_its_last_line_of_errors() {
-    let folder = Folder::new("fails");
-    let fault =
-        deliver(folder.script("echo one >&2; echo no such phone >&2; exit 3"), &network(), &changed()).await;
+    let folder = Folder::new();
+    let fault = deliver(
+        shell_script(&folder, "echo one >&2; echo no such phone >&2; exit 3"),
+        &network(),
+        &changed(),
+    )
+    .await;
     let fault = fault.expect_err("the program fails");
     assert_eq!(fault.to_string(), "/bin/sh failed (exit status: 3 \"no such phone\")");
     assert_eq!(fault.class, FaultClass::Invalid);
@@ -90,31 +77,33 @@ async fn reports_a_failed_program_with_its_last_line_of_errors() {
 
 #[tokio::test]
 async fn repeats_a_program_that_exits_with_code_75() {
-    let folder = Folder::new("again");
+    let folder = Folder::new();
     let script = "if test -e HERE/tried; then exit 0; fi; touch HERE/tried; exit 75";
-    deliver(folder.script(script), &network(), &changed()).await.expect("the second time");
+    deliver(shell_script(&folder, script), &network(), &changed()).await.expect("the second time");
 }
 
 #[tokio::test]
 async fn kills_a_program_and_its_child_processes_after_a_timeout_and_does_not_repeat_it() {
-    let folder = Folder::new("hangs");
-    let pipe = folder.0.join("alive");
+    let folder = Folder::new();
+    let pipe = folder.path().join("alive");
     let made = std::process::Command::new("mkfifo").arg(&pipe).status();
     assert!(made.expect("mkfifo runs").success());
     // A child process of the script opens the pipe for writing. Reading the pipe ends when this process is dead.
     let dead = tokio::task::spawn_blocking(move || std::fs::read(pipe));
     let script = "echo start >> HERE/starts; sleep 1000 > HERE/alive & wait";
-    let settings =
-        folder.script(script).with_value("timeout", ChannelFieldValue::Duration(Duration::from_millis(300)));
+    let settings = shell_script(&folder, script)
+        .with_value("timeout", ChannelFieldValue::Duration(Duration::from_millis(300)));
     let fault = deliver(settings, &network(), &changed()).await.expect_err("the program hangs");
     assert_eq!(fault.to_string(), "/bin/sh did not end within 0.3 s and was killed");
-    assert_eq!((fault.class, folder.read("starts").lines().count()), (FaultClass::Unconfirmed, 1));
+    assert_eq!((fault.class, file_text(&folder, "starts").lines().count()), (FaultClass::Unconfirmed, 1));
     let dead = tokio::time::timeout(Duration::from_secs(60), dead).await.expect("all processes have ended");
     assert_eq!(dead.expect("the task does not panic").expect("a pipe"), b"");
 }
 
 #[tokio::test]
 async fn a_background_process_does_not_delay_the_result() {
-    let folder = Folder::new("leaves");
-    deliver(folder.script("sleep 3 & exit 0"), &network(), &changed()).await.expect("the program succeeds");
+    let folder = Folder::new();
+    deliver(shell_script(&folder, "sleep 3 & exit 0"), &network(), &changed())
+        .await
+        .expect("the program succeeds");
 }

@@ -24,6 +24,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_engine::state::StateHandle;
 use dynflare_net::BoxFuture;
+use dynflare_testkit::folder::Folder;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -235,7 +236,7 @@ impl DaemonActions for Scripted {
 }
 
 /// Loads the configuration of a scenario in the same way as any other configuration.
-fn settings(setup: &Setup, name: &str) -> Settings {
+fn settings(setup: &Setup, name: &str, folder: &Folder) -> Settings {
     let record =
         |(number, account): (usize, &String)| format!("\"{account}:example.org:A:{}\"", letter(number));
     let records: Vec<String> = setup.accounts.iter().enumerate().map(record).collect();
@@ -254,8 +255,7 @@ fn settings(setup: &Setup, name: &str) -> Settings {
         setup.audit,
         setup.confirm,
     );
-    let file = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("scenario-{name}.toml"));
-    std::fs::write(&file, text).expect("a file in the target folder");
+    let file = folder.file("dynflare.toml", &text);
     let mut arguments = config::ConfigArguments::default();
     arguments.set_config(Some(file));
     let loaded = config::load(&Environment::from_os([]), &arguments, SecretsToRead::All);
@@ -496,7 +496,8 @@ async fn played(scenario: &Scenario, seed: u64, name: &str) -> Arc<DaemonStatus>
     START.set(Some(start));
     // The system time may be wrong from the start.
     WALL.set(1_800_000_000);
-    let settings = settings(&scenario.setup, name);
+    let folder = Folder::new();
+    let settings = settings(&scenario.setup, name, &folder);
     let scripted = Scripted::default();
     let (triggers, noticed) = mpsc::channel(8);
     let load: ConfigLoader = {

@@ -1,13 +1,14 @@
 //! `dynflare serve account add`: relative names belong to the user's own zone. Without a known zone, no account is
 //! created.
 
-use super::configuration::Folder;
+use super::configuration::dynflare_in;
+use dynflare_testkit::folder::Folder;
 use std::fs;
 use std::process::Output;
 
 fn add(folder: &Folder, more: &[&str]) -> Output {
     let arguments = [&["serve", "account", "add"][..], more].concat();
-    folder.command(&arguments).output().expect("the program can be started")
+    dynflare_in(folder, &arguments).output().expect("the program can be started")
 }
 
 fn text(bytes: &[u8]) -> String {
@@ -16,11 +17,11 @@ fn text(bytes: &[u8]) -> String {
 
 #[test]
 fn completes_relative_names_with_the_served_zone() {
-    let folder = Folder::new("account-zone");
-    let into = folder.0.display().to_string();
+    let folder = Folder::new();
+    let into = folder.path().display().to_string();
     let init = ["serve", "init", "dyn.example.net", "--address", "192.0.2.53", "--into", &into];
-    assert!(folder.command(&init).output().expect("the program can be started").status.success());
-    let file = folder.0.join("serve.toml").display().to_string();
+    assert!(dynflare_in(&folder, &init).output().expect("the program can be started").status.success());
+    let file = folder.path().join("serve.toml").display().to_string();
     for (more, names) in [
         (&["tv"][..], "[\"tv.dyn.example.net\"]"),
         (&["tv", "--server", "ddns.example.org"], "[\"tv.dyn.example.net\"]"),
@@ -36,14 +37,15 @@ fn completes_relative_names_with_the_served_zone() {
     let before = fs::read_to_string(&file).expect("the file was written");
     let lines = made["lines"].as_str().expect("a text");
     fs::write(&file, format!("{before}\n{lines}")).expect("the file can be written");
-    let ran = folder.command(&["check", "--config", &file]).output().expect("the program can be started");
+    let ran =
+        dynflare_in(&folder, &["check", "--config", &file]).output().expect("the program can be started");
     let said = text(&ran.stdout);
     assert!(said.contains("`serve` has 1 zone and 2 accounts"), "{said}{}", text(&ran.stderr));
 }
 
 #[test]
 fn without_a_configuration_uses_the_server_name_as_the_zone_or_reports_an_error() {
-    let folder = Folder::new("account-server");
+    let folder = Folder::new();
     let ran = add(&folder, &["tv", "--server", "ddns.example.net"]);
     let output = text(&ran.stdout);
     assert!(output.contains("\nnames = [\"tv.ddns.example.net\"]\n"), "{output}{}", text(&ran.stderr));
@@ -62,7 +64,7 @@ fn without_a_configuration_uses_the_server_name_as_the_zone_or_reports_an_error(
 
 #[test]
 fn shows_the_server_field_for_both_kinds_of_unifi_gateways() {
-    let output = text(&add(&Folder::new("account-unifi"), &["tv", "--server", "ddns.example.net"]).stdout);
+    let output = text(&add(&Folder::new(), &["tv", "--server", "ddns.example.net"]).stdout);
     let field = |heading| output.lines().skip_while(|line| !line.starts_with(heading)).nth(1);
     assert_eq!(field("# UniFi:"), Some("ddns.example.net/nic/update?hostname=%h&myip=%i"));
     assert_eq!(field("# UniFi Security Gateway"), Some("ddns.example.net"));

@@ -4,9 +4,10 @@
 mod faults;
 mod seeded;
 
-use super::configuration::{Folder, Serving, get};
+use super::configuration::{Serving, dynflare_in, get};
 use super::updates::{base64, update, word};
 use dynflare_testkit::cluster::{ServerCluster, ZONE};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::nameserver::{dig, read};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -30,15 +31,15 @@ fn cluster() -> Option<ServerCluster> {
 
 /// One instance, with its own configuration and state.
 struct Instance {
-    folder: Folder,
     serving: Serving,
+    folder: Folder,
 }
 
 impl Instance {
     fn start(cluster: &ServerCluster, index: usize) -> Self {
-        let folder = Folder::new(&format!("cluster-{index}-{}", cluster.balancer().port()));
+        let folder = Folder::new();
         let serving = Serving::start(&folder, &config(cluster, index), &["web", "status"]);
-        Self { folder, serving }
+        Self { serving, folder }
     }
 
     /// Sends an update and returns the response.
@@ -47,9 +48,9 @@ impl Instance {
     }
 
     fn account(&self, arguments: &[&str]) -> Output {
-        let config = self.folder.0.join("serve.toml").display().to_string();
+        let config = self.folder.path().join("serve.toml").display().to_string();
         let arguments = [&["serve", "account"], arguments, &["--json", "--config", &config]].concat();
-        self.folder.command(&arguments).output().expect("the program can be started")
+        dynflare_in(&self.folder, &arguments).output().expect("the program can be started")
     }
 
     /// Adds an account to the database. Returns the headers of its client.

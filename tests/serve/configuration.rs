@@ -1,9 +1,10 @@
 //! `dynflare serve` with a configuration: its messages, its responses, and configuration reloads.
 
+use dynflare_testkit::folder::Folder;
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
@@ -11,41 +12,28 @@ use std::time::Duration;
 /// How long to wait for an expected message on a busy machine.
 const MESSAGE_TIMEOUT: Duration = Duration::from_secs(60);
 
-pub(crate) struct Folder(pub(crate) PathBuf);
-
-impl Folder {
-    pub(crate) fn new(name: &str) -> Self {
-        let path =
-            Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("standing-{}-{name}", std::process::id()));
-        let _gone = fs::remove_dir_all(&path);
-        fs::create_dir_all(&path).expect("a folder in the target folder");
-        Self(path)
-    }
-
-    /// Replaces the configuration atomically, so that a running server never reads a partly written file.
-    pub(crate) fn write(&self, text: &str) -> PathBuf {
-        let (path, new) = (self.0.join("serve.toml"), self.0.join("serve.new"));
-        let mut options = fs::OpenOptions::new();
-        options.write(true).create(true).truncate(true);
-        // The file may contain a secret. Other users must not be able to read it, because that would cause a warning.
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let written = options.open(&new).and_then(|mut file| file.write_all(text.as_bytes()));
-        written.and_then(|()| fs::rename(&new, &path)).expect("a file");
-        path
-    }
-
-    pub(crate) fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        command.args(arguments).env_clear().env("STATE_DIRECTORY", self.0.join("state")).stdin(Stdio::null());
-        command
-    }
+/// Replaces the configuration atomically, so that a running server never reads a partly written file.
+pub(crate) fn write_config(folder: &Folder, text: &str) -> PathBuf {
+    let (path, new) = (folder.path().join("serve.toml"), folder.path().join("serve.new"));
+    let mut options = fs::OpenOptions::new();
+    options.write(true).create(true).truncate(true);
+    // The file may contain a secret. Other users must not be able to read it, because that would cause a warning.
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let written = options.open(&new).and_then(|mut file| file.write_all(text.as_bytes()));
+    written.and_then(|()| fs::rename(&new, &path)).expect("a file");
+    path
 }
 
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _gone = fs::remove_dir_all(&self.0);
-    }
+/// The program with its state directory in this folder.
+pub(crate) fn dynflare_in(folder: &Folder, arguments: &[&str]) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
+    command
+        .args(arguments)
+        .env_clear()
+        .env("STATE_DIRECTORY", folder.path().join("state"))
+        .stdin(Stdio::null());
+    command
 }
 
 /// A running server and its output.
@@ -59,9 +47,9 @@ pub(crate) struct Serving {
 impl Serving {
     /// Starts a server and waits until it has reported an address for each of these services.
     pub(crate) fn start(folder: &Folder, config: &str, kinds: &[&str]) -> Self {
-        let file = folder.write(config);
+        let file = write_config(folder, config);
         let file = file.to_str().expect("UTF-8");
-        let mut command = folder.command(&["serve", "--config", file]);
+        let mut command = dynflare_in(folder, &["serve", "--config", file]);
         let (reader, writer) = std::io::pipe().expect("the system has pipes");
         command.stdout(writer.try_clone().expect("a pipe has clones")).stderr(writer);
         let child = command.spawn().expect("the program can be started");
@@ -161,7 +149,7 @@ const PLAIN: &str = "version = 1\n[serve]\nlisten = [\"127.0.0.1:0\"]\nstatus = 
 
 #[test]
 fn returns_the_clients_address_and_has_separate_status_pages() {
-    let folder = Folder::new("echo");
+    let folder = Folder::new();
     let serving = Serving::start(&folder, PLAIN, &["web", "status"]);
     let (web, status) = (serving.at("web"), serving.at("status"));
     assert_eq!(get(&web, "/", ""), "HTTP/1.1 200 OK\n127.0.0.1\n");
@@ -176,20 +164,23 @@ fn returns_the_clients_address_and_has_separate_status_pages() {
 
 #[test]
 fn applies_a_changed_configuration_without_closing_connections() {
-    let folder = Folder::new("reload");
+    let folder = Folder::new();
     let mut serving = Serving::start(&folder, PLAIN, &["web", "status"]);
     let mut connection = TcpStream::connect(serving.at("web")).expect("the server listens");
     let nonce = "0".repeat(64);
     let path = format!("/json?nonce={nonce}");
     assert!(!ask(&mut connection, &path, "").contains("hmac-sha256"));
-    let key = folder.0.join("key");
+    let key = folder.path().join("key");
     fs::write(&key, "hmac-sha256:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=").expect("a file");
     // An invalid configuration is reported, and the old one stays in use.
-    folder.write(&format!("{PLAIN}nmae = \"x.example.org\"\n"));
+    write_config(&folder, &format!("{PLAIN}nmae = \"x.example.org\"\n"));
     let message = serving.says("the previous one stays active");
     assert!(message.contains("unknown key in `[serve]`: `nmae`"), "{message}");
     assert!(ask(&mut connection, "/", "").contains("127.0.0.1"));
-    folder.write(&format!("{PLAIN}client_from = \"forwarded\"\ntrusted_proxies = [\"127.0.0.0/8\"]\n"));
+    write_config(
+        &folder,
+        &format!("{PLAIN}client_from = \"forwarded\"\ntrusted_proxies = [\"127.0.0.0/8\"]\n"),
+    );
     serving.says("the changed configuration is active");
     let answer = ask(&mut connection, "/", "Forwarded: for=203.0.113.9\r\n");
     assert!(answer.contains("203.0.113.9"), "{answer}");
@@ -201,12 +192,15 @@ fn applies_a_changed_configuration_without_closing_connections() {
 #[cfg(target_os = "linux")]
 #[test]
 fn answers_requests_and_reloads_while_nothing_reads_its_log() {
-    let folder = Folder::new("unread");
+    let folder = Folder::new();
     let mut serving = Serving::start(&folder, PLAIN, &["web", "status"]);
     let mut connection = TcpStream::connect(serving.at("web")).expect("the server listens");
     connection.set_read_timeout(Some(MESSAGE_TIMEOUT)).expect("a duration");
     fill_output(serving.child.id());
-    folder.write(&format!("{PLAIN}client_from = \"forwarded\"\ntrusted_proxies = [\"127.0.0.0/8\"]\n"));
+    write_config(
+        &folder,
+        &format!("{PLAIN}client_from = \"forwarded\"\ntrusted_proxies = [\"127.0.0.0/8\"]\n"),
+    );
     serving.signal("-HUP");
     while !ask(&mut connection, "/", "Forwarded: for=203.0.113.9\r\n").contains("203.0.113.9") {
         std::thread::sleep(Duration::from_millis(20));
@@ -216,7 +210,7 @@ fn answers_requests_and_reloads_while_nothing_reads_its_log() {
 
 #[test]
 fn ends_with_exit_code_0_on_sigterm() {
-    let folder = Folder::new("term");
+    let folder = Folder::new();
     let mut serving = Serving::start(&folder, PLAIN, &["web", "status"]);
     // A persistent connection does not delay the shutdown.
     let mut kept = TcpStream::connect(serving.at("web")).expect("the server listens");
@@ -227,7 +221,7 @@ fn ends_with_exit_code_0_on_sigterm() {
 
 #[test]
 fn reports_an_unusable_configuration_with_a_hint() {
-    let folder = Folder::new("refused");
+    let folder = Folder::new();
     let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("loopback has free ports");
     let at = taken.local_addr().expect("a bound listener has an address");
     for (config, code, expected) in [
@@ -248,9 +242,8 @@ fn reports_an_unusable_configuration_with_a_hint() {
             "cause: address already in use\n  hint: another program uses this address; if it is Dynflare itself, restart it",
         ),
     ] {
-        let file = folder.write(&config);
-        let ran = folder
-            .command(&["serve", "--config", file.to_str().expect("UTF-8")])
+        let file = write_config(&folder, &config);
+        let ran = dynflare_in(&folder, &["serve", "--config", file.to_str().expect("UTF-8")])
             .output()
             .expect("the program can be started");
         let output_text = String::from_utf8_lossy(&ran.stderr);
@@ -261,10 +254,11 @@ fn reports_an_unusable_configuration_with_a_hint() {
 
 #[test]
 fn check_accepts_a_configuration_with_a_server_and_no_records() {
-    let folder = Folder::new("check");
-    let file = folder.write(PLAIN);
+    let folder = Folder::new();
+    let file = write_config(&folder, PLAIN);
     let file = file.to_str().expect("UTF-8");
-    let ran = folder.command(&["check", "--config", file]).output().expect("the program can be started");
+    let ran =
+        dynflare_in(&folder, &["check", "--config", file]).output().expect("the program can be started");
     let output_text = String::from_utf8_lossy(&ran.stdout);
     assert_eq!(ran.status.code(), Some(0), "{output_text}{}", String::from_utf8_lossy(&ran.stderr));
     assert!(output_text.contains("`serve` has no zones and no accounts"), "{output_text}");

@@ -6,38 +6,18 @@ use dynflare::report::status::DaemonStatus;
 use dynflare::status_server::control::{
     ControlRequest, ControlRequestError, ControlSocket, ControlSocketError, NAME, ask,
 };
+use dynflare_testkit::folder::Folder;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixStream;
 use tokio::sync::{mpsc, watch};
 
-/// A directory that is deleted at the end of the test. It is not in the target directory, because the path of a Unix
-/// socket must be short.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new() -> Self {
-        static NEXT: AtomicUsize = AtomicUsize::new(0);
-        let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let path = std::env::temp_dir().join(format!("dfl-control-{}-{number}", std::process::id()));
-        fs::create_dir_all(&path).expect("a folder");
-        Self(path)
-    }
-
-    fn socket(&self) -> PathBuf {
-        self.0.join(NAME)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        fs::remove_dir_all(&self.0).ok();
-    }
+fn socket_path(folder: &Folder) -> PathBuf {
+    folder.path().join(NAME)
 }
 
 /// The parts of a daemon that the control socket uses.
@@ -55,7 +35,7 @@ fn daemon(folder: &Path) -> Result<Daemon, ControlSocketError> {
 }
 
 async fn exchange(folder: &Folder, bytes: &[u8]) -> String {
-    let mut stream = UnixStream::connect(folder.socket()).await.expect("the server listens");
+    let mut stream = UnixStream::connect(socket_path(folder)).await.expect("the server listens");
     // The server may close the connection before it has read everything.
     let _ = stream.write_all(bytes).await;
     let _ = stream.shutdown().await;
@@ -67,8 +47,8 @@ async fn exchange(folder: &Folder, bytes: &[u8]) -> String {
 #[tokio::test]
 async fn returns_the_status_as_one_line() {
     let folder = Folder::new();
-    let _daemon = daemon(&folder.0).expect("the socket can be bound");
-    let value = ask(&folder.0, ControlRequest::Status).await.expect("the server answers");
+    let _daemon = daemon(folder.path()).expect("the socket can be bound");
+    let value = ask(folder.path(), ControlRequest::Status).await.expect("the server answers");
     let status: DaemonStatus = serde_json::from_value(value).expect("a snapshot");
     assert_eq!(status, snapshot(1_800_000_000));
     assert_eq!(exchange(&folder, b"status\n").await.matches('\n').count(), 1);
@@ -77,10 +57,10 @@ async fn returns_the_status_as_one_line() {
 #[tokio::test]
 async fn a_kick_triggers_the_daemon_and_repeated_ones_are_merged() {
     let folder = Folder::new();
-    let mut daemon = daemon(&folder.0).expect("the socket can be bound");
+    let mut daemon = daemon(folder.path()).expect("the socket can be bound");
     for _ in 0..10 {
         assert_eq!(
-            ask(&folder.0, ControlRequest::Kick).await.expect("the daemon accepts the request")["taken"],
+            ask(folder.path(), ControlRequest::Kick).await.expect("the daemon accepts the request")["taken"],
             true
         );
     }
@@ -88,41 +68,41 @@ async fn a_kick_triggers_the_daemon_and_repeated_ones_are_merged() {
     daemon.triggers.close();
     while daemon.triggers.recv().await.is_some() {}
     let refused =
-        ask(&folder.0, ControlRequest::Kick).await.expect_err("the daemon no longer accepts triggers");
+        ask(folder.path(), ControlRequest::Kick).await.expect_err("the daemon no longer accepts triggers");
     assert!(matches!(refused, ControlRequestError::Refused(_)), "{refused}");
 }
 
 #[tokio::test]
 async fn the_socket_is_only_accessible_to_its_owner_and_removed_with_the_daemon() {
     let folder = Folder::new();
-    let daemon = daemon(&folder.0).expect("the socket can be bound");
-    let mode = fs::metadata(folder.socket()).expect("the file exists").permissions().mode();
+    let daemon = daemon(folder.path()).expect("the socket can be bound");
+    let mode = fs::metadata(socket_path(&folder)).expect("the file exists").permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
     drop(daemon.control);
-    assert!(!folder.socket().exists());
-    let unanswered = ask(&folder.0, ControlRequest::Status).await.expect_err("no daemon listens");
+    assert!(!socket_path(&folder).exists());
+    let unanswered = ask(folder.path(), ControlRequest::Status).await.expect_err("no daemon listens");
     assert!(matches!(unanswered, ControlRequestError::NoDaemon { .. }), "{unanswered}");
 }
 
 #[tokio::test]
 async fn a_second_daemon_is_refused_with_the_process_id_of_the_first() {
     let folder = Folder::new();
-    let _first = daemon(&folder.0).expect("the socket can be bound");
-    let refused = daemon(&folder.0).err().expect("two daemons would manage the same records");
+    let _first = daemon(folder.path()).expect("the socket can be bound");
+    let refused = daemon(folder.path()).err().expect("two daemons would manage the same records");
     let expected = format!(
         "already running (pid {}) with the state directory {}",
         std::process::id(),
-        folder.0.display()
+        folder.path().display()
     );
     assert_eq!(refused.to_string(), expected);
-    assert!(ask(&folder.0, ControlRequest::Status).await.is_ok(), "the first daemon still answers");
+    assert!(ask(folder.path(), ControlRequest::Status).await.is_ok(), "the first daemon still answers");
 }
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn a_second_daemon_is_refused_if_the_first_one_could_not_write_to_the_directory() {
     let folder = Folder::new();
-    let state = folder.0.join("state");
+    let state = folder.path().join("state");
     // As on a read-only file system, no socket can be created below this path.
     fs::write(&state, "").expect("a file");
     let _first = daemon(&state).expect("a socket without a file");
@@ -142,7 +122,7 @@ async fn recreates_a_deleted_socket_and_reports_another_daemon_once() {
     let (status, seen) = watch::channel(Arc::new(snapshot(1_800_000_000)));
     let (sender, _triggers) = mpsc::channel(2);
     let turns = seen.clone();
-    let (at, messages) = (folder.0.clone(), Arc::new(Mutex::new(Vec::new())));
+    let (at, messages) = (folder.path().to_owned(), Arc::new(Mutex::new(Vec::new())));
     let start = move || ControlSocket::start(&at, seen.clone(), sender.clone());
     let control = start().expect("the socket can be bound");
     let saying = Arc::clone(&messages);
@@ -157,39 +137,39 @@ async fn recreates_a_deleted_socket_and_reports_another_daemon_once() {
         tokio::time::sleep(Duration::from_secs(1)).await;
     };
 
-    fs::remove_dir_all(&folder.0).expect("the directory can be deleted");
+    fs::remove_dir_all(folder.path()).expect("the directory can be deleted");
     minute().await;
-    fs::create_dir_all(&folder.0).expect("a folder");
+    fs::create_dir_all(folder.path()).expect("a folder");
     minute().await;
-    assert!(folder.socket().exists());
+    assert!(socket_path(&folder).exists());
 
-    fs::remove_file(folder.socket()).expect("the file can be deleted");
-    let rival = daemon(&folder.0).expect("the socket path is free");
+    fs::remove_file(socket_path(&folder)).expect("the file can be deleted");
+    let rival = daemon(folder.path()).expect("the socket path is free");
     minute().await;
     minute().await;
     assert_eq!(messages.lock().expect("the mutex is not poisoned").len(), 1);
     drop(rival);
     minute().await;
-    assert!(folder.socket().exists());
+    assert!(socket_path(&folder).exists());
     holding.abort();
-    assert!(holding.await.is_err_and(|ended| ended.is_cancelled()) && !folder.socket().exists());
+    assert!(holding.await.is_err_and(|ended| ended.is_cancelled()) && !socket_path(&folder).exists());
 }
 
 #[tokio::test]
 async fn a_lock_on_the_directory_by_another_user_does_not_prevent_the_start() {
     let folder = Folder::new();
     // Read access is enough to lock a directory.
-    let looked = fs::File::open(&folder.0).expect("a folder");
+    let looked = fs::File::open(folder.path()).expect("a folder");
     rustix::fs::flock(&looked, rustix::fs::FlockOperation::NonBlockingLockExclusive)
         .expect("the lock is free");
-    let place = folder.0.clone();
+    let place = folder.path().to_owned();
     let started = tokio::task::spawn_blocking(move || daemon(&place).map(drop));
     let started = tokio::time::timeout(Duration::from_secs(20), started).await;
     started
         .expect("the daemon does not wait for the lock")
         .expect("the task does not panic")
         .expect("the socket can be bound");
-    let lock = fs::metadata(folder.0.join("lock")).expect("a lock of its own").permissions().mode();
+    let lock = fs::metadata(folder.path().join("lock")).expect("a lock of its own").permissions().mode();
     assert_eq!(lock & 0o777, 0o600, "other users cannot open the lock file");
 }
 
@@ -197,10 +177,10 @@ async fn a_lock_on_the_directory_by_another_user_does_not_prevent_the_start() {
 async fn replaces_the_socket_of_a_killed_daemon() {
     let folder = Folder::new();
     // The socket is closed but not removed, as after a killed process.
-    drop(std::os::unix::net::UnixListener::bind(folder.socket()).expect("the socket can be created"));
-    assert!(folder.socket().exists());
-    let _daemon = daemon(&folder.0).expect("the name is free");
-    assert!(ask(&folder.0, ControlRequest::Status).await.is_ok());
+    drop(std::os::unix::net::UnixListener::bind(socket_path(&folder)).expect("the socket can be created"));
+    assert!(socket_path(&folder).exists());
+    let _daemon = daemon(folder.path()).expect("the name is free");
+    assert!(ask(folder.path(), ControlRequest::Status).await.is_ok());
 }
 
 #[tokio::test]
@@ -208,10 +188,12 @@ async fn only_one_of_several_daemons_that_start_at_the_same_time_runs() {
     for _ in 0..20 {
         let folder = Folder::new();
         // All of them find the socket of a killed daemon.
-        drop(std::os::unix::net::UnixListener::bind(folder.socket()).expect("the socket can be created"));
+        drop(
+            std::os::unix::net::UnixListener::bind(socket_path(&folder)).expect("the socket can be created"),
+        );
         let barrier = Arc::new(std::sync::Barrier::new(4));
         let start = || {
-            let (place, barrier) = (folder.0.clone(), Arc::clone(&barrier));
+            let (place, barrier) = (folder.path().to_owned(), Arc::clone(&barrier));
             tokio::task::spawn_blocking(move || {
                 barrier.wait();
                 daemon(&place)
@@ -225,34 +207,34 @@ async fn only_one_of_several_daemons_that_start_at_the_same_time_runs() {
             }
         }
         assert_eq!(running.len(), 1);
-        assert!(ask(&folder.0, ControlRequest::Status).await.is_ok());
+        assert!(ask(folder.path(), ControlRequest::Status).await.is_ok());
     }
 }
 
 #[tokio::test]
 async fn a_stopping_daemon_does_not_remove_the_socket_of_the_next_one() {
     let folder = Folder::new();
-    let first = daemon(&folder.0).expect("the socket can be bound");
-    fs::remove_file(folder.socket()).expect("the socket can be removed");
-    let _second = daemon(&folder.0).expect("the name is free");
+    let first = daemon(folder.path()).expect("the socket can be bound");
+    fs::remove_file(socket_path(&folder)).expect("the socket can be removed");
+    let _second = daemon(folder.path()).expect("the name is free");
     drop(first.control);
-    assert!(ask(&folder.0, ControlRequest::Status).await.is_ok());
+    assert!(ask(folder.path(), ControlRequest::Status).await.is_ok());
 }
 
 #[tokio::test]
 async fn does_not_remove_a_file_that_is_not_a_socket() {
     let folder = Folder::new();
-    fs::write(folder.socket(), "somebody's").expect("a file");
+    fs::write(socket_path(&folder), "somebody's").expect("a file");
     // The kernel reports a refused connection for such a file too.
-    let started = daemon(&folder.0);
+    let started = daemon(folder.path());
     assert!(matches!(started, Err(ControlSocketError::System { .. })), "{:?}", started.map(|_| ()));
-    assert_eq!(fs::read_to_string(folder.socket()).expect("the file still exists"), "somebody's");
+    assert_eq!(fs::read_to_string(socket_path(&folder)).expect("the file still exists"), "somebody's");
 }
 
 #[tokio::test]
 async fn reports_a_path_that_is_too_long_for_a_socket() {
     let folder = Folder::new();
-    let long = folder.0.join("x".repeat(120));
+    let long = folder.path().join("x".repeat(120));
     fs::create_dir_all(&long).expect("a folder");
     let error = daemon(&long).err().expect("the path is too long").to_string();
     assert!(error.contains("is too long for a socket; set a shorter `state_dir`"), "{error}");
@@ -263,23 +245,23 @@ async fn reports_a_path_that_is_too_long_for_a_socket() {
 #[tokio::test]
 async fn answers_oversized_and_invalid_requests_briefly() {
     let folder = Folder::new();
-    let mut daemon = daemon(&folder.0).expect("the socket can be bound");
+    let mut daemon = daemon(folder.path()).expect("the socket can be bound");
     let huge = vec![0xff; 1_000_000];
     for hostile in [&b"\n"[..], b"", b"kick me\n", b"KICK\n", b"GET / HTTP/1.1\r\n\r\n", &huge] {
         let answer = exchange(&folder, hostile).await;
         assert!(answer.len() < 100 && !answer.contains("taken"), "{answer}");
     }
     assert!(daemon.triggers.try_recv().is_err());
-    assert!(ask(&folder.0, ControlRequest::Status).await.is_ok());
+    assert!(ask(folder.path(), ControlRequest::Status).await.is_ok());
 }
 
 #[tokio::test(start_paused = true)]
 async fn disconnects_clients_that_send_nothing() {
     let folder = Folder::new();
-    let _daemon = daemon(&folder.0).expect("the socket can be bound");
+    let _daemon = daemon(folder.path()).expect("the socket can be bound");
     let mut quiet = Vec::new();
     for _ in 0..20 {
-        quiet.push(UnixStream::connect(folder.socket()).await.expect("the server listens"));
+        quiet.push(UnixStream::connect(socket_path(&folder)).await.expect("the server listens"));
     }
     for stream in &mut quiet {
         let mut rest = Vec::new();
@@ -287,5 +269,5 @@ async fn disconnects_clients_that_send_nothing() {
         let _ = stream.read_to_end(&mut rest).await;
         assert!(rest.is_empty());
     }
-    assert!(ask(&folder.0, ControlRequest::Status).await.is_ok());
+    assert!(ask(folder.path(), ControlRequest::Status).await.is_ok());
 }

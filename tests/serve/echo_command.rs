@@ -1,9 +1,10 @@
 //! `dynflare serve --echo` with a new key or a certificate, and `dynflare detect` with `quorum = 1` as its client.
 
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::fs;
 use std::io::{BufRead, BufReader};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 struct Running {
@@ -35,12 +36,6 @@ fn serve(arguments: &[&str]) -> Running {
     let url = line.split_whitespace().nth(2).unwrap_or_default().trim_end_matches(';').to_owned();
     assert!(url.starts_with("http"), "{line}");
     Running { child, url }
-}
-
-fn folder(name: &str) -> PathBuf {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("serve-{}-{name}", std::process::id()));
-    fs::create_dir_all(&path).expect("a folder in the target folder");
-    path
 }
 
 fn text(output: &[u8]) -> String {
@@ -77,57 +72,55 @@ fn config(url: &str, line: &str, more: &str) -> String {
 #[test]
 fn one_server_with_a_key_from_new_key_is_enough_for_the_quorum() {
     for kind in ["ed25519", "hmac-sha256"] {
-        let folder = folder(kind);
-        let (key, line) = new_key(kind, &folder);
+        let folder = Folder::new();
+        let (key, line) = new_key(kind, folder.path());
         let server = serve(&["--key", &key]);
-        let (output_text, code) = detect(&config(&server.url, &line, ""), &folder);
+        let (output_text, code) = detect(&config(&server.url, &line, ""), folder.path());
         assert_eq!(code, Some(0), "{output_text}");
         assert!(output_text.starts_with("IPv4: 127.0.0.1 (reported by vps)"), "{output_text}");
-        let (_, other) = new_key(kind, &folder);
-        let (output_text, code) = detect(&config(&server.url, &other, ""), &folder);
+        let (_, other) = new_key(kind, folder.path());
+        let (output_text, code) = detect(&config(&server.url, &other, ""), folder.path());
         assert_eq!(code, Some(3), "{output_text}");
         assert!(output_text.contains("the signature of the answer does not match the key"), "{output_text}");
         // Without its key, the source is only a witness, and witnesses cannot decide.
-        let (output_text, code) = detect(&config(&server.url, "", ""), &folder);
+        let (output_text, code) = detect(&config(&server.url, "", ""), folder.path());
         assert_eq!(code, Some(3), "{output_text}");
-        fs::remove_dir_all(&folder).expect("the directory can be deleted");
     }
 }
 
 #[test]
 fn reads_a_key_by_reference_and_never_shows_it() {
-    let folder = folder("reference");
-    let (key, line) = new_key("hmac-sha256", &folder);
+    let folder = Folder::new();
+    let (key, line) = new_key("hmac-sha256", folder.path());
     let secret = line.split('"').nth(1).expect("a quoted key").to_owned();
     let server = serve(&["--key", &key]);
-    for line in
-        [format!("key = \"{key}\""), format!("key = \"cmd:cat {}\"", folder.join("server.key").display())]
-    {
-        let (output_text, code) = detect(&config(&server.url, &line, ""), &folder);
+    for line in [
+        format!("key = \"{key}\""),
+        format!("key = \"cmd:cat {}\"", folder.path().join("server.key").display()),
+    ] {
+        let (output_text, code) = detect(&config(&server.url, &line, ""), folder.path());
         assert_eq!(code, Some(0), "{output_text}");
         assert!(!output_text.contains(&secret), "{output_text}");
     }
-    fs::remove_dir_all(&folder).expect("the directory can be deleted");
 }
 
 #[test]
 fn serves_a_certificate_from_files() {
-    let folder = folder("tls");
+    let folder = Folder::new();
     let authority = CertificateAuthority::new();
     let identity = authority.issue(&["localhost", "127.0.0.1"], CertificateValidity::Current);
-    let (chain, private) = (folder.join("chain.pem"), folder.join("key.pem"));
+    let (chain, private) = (folder.path().join("chain.pem"), folder.path().join("key.pem"));
     fs::write(&chain, identity.pem().certificate.as_str()).expect("a file");
     fs::write(&private, identity.pem().key.as_str()).expect("a file");
     let server =
         serve(&["--tls-cert", chain.to_str().expect("UTF-8"), "--tls-key", private.to_str().expect("UTF-8")]);
     assert!(server.url.starts_with("https://"), "{}", server.url);
     let trusting = format!("ca_file = \"{}\"", authority.file().display());
-    let (output_text, code) = detect(&config(&server.url, "", &trusting), &folder);
+    let (output_text, code) = detect(&config(&server.url, "", &trusting), folder.path());
     assert_eq!(code, Some(0), "{output_text}");
-    let (output_text, code) = detect(&config(&server.url, "", ""), &folder);
+    let (output_text, code) = detect(&config(&server.url, "", ""), folder.path());
     assert_eq!(code, Some(3), "{output_text}");
     assert!(output_text.contains("issued by an authority that this machine does not trust"), "{output_text}");
-    fs::remove_dir_all(&folder).expect("the directory can be deleted");
 }
 
 #[test]

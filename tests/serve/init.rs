@@ -1,15 +1,16 @@
 //! `dynflare serve init`: it creates usable files and does not overwrite existing ones.
 
-use super::configuration::Folder;
+use super::configuration::dynflare_in;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::machine::analyze;
 use std::fs;
 
 fn init(folder: &Folder, more: &[&str]) -> (Option<i32>, String, String) {
-    let into = folder.0.join("new");
+    let into = folder.path().join("new");
     let into = into.to_str().expect("UTF-8");
     let mut arguments = vec!["serve", "init", "dyn.example.org", "--into", into];
     arguments.extend(more);
-    let ran = folder.command(&arguments).output().expect("the program can be started");
+    let ran = dynflare_in(folder, &arguments).output().expect("the program can be started");
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     (ran.status.code(), text(&ran.stdout), text(&ran.stderr))
 }
@@ -18,7 +19,7 @@ const ADDRESSES: [&str; 4] = ["--address", "192.0.2.53", "--address", "2001:db8:
 
 #[test]
 fn shows_the_records_for_the_parent_zone_and_the_settings_for_the_router() {
-    let folder = Folder::new("init");
+    let folder = Folder::new();
     let (code, output, wrong) = init(&folder, &ADDRESSES);
     assert_eq!(code, Some(0), "{wrong}");
     for line in [
@@ -32,9 +33,8 @@ fn shows_the_records_for_the_parent_zone_and_the_settings_for_the_router() {
     ] {
         assert!(output.contains(line), "{line:?} in\n{output}");
     }
-    let file = folder.0.join("new/serve.toml");
-    let ran = folder
-        .command(&["check", "--config", file.to_str().expect("UTF-8")])
+    let file = folder.path().join("new/serve.toml");
+    let ran = dynflare_in(&folder, &["check", "--config", file.to_str().expect("UTF-8")])
         .output()
         .expect("the program can be started");
     let output_text = String::from_utf8_lossy(&ran.stdout);
@@ -50,9 +50,9 @@ fn shows_the_records_for_the_parent_zone_and_the_settings_for_the_router() {
 
 #[test]
 fn does_not_overwrite_files_without_force() {
-    let folder = Folder::new("init-twice");
+    let folder = Folder::new();
     assert_eq!(init(&folder, &ADDRESSES).0, Some(0));
-    let before = fs::read(folder.0.join("new/serve.toml")).expect("the file was written");
+    let before = fs::read(folder.path().join("new/serve.toml")).expect("the file was written");
     let (code, _, wrong) = init(&folder, &ADDRESSES);
     assert_eq!(code, Some(1));
     assert!(
@@ -60,23 +60,23 @@ fn does_not_overwrite_files_without_force() {
             && wrong.contains("serve.toml already exists"),
         "{wrong}"
     );
-    assert_eq!(fs::read(folder.0.join("new/serve.toml")).expect("the file exists"), before);
+    assert_eq!(fs::read(folder.path().join("new/serve.toml")).expect("the file exists"), before);
     let (code, output, _) = init(&folder, &[&ADDRESSES[..], &["--force", "--json"]].concat());
     assert_eq!(code, Some(0));
     let output: serde_json::Value = serde_json::from_str(&output).expect("JSON");
     assert_eq!(output["delegation"][1], "ns.dyn.example.org. 3600 IN A 192.0.2.53");
-    assert_ne!(fs::read(folder.0.join("new/serve.toml")).expect("the file exists"), before);
+    assert_ne!(fs::read(folder.path().join("new/serve.toml")).expect("the file exists"), before);
 }
 
 #[test]
 fn refuses_an_invalid_zone_or_name_with_an_explanation() {
-    let folder = Folder::new("init-wrong");
+    let folder = Folder::new();
     for (arguments, expected) in [
         (vec!["serve", "init", "org"], "`org` is not a zone that can be delegated to you"),
         (vec!["serve", "init", "*.example.org"], "is not a zone that can be delegated to you"),
         (vec!["serve", "init", "dyn.example.org", "--address", "192.0.2.1", "--host", "a..b"], "`a..b`"),
     ] {
-        let ran = folder.command(&arguments).output().expect("the program can be started");
+        let ran = dynflare_in(&folder, &arguments).output().expect("the program can be started");
         let output_text = String::from_utf8_lossy(&ran.stderr);
         assert!(ran.status.code() == Some(2) && output_text.contains(expected), "{output_text}");
     }
@@ -84,9 +84,9 @@ fn refuses_an_invalid_zone_or_name_with_an_explanation() {
 
 #[test]
 fn the_generated_systemd_units_are_valid_and_sandboxed() {
-    let folder = Folder::new("init-units");
+    let folder = Folder::new();
     assert_eq!(init(&folder, &ADDRESSES).0, Some(0));
-    let path = |name: &str| folder.0.join("new").join(name);
+    let path = |name: &str| folder.path().join("new").join(name);
     let service = fs::read_to_string(path("dynflare-serve.service")).expect("the file was written");
     let service: Vec<&str> = service.lines().filter(|line| !line.starts_with("Documentation=man:")).collect();
     let service = service.join("\n").replace("/usr/bin/dynflare serve", "/bin/true serve");
@@ -111,16 +111,16 @@ fn the_generated_systemd_units_are_valid_and_sandboxed() {
 #[cfg(unix)]
 #[test]
 fn the_service_for_several_servers_is_sandboxed_and_needs_no_socket() {
-    let folder = Folder::new("init-several");
+    let folder = Folder::new();
     let guide = include_str!("../../docs/guide/several-servers.md");
     let commands = guide.split("```sh\n").find(|block| block.starts_with("dynflare serve init"));
     let commands =
         commands.and_then(|block| block.split("useradd").next()).expect("the guide creates a service");
     let script = format!("dynflare() {{ \"$0\" \"$@\"; }}\n{}", commands.replace("/etc/systemd/system/", ""));
     let mut shell = std::process::Command::new("sh");
-    shell.args(["-e", "-c", &script, env!("CARGO_BIN_EXE_dynflare")]).current_dir(&folder.0);
+    shell.args(["-e", "-c", &script, env!("CARGO_BIN_EXE_dynflare")]).current_dir(folder.path());
     assert!(shell.status().expect("there is a shell").success());
-    let path = folder.0.join("dynflare-serve.service");
+    let path = folder.path().join("dynflare-serve.service");
     let service = fs::read_to_string(&path).expect("the file was written");
     let service = service.replace("man:dynflare(1) ", "").replace("/usr/bin/dynflare", "/bin/true");
     fs::write(&path, service).expect("the file can be written");

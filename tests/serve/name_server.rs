@@ -1,6 +1,7 @@
 //! The name server of `dynflare serve`: its addresses, zones inside each other, the `whoami` name, and its file.
 
-use super::configuration::{Folder, Serving, get};
+use super::configuration::{Serving, dynflare_in, get, write_config};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::nameserver::{clients_installed, dig};
 use dynflare_testkit::port;
 use std::fs;
@@ -18,7 +19,7 @@ fn config(dns: &str, more: &str) -> String {
 
 #[test]
 fn listens_on_ipv4_and_ipv6_wildcard_addresses_with_the_same_port() {
-    let folder = Folder::new("wildcards");
+    let folder = Folder::new();
     let [dns, web, status, stun] = [(); 4].map(|()| port::free().expect("a port"));
     let both = |port: u16| format!("[\"0.0.0.0:{port}\", \"[::]:{port}\"]");
     let text = format!(
@@ -51,7 +52,7 @@ fn a_zone_and_the_whoami_name_are_delegated_from_the_zone_above() {
     if !clients_installed() {
         return;
     }
-    let folder = Folder::new("nested");
+    let folder = Folder::new();
     let whoami = "whoami = \"whoami.sub.dyn.example.org\"";
     let serving = Serving::start(&folder, &config("\"127.0.0.1:0\"", whoami), &["web", "names"]);
     let server: SocketAddr = serving.at("names").parse().expect("an address");
@@ -73,7 +74,7 @@ fn a_zone_and_the_whoami_name_are_delegated_from_the_zone_above() {
 
 #[test]
 fn check_reports_a_name_server_without_an_address() {
-    let folder = Folder::new("unreachable");
+    let folder = Folder::new();
     let zone = |servers: &str| {
         format!(
             "version = 1\n[serve]\naddresses = [\"192.0.2.53\"]\ndns = [\"127.0.0.1:0\"]\n\
@@ -81,8 +82,8 @@ fn check_reports_a_name_server_without_an_address() {
         )
     };
     let check = |text: &str| {
-        let file = folder.write(text);
-        let ran = folder.command(&["check", "--config", file.to_str().expect("UTF-8")]).output();
+        let file = write_config(&folder, text);
+        let ran = dynflare_in(&folder, &["check", "--config", file.to_str().expect("UTF-8")]).output();
         let ran = ran.expect("the program can be started");
         (ran.status.code(), String::from_utf8_lossy(&ran.stderr).into_owned())
     };
@@ -104,17 +105,17 @@ fn check_reports_a_name_server_without_an_address() {
 
 #[test]
 fn a_zone_file_of_a_newer_version_is_reported_as_a_permanent_error_and_not_changed() {
-    let folder = Folder::new("newer");
+    let folder = Folder::new();
     let text = config("\"127.0.0.1:0\"", "");
     let mut serving = Serving::start(&folder, &text, &["web", "names"]);
     serving.signal("-TERM");
     assert!(serving.child.wait().expect("the process ends").success());
-    let zones = folder.0.join("state/serve/zones.db");
+    let zones = folder.path().join("state/serve/zones.db");
     let mut octets = fs::read(&zones).expect("the file was written");
     octets[15] += 1;
     fs::write(&zones, &octets).expect("a file");
-    let file = folder.write(&text);
-    let ran = folder.command(&["serve", "--config", file.to_str().expect("UTF-8")]).output();
+    let file = write_config(&folder, &text);
+    let ran = dynflare_in(&folder, &["serve", "--config", file.to_str().expect("UTF-8")]).output();
     let ran = ran.expect("the program can be started");
     let errors = String::from_utf8_lossy(&ran.stderr);
     assert_eq!(ran.status.code(), Some(1), "another attempt would not help: {errors}");

@@ -4,8 +4,9 @@
 //! The files are unchanged. The server had a zone of its own and one at a test server with the API of Cloudflare, which
 //! was stopped before the last two updates. A test certificate authority has issued its certificate.
 
-use super::configuration::{Folder, Serving, get};
+use super::configuration::{Serving, get};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::nameserver::{clients_installed, read};
 use std::fs;
@@ -32,8 +33,8 @@ async fn a_new_version_continues_with_the_accounts_zones_and_pending_updates() {
     cloudflare.add_token(PROVIDER_TOKEN, FakePermissions::all());
     cloudflare.add_zone(FakeZone::new("example.org"));
     let api = TestHttpServer::http(cloudflare.handler()).await;
-    let folder = Folder::new("released");
-    let state = folder.0.join("state/serve");
+    let folder = Folder::new();
+    let state = folder.path().join("state/serve");
     fs::create_dir_all(state.join("example.org")).expect("the directory can be created");
     fs::write(state.join("zones.db"), ZONES).expect("the file can be written");
     fs::write(state.join("example.org/wishes.json"), PENDING_UPDATES).expect("the file can be written");

@@ -1,7 +1,8 @@
 //! Configuration reloads of a running server: every client request is answered, and a configuration that cannot be
 //! applied changes nothing.
 
-use super::configuration::{Folder, Serving, get};
+use super::configuration::{Serving, get, write_config};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::port;
 use std::net::{SocketAddr, TcpListener, TcpStream, UdpSocket};
 use std::slice::from_ref;
@@ -60,7 +61,7 @@ fn config(listen: &[String], dns: &[String], zones: &[&str], more: &str) -> Stri
 
 /// Changes the configuration and reloads it by signal. Other tests check that a changed file is detected.
 fn turn_to(serving: &mut Serving, folder: &Folder, text: &str) {
-    folder.write(text);
+    write_config(folder, text);
     serving.signal("-HUP");
     serving.says("the configuration was reloaded");
 }
@@ -70,8 +71,8 @@ const KEY: &str = "[serve.keys.copy]\nkey = \"file:KEY\"\ntransfer = true\n\
 
 #[test]
 fn answers_every_query_while_zones_keys_secondaries_and_addresses_change() {
-    let folder = Folder::new("exchange");
-    let key = folder.0.join("key");
+    let folder = Folder::new();
+    let key = folder.path().join("key");
     std::fs::write(&key, "hmac-sha256:copy:MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE=").expect("a file");
     let key = KEY.replace("KEY", key.to_str().expect("UTF-8"));
     let (port, other) = (port::free().expect("a port"), port::free().expect("a port"));
@@ -115,7 +116,7 @@ fn answers_every_query_while_zones_keys_secondaries_and_addresses_change() {
 
 #[test]
 fn a_changed_name_needs_a_new_certificate_and_the_status_pages_are_updated() {
-    let folder = Folder::new("renamed");
+    let folder = Folder::new();
     let [web, status, dns, last] = [(); 4].map(|()| format!("127.0.0.1:{}", port::free().expect("a port")));
     let with =
         |more: &str| format!("version = 1\n[serve]\nlisten = [\"{web}\"]\nstatus = [\"{status}\"]\n{more}");
@@ -134,7 +135,7 @@ fn a_changed_name_needs_a_new_certificate_and_the_status_pages_are_updated() {
     assert!(healthy(), "no certificate is needed any more");
     assert!(get(&status, "/metrics", "").contains("dynflare_dns_requests_total{transport=\"udp\"} 0\n"));
     turn_to(&mut serving, &folder, &named("one.example.org", ""));
-    folder.write(&named("two.example.org", &whoami(&last)));
+    write_config(&folder, &named("two.example.org", &whoami(&last)));
     while TcpStream::connect(&last).is_err() {
         std::thread::sleep(Duration::from_millis(20));
     }
@@ -145,7 +146,7 @@ fn a_changed_name_needs_a_new_certificate_and_the_status_pages_are_updated() {
 
 #[test]
 fn an_unavailable_listen_address_leaves_the_old_configuration_in_use() {
-    let folder = Folder::new("whole");
+    let folder = Folder::new();
     let taken = TcpListener::bind("127.0.0.1:0").expect("loopback has free ports");
     let taken =
         taken.local_addr().map(|at| (taken, at.to_string())).expect("a bound listener has an address");
@@ -159,7 +160,7 @@ fn an_unavailable_listen_address_leaves_the_old_configuration_in_use() {
     ] {
         // The server notices the change. A signal would load the file a second time, while the test checks the
         // addresses.
-        folder.write(&config(&listen, &names, &["example.com"], ""));
+        write_config(&folder, &config(&listen, &names, &["example.com"], ""));
         let message = serving.says("the previous one stays active");
         assert!(message.contains(&format!("cannot listen on {}", taken.1)), "{message}");
         number += 2;
@@ -169,7 +170,7 @@ fn an_unavailable_listen_address_leaves_the_old_configuration_in_use() {
         assert!(TcpListener::bind(&more).is_ok(), "the new listener is closed");
     }
     drop(taken);
-    folder.write(&config(&[web.clone(), more.clone()], &[dns], &["example.com"], ""));
+    write_config(&folder, &config(&[web.clone(), more.clone()], &[dns], &["example.com"], ""));
     serving.says("the changed configuration is active");
     assert_eq!(asked(&socket, (90, "example.com")), (0, 1));
     assert!(get(&more, "/", "").contains("127.0.0.1"));
@@ -177,7 +178,7 @@ fn an_unavailable_listen_address_leaves_the_old_configuration_in_use() {
 
 #[test]
 fn a_reload_repeats_a_failed_order_of_the_certificate() {
-    let folder = Folder::new("order-again");
+    let folder = Folder::new();
     let authority = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     authority.set_nonblocking(true).expect("a socket can be set up");
     let config = format!(

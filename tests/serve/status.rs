@@ -8,10 +8,10 @@ use dynflare::report::status::{
 };
 use dynflare::status_server::{metrics, status_pages};
 use dynflare_net::http_server::listen::HttpServer;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::proxy::ReverseProxy;
 use dynflare_testkit::requirements::installed;
 use std::io::Write;
-use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -313,8 +313,8 @@ async fn serves_the_pages_on_an_inherited_listener() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_nginx_example_in_the_guide_protects_the_page_with_a_password() {
     let stage = Stage::new("127.0.0.1:0").await;
-    let users = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("status-users-{}", std::process::id()));
-    std::fs::write(&users, "me:{PLAIN}secret\n").expect("a file in the target folder");
+    let folder = Folder::new();
+    let users = folder.file("htpasswd", "me:{PLAIN}secret\n");
     let shown = GUIDE.split("```nginx\n").nth(1).and_then(|rest| rest.split("```").next());
     let location = shown
         .expect("the guide shows it")

@@ -1,9 +1,10 @@
 //! Update requests to the real program, which changes records at a provider, at a server that supports DNS UPDATE, or
 //! in its own zone.
 
-use super::configuration::{Folder, Serving, ask, get};
+use super::configuration::{Serving, ask, dynflare_in, get, write_config};
 use crate::cli::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakeZone};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::nameserver::{
     KEYS, NameServerKind, PrimaryZone, TestNameServer, clients_installed, dig, nsupdate, read,
@@ -27,7 +28,7 @@ fn account_of(user: &str, folder: &Folder, hosts: &[&str]) -> (String, String) {
     for host in hosts {
         arguments.extend(["--host", host]);
     }
-    let ran = folder.command(&arguments).output().expect("the program can be started");
+    let ran = dynflare_in(folder, &arguments).output().expect("the program can be started");
     assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
     let made: serde_json::Value = serde_json::from_slice(&ran.stdout).expect("JSON");
     let text = |key: &str| made[key].as_str().expect("a text").to_owned();
@@ -74,7 +75,7 @@ fn publishes_updates_in_a_local_zone_with_its_own_name_server_records() {
     if !clients_installed() {
         return;
     }
-    let folder = Folder::new("local");
+    let folder = Folder::new();
     let (table, head) = account(&folder, &["home.dyn.example.org", "*.lab.dyn.example.org"]);
     let serving = Serving::start(&folder, &local(&table), &["web", "names"]);
     let (web, names) = (serving.at("web"), serving.at("names").parse::<SocketAddr>().expect("an address"));
@@ -94,7 +95,7 @@ fn publishes_updates_in_a_local_zone_with_its_own_name_server_records() {
     let offline = get(&web, "/nic/update?hostname=home.dyn.example.org&offline=YES", &head);
     assert!(word(&offline).starts_with("good"), "{offline}");
     assert_eq!(read(names, "home.dyn.example.org", "A"), []);
-    let audit = std::fs::read_to_string(folder.0.join("state/serve/audit.jsonl")).expect("a log");
+    let audit = std::fs::read_to_string(folder.path().join("state/serve/audit.jsonl")).expect("a log");
     assert!(audit.contains("203.0.113.8") && !audit.contains(&head), "{audit}");
 }
 
@@ -103,7 +104,7 @@ fn an_account_with_a_wildcard_cannot_change_the_name_servers_address() {
     if !clients_installed() {
         return;
     }
-    let folder = Folder::new("wildcard");
+    let folder = Folder::new();
     let (table, head) = account(&folder, &["*.dyn.example.org"]);
     let key = KEYS[0];
     let granted = format!(
@@ -129,7 +130,7 @@ fn discards_the_pending_update_of_a_deleted_account() {
     if !clients_installed() {
         return;
     }
-    let folder = Folder::new("gone");
+    let folder = Folder::new();
     let host = "home.dyn.example.org";
     let (owner, right) = account_of("owner", &folder, &[host]);
     let (thief, wrong) = account_of("thief", &folder, &[host]);
@@ -150,7 +151,7 @@ fn discards_the_pending_update_of_a_deleted_account() {
         "911",
         "the update is pending, because the address was replaced recently"
     );
-    folder.write(&with(&owner));
+    write_config(&folder, &with(&owner));
     serving.says("the changed configuration is active");
     let open = "dynflare_serve_open_wishes{zone=\"dyn.example.org\"} ";
     let gone = Instant::now();
@@ -163,7 +164,7 @@ fn discards_the_pending_update_of_a_deleted_account() {
 
 #[test]
 fn a_secondary_has_a_change_within_a_second() {
-    let folder = Folder::new("secondary");
+    let folder = Folder::new();
     let (table, head) = account(&folder, &["home.dyn.example.org"]);
     let key = KEYS[0];
     // The secondary starts only if it can transfer the zone, and its port is known only after its start.
@@ -181,7 +182,7 @@ fn a_secondary_has_a_change_within_a_second() {
     let zone = "dyn.example.org";
     let primary = PrimaryZone { address: free, zone, key: Some(key) };
     let Some(secondary) = TestNameServer::start_secondary_of(NameServerKind::Bind, primary) else { return };
-    folder.write(&with(secondary.v4(), free));
+    write_config(&folder, &with(secondary.v4(), free));
     serving.says("the changed configuration is active");
     let web = serving.at("web");
     for last in 1..=5 {
@@ -199,7 +200,7 @@ fn a_secondary_has_a_change_within_a_second() {
 #[test]
 fn updates_records_at_a_server_that_supports_dns_update() {
     let Some(bind) = TestNameServer::start(NameServerKind::Bind) else { return };
-    let folder = Folder::new("bind");
+    let folder = Folder::new();
     let (table, head) = account(&folder, &["box.example.org"]);
     let key = KEYS[0];
     let config = format!(
@@ -222,7 +223,7 @@ fn updates_records_at_a_server_that_supports_dns_update() {
 #[tokio::test(flavor = "multi_thread")]
 async fn ends_its_session_at_the_provider_when_it_stops() {
     let pihole = PiHole::new().await;
-    let folder = Folder::new("session");
+    let folder = Folder::new();
     let (table, head) = account(&folder, &["box.example.org"]);
     let config = format!(
         "version = 1\nallow = [\"203.0.113.0/24\"]\n{}[serve]\nlisten = [\"127.0.0.1:0\"]\n\
@@ -243,7 +244,7 @@ async fn combines_simultaneous_updates_and_answers_unchanged_ones_without_a_requ
     let cloudflare = FakeCloudflare::new();
     cloudflare.add_zone(FakeZone::new("example.org"));
     let api = TestHttpServer::http(cloudflare.handler()).await;
-    let folder = Folder::new("cloudflare");
+    let folder = Folder::new();
     let (table, head) = account(&folder, &["*.example.org"]);
     let config = format!(
         "version = 1\nallow = [\"203.0.113.0/24\"]\n[providers.cloudflare]\ntoken = \"{TOKEN}\"\nbase_url = \"{}/client/v4\"\n\
@@ -286,7 +287,7 @@ fn acknowledged_updates_survive_sigkill_under_load() {
     if !clients_installed() {
         return;
     }
-    let folder = Folder::new("kill");
+    let folder = Folder::new();
     let (table, head) = account(&folder, &["*.dyn.example.org"]);
     let config = local(&table);
     let mut acknowledged: std::collections::BTreeMap<String, String> = std::collections::BTreeMap::new();

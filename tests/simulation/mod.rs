@@ -28,6 +28,7 @@ use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_engine::state::StateHandle;
 use dynflare_net::BoxFuture;
 use dynflare_provider::RequestBudgets;
+use dynflare_testkit::folder::Folder;
 use home::{Home, now};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -62,7 +63,7 @@ fn settings(home: &Home) -> Settings {
 }
 
 async fn month_with_cron(seed: u64) {
-    let (home, folder) = (Home::new(seed), crate::cli::lab::Folder::new());
+    let (home, folder) = (Home::new(seed), Folder::new());
     let mut settings = settings(&home);
     let mut setup = RoundSetup::new(&settings, &RequestBudgets::new());
     let mut status = DaemonStatus::default();

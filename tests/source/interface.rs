@@ -1,9 +1,10 @@
 //! Addresses of a network interface with a real kernel: several addresses, and several routers.
 
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabHost, LabProcess, LabTopology};
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::skipped::{MachineLimit, skip};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Output;
 use std::time::{Duration, Instant};
 
@@ -16,29 +17,6 @@ case "$request" in
 *) echo "$request" | sed 's/.*"values":\(\[[^]]*\]\).*/{"values":\1,"ttl":300}/' > set && echo '{}' ;;
 esac
 "#;
-
-/// A directory that is deleted at the end of the test.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Self {
-        let path = std::env::temp_dir().join(format!("dynflare-interface-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&path).expect("the directory can be created");
-        Self(path)
-    }
-
-    fn write(&self, name: &str, text: &str) -> String {
-        let path = self.0.join(name);
-        std::fs::write(&path, text).expect("the file can be written");
-        path.display().to_string()
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.0);
-    }
-}
 
 /// Runs the program on the home machine without environment variables.
 fn dynflare(lab: &Lab, arguments: &[&str]) -> Output {
@@ -61,17 +39,17 @@ fn updated(lab: &Lab, folder: &Path, config: &str) -> String {
 #[test]
 fn renewals_do_not_change_which_of_two_addresses_is_published() {
     let Some(lab) = Lab::new(LabTopology::Plain) else { return };
-    let folder = Folder::new("renewal");
-    let provider = folder.write("provider.sh", PROVIDER);
-    let config = folder.write(
+    let folder = Folder::new();
+    let provider = folder.file("provider.sh", PROVIDER).display().to_string();
+    let config = folder.file(
         "dynflare.toml",
         &format!(
             "version = 1\nrecords = [\"mine:example.org:AAAA:home\"]\npool = [\"interface\"]\nquorum = 1\n\
              allow = [\"2001:db8::/32\"]\nconfirm = false\nstate_dir = \"{0}/state\"\n\
              [providers.mine]\ntype = \"exec\"\ncommand = [\"/bin/sh\", \"{provider}\", \"{0}\"]\n",
-            folder.0.display()
+            folder.path().display()
         ),
-    );
+    ).display().to_string();
     // DHCPv6 (RFC 8415) and SLAAC (RFC 4862) renew their addresses independently.
     let renew = |address: &str, lifetime: u32| {
         let line = format!("addr replace {address} dev lan0 nodad valid_lft 86400 preferred_lft {lifetime}");
@@ -82,14 +60,14 @@ fn renewals_do_not_change_which_of_two_addresses_is_published() {
     renew(slaac, 3600);
     renew(dhcp, 7200);
     let published = "{\"values\":[\"2001:db8:1:100::dc\"],\"ttl\":300}\n";
-    assert_eq!(updated(&lab, &folder.0, &config), published);
+    assert_eq!(updated(&lab, folder.path(), &config), published);
     renew(slaac, 14400);
-    assert_eq!(updated(&lab, &folder.0, &config), published);
+    assert_eq!(updated(&lab, folder.path(), &config), published);
     renew(dhcp, 0);
     let other = published.replace("::dc", "::51");
-    assert_eq!(updated(&lab, &folder.0, &config), other);
+    assert_eq!(updated(&lab, folder.path(), &config), other);
     renew(dhcp, 43200);
-    assert_eq!(updated(&lab, &folder.0, &config), other);
+    assert_eq!(updated(&lab, folder.path(), &config), other);
 }
 
 /// Starts a router that advertises a prefix and this preference (RFC 4191 §2.1).
@@ -98,8 +76,8 @@ fn advertise(lab: &Lab, folder: &Folder, host: LabHost, device: &str, preference
         "interface {device} {{ AdvSendAdvert on; MinRtrAdvInterval 3; MaxRtrAdvInterval 4;\n\
          AdvDefaultPreference {preference}; prefix ::/64 {{ }}; }};\n"
     );
-    let config = folder.write(&format!("{}.conf", host.0), &text);
-    let pid = folder.0.join(format!("{}.pid", host.0)).display().to_string();
+    let config = folder.file(&format!("{}.conf", host.0), &text).display().to_string();
+    let pid = folder.path().join(format!("{}.pid", host.0)).display().to_string();
     lab.spawn_in(host, &["radvd", "-n", "-m", "stderr", "-C", &config, "-p", &pid])
 }
 
@@ -112,7 +90,7 @@ fn uses_the_interface_of_the_router_with_the_highest_preference() {
     if !Path::new("/proc/sys/net/ipv6/conf/all/accept_ra_rtr_pref").exists() {
         return skip(MachineLimit::NoRouterPreference);
     }
-    let (folder, second) = (Folder::new("routers"), LabHost("second"));
+    let (folder, second) = (Folder::new(), LabHost("second"));
     lab.add(second);
     // Without the preference, this interface would be the first one by name.
     lab.cable((LabHost::HOME, "aux0"), (second, "lan0"));

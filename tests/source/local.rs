@@ -4,25 +4,8 @@ use crate::source::{TRUE, alone, detect, filters, network, opinion, panel, resul
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{Opinion, QuorumOutcome, QuorumTimeouts};
 use dynflare_source::{DetectionContext, Source};
-use std::path::PathBuf;
+use dynflare_testkit::folder::Folder;
 use std::time::Duration;
-
-/// A file that is deleted at the end of the test.
-struct Scratch(PathBuf);
-
-impl Scratch {
-    fn new(name: &str, text: &str) -> Self {
-        let path = std::env::temp_dir().join(format!("dynflare-{}-{name}", std::process::id()));
-        std::fs::write(&path, text).expect("the directory for temporary files can be written");
-        Self(path)
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_file(&self.0);
-    }
-}
 
 fn command(argv: &[&str]) -> Source {
     let argv: Vec<String> = argv.iter().map(|word| (*word).to_owned()).collect();
@@ -45,14 +28,15 @@ async fn a_static_source_knows_both_families() {
 
 #[tokio::test]
 async fn reads_a_file_again_in_each_round() {
-    let scratch = Scratch::new("reread", "203.0.113.7\n");
-    let source = Source::file(&scratch.0);
+    let folder = Folder::new();
+    let path = folder.file("reread", "203.0.113.7\n");
+    let source = Source::file(&path);
     assert_eq!(alone(source.clone()).await, Ok(opinion(TRUE)));
-    std::fs::write(&scratch.0, "203.0.113.8\n").expect("the file can be written");
+    std::fs::write(&path, "203.0.113.8\n").expect("the file can be written");
     assert_eq!(alone(source.clone()).await, Ok(opinion("203.0.113.8")));
-    std::fs::write(&scratch.0, "").expect("the file can be written");
+    std::fs::write(&path, "").expect("the file can be written");
     assert_eq!(alone(source.clone()).await, Ok(Opinion::NoAddress));
-    std::fs::write(&scratch.0, "down").expect("the file can be written");
+    std::fs::write(&path, "down").expect("the file can be written");
     assert_eq!(
         alone(source).await,
         Err("the file contains text that is not an address (\"down\")".to_owned())
@@ -65,8 +49,9 @@ async fn an_unreadable_file_does_not_mean_that_there_is_no_address() {
     assert_eq!(missing, "cannot read /nowhere/address: no such file or directory");
     let endless = alone(Source::file("/dev/zero")).await.expect_err("refused");
     assert_eq!(endless, "cannot read /dev/zero: it is not a regular file");
-    let large = Scratch::new("large", &"203.0.113.7\n".repeat(400));
-    let large = alone(Source::file(&large.0)).await.expect_err("refused");
+    let folder = Folder::new();
+    let large = folder.file("large", &"203.0.113.7\n".repeat(400));
+    let large = alone(Source::file(&large)).await.expect_err("refused");
     assert!(large.ends_with("it is larger than 4096 bytes"), "{large}");
 }
 
@@ -106,13 +91,14 @@ async fn stops_a_program_with_endless_output() {
 
 #[tokio::test]
 async fn kills_a_program_after_the_timeout() {
-    let pid = Scratch::new("pid", "");
-    let hang = shell(&format!("echo $$ > {}; exec sleep 600", pid.0.display()));
+    let folder = Folder::new();
+    let pid = folder.file("pid", "");
+    let hang = shell(&format!("echo $$ > {}; exec sleep 600", pid.display()));
     let times = QuorumTimeouts { source_timeout: Duration::from_millis(300), ..QuorumTimeouts::default() };
     let rules = panel(1).with_timeouts(times).expect("rules");
     let detection = detect(&[hang], &rules).await;
     assert!(result_of(&detection).is_err());
-    let pid = std::fs::read_to_string(&pid.0).expect("the program began");
+    let pid = std::fs::read_to_string(&pid).expect("the program began");
     let alive = || std::process::Command::new("kill").args(["-0", pid.trim()]).output().expect("kill runs");
     // A killed process takes a moment to end.
     while alive().status.success() {

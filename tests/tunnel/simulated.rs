@@ -4,6 +4,7 @@ use crate::tunnel::{ask, ask_trusting, free_port, source};
 use dynflare_core::quorum::VotingRight;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_source::{Source, SourceSettings};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback, reply};
 use dynflare_testkit::port::wait_until_closed;
 use dynflare_testkit::tls::CertificateAuthority;
@@ -211,10 +212,9 @@ fn alive(pid: &str) -> bool {
 async fn reads_the_url_from_a_commands_output_and_ends_all_its_processes() {
     let port = free_port();
     let edge = edge(loopback().await, port, b"", "X-Forwarded-For: 203.0.113.7\r\n");
-    let folder = std::env::temp_dir().join(format!("dynflare-tunnel-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("the directory for temporary files can be written");
-    let script = folder.join("open.sh");
-    let pids = folder.join("pids");
+    let folder = Folder::new();
+    let script = folder.path().join("open.sh");
+    let pids = folder.path().join("pids");
     let text = format!(
         "echo terms at https://example.org/terms >&2\nsleep 600 &\necho $$ $! > {}\necho '| {} |' >&2\nwait\n",
         pids.display(),
@@ -230,7 +230,6 @@ async fn reads_the_url_from_a_commands_output_and_ends_all_its_processes() {
     while pids.split_whitespace().any(alive) {
         tokio::time::sleep(std::time::Duration::from_millis(5)).await;
     }
-    std::fs::remove_dir_all(&folder).expect("the directory can be deleted");
 }
 
 #[test]

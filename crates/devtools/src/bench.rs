@@ -206,7 +206,7 @@ async fn measure(
     cases: &[BenchCase],
     count: usize,
 ) -> Result<Vec<BenchOutcome>, String> {
-    let servers = BenchServers::new(away).await?;
+    let servers = BenchServers::new(away).await;
     let mut outcomes: Vec<BenchOutcome> = cases.iter().map(|case| outcome(case, away)).collect();
     for round in 0..=count {
         for (case, outcome) in cases.iter().zip(&mut outcomes) {

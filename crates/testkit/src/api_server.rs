@@ -3,8 +3,9 @@
 //! `cargo xtask test` downloads both programs, and the `kubectl` with which tests change objects.
 
 use crate::downloads;
+use crate::folder::Folder;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, start_with_retries};
+use crate::process::{capture_output, start_with_retries};
 use crate::requirements::installed;
 use crate::skipped::note_skipped;
 use crate::tls::CertificateAuthority;
@@ -38,7 +39,7 @@ pub struct TestCluster {
     database: Child,
     server: Child,
     log: Arc<Mutex<String>>,
-    directory: TemporaryDirectory,
+    directory: Folder,
 }
 
 impl TestCluster {
@@ -75,7 +76,7 @@ impl TestCluster {
 
     fn try_start(programs: &Path, kubectl: &Path) -> Result<Self, String> {
         let text = |error: std::io::Error| error.to_string();
-        let directory = TemporaryDirectory::new().map_err(text)?;
+        let directory = Folder::new();
         directory.file("tokens.csv", &format!("{ADMINISTRATOR},administrator,0,system:masters\n"));
         let pair = CertificateAuthority::new().loopback().pem().clone();
         directory.file("accounts.key", &pair.key);
@@ -85,7 +86,7 @@ impl TestCluster {
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let peers = url(peers.map_err(text)?);
         let database = Command::new(programs.join("etcd"))
-            .current_dir(&directory.0)
+            .current_dir(directory.path())
             .args(["--data-dir", "data", "--listen-client-urls", &url(database_port)])
             .args(["--advertise-client-urls", &url(database_port), "--listen-peer-urls", &peers])
             .args(["--initial-advertise-peer-urls", &peers, "--initial-cluster", &format!("default={peers}")])
@@ -95,7 +96,7 @@ impl TestCluster {
             .spawn()
             .map_err(text)?;
         let mut database = database;
-        let (server, log) = serve(programs, &directory.0, port, database_port)
+        let (server, log) = serve(programs, directory.path(), port, database_port)
             .inspect_err(|_| {
                 let _ended = database.kill().and_then(|()| database.wait());
             })
@@ -133,7 +134,7 @@ impl TestCluster {
             .args(["--server", &format!("https://127.0.0.1:{}", self.port), "--token", ADMINISTRATOR])
             .arg("--insecure-skip-tls-verify")
             .args(arguments)
-            .env("HOME", &self.directory.0)
+            .env("HOME", self.directory.path())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
@@ -159,10 +160,10 @@ impl TestCluster {
 
     /// The beginning of a command line that runs a program with this service account. The account must exist.
     pub fn pod_command(&self, namespace: &str, account: &str) -> Vec<String> {
-        let folder = self.directory.0.join(format!("{namespace}-{account}"));
+        let folder = self.directory.path().join(format!("{namespace}-{account}"));
         let token = self.kubectl(&["create", "token", account, "--namespace", namespace], "");
         fs::create_dir_all(&folder).expect("a new directory");
-        fs::copy(self.directory.0.join("certificates/apiserver.crt"), folder.join("ca.crt"))
+        fs::copy(self.directory.path().join("certificates/apiserver.crt"), folder.join("ca.crt"))
             .expect("the certificate");
         for (name, text) in [("token", token.trim()), ("namespace", namespace)] {
             fs::write(folder.join(name), text).expect("the file can be written");
@@ -209,7 +210,7 @@ impl TestCluster {
 
     /// Starts the server again after [`Self::kill`].
     pub fn restart(&mut self) {
-        let started = serve(&self.programs, &self.directory.0, self.port, self.database_port);
+        let started = serve(&self.programs, self.directory.path(), self.port, self.database_port);
         (self.server, self.log) = started.expect("the server starts");
         self.wait().expect("the server is ready");
     }

@@ -1,7 +1,8 @@
 //! Starts a real MQTT broker, mosquitto, with or without a password and TLS.
 
+use crate::folder::Folder;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command, run};
+use crate::process::{capture_output, command, run};
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::net::SocketAddr;
@@ -27,7 +28,7 @@ pub struct Broker {
     lines: Receiver<String>,
     log: Arc<Mutex<String>>,
     tls: bool,
-    directory: TemporaryDirectory,
+    directory: Folder,
 }
 
 /// Which clients a broker accepts.
@@ -50,9 +51,9 @@ impl Broker {
     }
 
     fn try_start(access: BrokerAccess, identity: Option<&TestCertificate>) -> io::Result<Self> {
-        let directory = TemporaryDirectory::new()?;
+        let directory = Folder::new();
         let port = port::free()?;
-        let path = directory.0.as_path();
+        let path = directory.path();
         let mut lines = vec![
             format!("listener {port} 127.0.0.1"),
             "user root".to_owned(),
@@ -97,7 +98,7 @@ impl Broker {
     pub fn restart(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
-        self.child = Self::launch(&self.directory.0).expect("mosquitto was found");
+        self.child = Self::launch(self.directory.path()).expect("mosquitto was found");
         (self.lines, self.log) = capture_output(&mut self.child);
         self.wait_until_logged(" running").expect("it was running before");
     }
@@ -147,7 +148,7 @@ impl Broker {
             command.arg("--cafile").arg(file);
         }
         command
-            .current_dir(&self.directory.0)
+            .current_dir(self.directory.path())
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());

@@ -4,10 +4,11 @@
 //!
 //! If a program is not installed, the test is skipped, or fails in CI.
 
+use crate::folder::Folder;
 use crate::nameserver::clients_installed;
 use crate::port;
 use crate::postgres::{PASSWORD, PostgresServer, TableLock};
-use crate::process::{RunningServer, TemporaryDirectory, command};
+use crate::process::{RunningServer, command};
 use crate::requirements::installed;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, Permissions};
@@ -31,7 +32,7 @@ pub struct ServerCluster {
     name_server_processes: [Mutex<Option<RunningServer>>; 2],
     balancer_process: Option<RunningServer>,
     database: PostgresServer,
-    directory: TemporaryDirectory,
+    directory: Folder,
 }
 
 /// Replaces a part of the guide, which must exist.
@@ -53,12 +54,12 @@ impl ServerCluster {
         if !clients_installed() || !installed(&["haproxy", "pdns_server", "pdnsutil", "setsid"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
+        let directory = Folder::new();
         let free = || port::free().expect("loopback has free ports");
         let mut cluster = Self {
             guide: guide.to_owned(),
             ports: [[free(), free()], [free(), free()]],
-            key: directory.0.join("dns.key"),
+            key: directory.path().join("dns.key"),
             balancer: free(),
             name_servers: [free(), free()],
             name_server_processes: Default::default(),
@@ -90,7 +91,7 @@ impl ServerCluster {
     fn set_up_name_servers(&self) {
         let config = self.blocks("ini")[0];
         for (index, port) in self.name_servers.into_iter().enumerate() {
-            let folder = self.directory.0.join(format!("pdns{index}"));
+            let folder = self.directory.path().join(format!("pdns{index}"));
             fs::create_dir(&folder).expect("the directory is new");
             let host = format!("gpgsql-host=127.0.0.1\ngpgsql-port={}", self.database.port());
             let config = replace(config, &[("gpgsql-host=db.example.org", &host), ("PASSWORD", PASSWORD)]);
@@ -101,7 +102,7 @@ impl ServerCluster {
             );
             fs::write(folder.join("pdns.conf"), config + &local).expect("the directory can be written");
         }
-        let folder = self.directory.0.join("pdns0");
+        let folder = self.directory.path().join("pdns0");
         let pdnsutil =
             format!("pdnsutil() {{ command pdnsutil --config-dir={} \"$@\"; }}\n", folder.display());
         let output = self.database.run(&(pdnsutil + self.blocks("sh")[2]), "");
@@ -121,7 +122,7 @@ impl ServerCluster {
     /// Starts a PowerDNS server, 0 or 1, that is not running.
     pub fn start_name_server(&self, index: usize) {
         let mut server = command("pdns_server");
-        server.arg(format!("--config-dir={}", self.directory.0.join(format!("pdns{index}")).display()));
+        server.arg(format!("--config-dir={}", self.directory.path().join(format!("pdns{index}")).display()));
         *self.name_server_process(index) = Some(RunningServer::start(server, self.name_servers[index]));
     }
 
@@ -164,7 +165,7 @@ impl ServerCluster {
                 ),
             ],
         );
-        let path = self.directory.0.join("haproxy.cfg");
+        let path = self.directory.path().join("haproxy.cfg");
         fs::write(&path, config).expect("the directory can be written");
         let mut haproxy = command("haproxy");
         haproxy.arg("-db").arg("-f").arg(path);

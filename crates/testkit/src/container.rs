@@ -3,7 +3,8 @@
 //! Needs root and `podman`. Control groups are disabled and appear as unified ones, because the environment of a test
 //! may not allow them.
 
-use crate::process::{TemporaryDirectory, command};
+use crate::folder::Folder;
+use crate::process::command;
 use crate::requirements::installed;
 use std::fs;
 use std::path::Path;
@@ -27,7 +28,7 @@ pub(crate) const FIXED: &[&str] = &[
 
 /// A store with a single image. It is deleted when the value is dropped.
 pub struct Image {
-    store: TemporaryDirectory,
+    store: Folder,
     name: String,
 }
 
@@ -37,7 +38,7 @@ impl Image {
         if !installed(&["podman", "unshare"]) {
             return None;
         }
-        let store = TemporaryDirectory::new().expect("the directory for temporary files can be written");
+        let store = Folder::new();
         let image = Self { store, name: name.to_owned() };
         let output = image.podman(&["load", "--quiet", "--input", &archive.display().to_string()]);
         assert!(output.status.success(), "podman load: {}", String::from_utf8_lossy(&output.stderr));
@@ -64,7 +65,7 @@ impl Image {
     }
 
     fn podman(&self, arguments: &[&str]) -> Output {
-        let store = &self.store.0;
+        let store = self.store.path();
         let mut podman = command("unshare");
         podman.args(["-m", "sh", "-c", BEGIN, "sh", "podman", "--cgroup-manager=cgroupfs"]);
         podman.arg("--root").arg(store.join("root")).arg("--runroot").arg(store.join("run")).args(arguments);
@@ -107,7 +108,7 @@ impl Container<'_> {
 
     /// Reads a file in the container.
     pub fn read_file(&self, path: &str) -> Vec<u8> {
-        let copy = self.image.store.0.join("copied-file");
+        let copy = self.image.store.path().join("copied-file");
         let until = Instant::now() + Duration::from_secs(20);
         let arguments = ["cp", &format!("{}:{path}", self.id), &copy.display().to_string()];
         // While a container ends, its files cannot be found.

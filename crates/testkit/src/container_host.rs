@@ -3,7 +3,8 @@
 //! Needs root, `podman` and `unshare`, like [`container`](crate::container).
 
 use crate::container::{BEGIN, FIXED};
-use crate::process::{TemporaryDirectory, command};
+use crate::folder::Folder;
+use crate::process::command;
 use crate::requirements::installed;
 use std::io::Read;
 use std::process::{Child, Command, Stdio};
@@ -18,7 +19,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A machine with containers. Its containers and its API end when the value is dropped.
 pub struct ContainerHost {
-    store: TemporaryDirectory,
+    store: Folder,
     service: Option<Child>,
 }
 
@@ -31,7 +32,7 @@ impl ContainerHost {
         if !installed(&["podman", "unshare", "ldd"]) {
             return None;
         }
-        let store = TemporaryDirectory::new().expect("the directory for temporary files can be written");
+        let store = Folder::new();
         let mut host = Self { store, service: None };
         host.import_image();
         host.start_api();
@@ -44,7 +45,7 @@ impl ContainerHost {
         let libraries = String::from_utf8_lossy(&libraries.stdout).into_owned();
         let files = libraries.split_whitespace().filter(|word| word.starts_with('/')).chain(["/bin/sleep"]);
         let files: Vec<&str> = files.map(|path| path.trim_start_matches('/')).collect();
-        let archive = self.store.0.join("image.tar");
+        let archive = self.store.path().join("image.tar");
         let mut tar = command("tar");
         let status =
             tar.args(["--dereference", "--create", "--directory=/", "--file"]).arg(&archive).args(files);
@@ -58,7 +59,7 @@ impl ContainerHost {
     }
 
     fn socket(&self) -> String {
-        self.store.0.join("api.sock").display().to_string()
+        self.store.path().join("api.sock").display().to_string()
     }
 
     /// Starts the API again after [`ContainerHost::stop_api`].
@@ -119,7 +120,7 @@ impl ContainerHost {
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
-        let directory = |name: &str| self.store.0.join(name);
+        let directory = |name: &str| self.store.path().join(name);
         let mut podman = command("unshare");
         podman.args([
             "-m",

@@ -1,7 +1,8 @@
 //! A real Docker engine with Compose, on the home machine of a lab. No registry is needed.
 
+use crate::folder::Folder;
 use crate::lab::{Lab, LabHost};
-use crate::process::{TemporaryDirectory, command};
+use crate::process::command;
 use crate::requirements::{downloaded, installed};
 use std::fs::{self, File};
 use std::os::unix::fs::symlink;
@@ -17,7 +18,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The engine. It ends with its containers when the value is dropped.
 pub struct DockerEngine {
-    directory: TemporaryDirectory,
+    directory: Folder,
     /// The value of `PATH` with the programs of Docker.
     path: String,
     process: Option<Child>,
@@ -31,10 +32,10 @@ impl DockerEngine {
         }
         let (docker, compose) = (downloaded("docker")?, downloaded("docker-compose")?);
 
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
-        let plugins = directory.0.join("client/cli-plugins");
+        let directory = Folder::new();
+        let plugins = directory.path().join("client/cli-plugins");
         fs::create_dir_all(&plugins)
-            .and_then(|()| fs::create_dir(directory.0.join("work")))
+            .and_then(|()| fs::create_dir(directory.path().join("work")))
             .expect("an own directory");
         symlink(compose.join("bin/docker-compose"), plugins.join("docker-compose"))
             .expect("an own directory");
@@ -42,7 +43,7 @@ impl DockerEngine {
 
         let path = format!("{0}/usr/bin:{0}/usr/sbin:/usr/sbin:/usr/bin", docker.display());
         let mut engine = Self { directory, path, process: None };
-        let log = File::create(engine.directory.0.join("engine.log")).expect("an own directory");
+        let log = File::create(engine.directory.path().join("engine.log")).expect("an own directory");
 
         let mut unshare = lab.command_in(LabHost::HOME, "unshare");
         unshare.args([
@@ -59,7 +60,7 @@ impl DockerEngine {
         ]);
         engine
             .configure(&mut unshare)
-            .arg(&engine.directory.0)
+            .arg(engine.directory.path())
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(log);
@@ -71,7 +72,7 @@ impl DockerEngine {
 
     /// The directory in which all lines run.
     pub fn folder(&self) -> PathBuf {
-        self.directory.0.join("work")
+        self.directory.path().join("work")
     }
 
     /// Writes a file in [`Self::folder`].
@@ -83,7 +84,7 @@ impl DockerEngine {
     }
 
     fn configure<'c>(&self, command: &'c mut Command) -> &'c mut Command {
-        let directory = self.directory.0.display();
+        let directory = self.directory.path().display();
         command.env_clear().env("PATH", &self.path).current_dir(self.folder());
         command
             .env("DOCKER_HOST", format!("unix://{directory}/docker.sock"))

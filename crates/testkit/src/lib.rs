@@ -15,6 +15,7 @@ pub mod docker;
 mod downloads;
 pub mod dyndns2;
 pub mod echo;
+pub mod folder;
 pub mod http_server;
 pub mod json_schema;
 pub mod kubernetes;

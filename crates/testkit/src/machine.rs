@@ -5,8 +5,9 @@
 //! root, `systemd-nspawn`, and a kernel with unified control groups. Without them, a test is skipped, or fails in
 //! CI.
 
+use crate::folder::Folder;
 use crate::lab::{Lab, LabHost};
-use crate::process::{TemporaryDirectory, command};
+use crate::process::command;
 use crate::requirements::installed;
 use crate::skipped::note_skipped;
 use rustix::process::{Pid, Signal, kill_process};
@@ -44,12 +45,12 @@ pub struct SystemdMachine {
     /// The process ID of its init process, as seen from the test machine.
     first: u32,
     group: String,
-    directory: TemporaryDirectory,
+    directory: Folder,
 }
 
 /// A machine that has not started yet.
 pub struct MachineBuilder {
-    directory: TemporaryDirectory,
+    directory: Folder,
 }
 
 impl MachineBuilder {
@@ -62,9 +63,7 @@ impl MachineBuilder {
             note_skipped("/usr does not contain systemd and all other programs, which a test machine needs");
             return None;
         }
-        let machine = Self {
-            directory: TemporaryDirectory::new().expect("the directory for temporary files can be written"),
-        };
+        let machine = Self { directory: Folder::new() };
         for folder in
             ["dev", "etc/systemd/system", "opt", "proc", "root", "run", "sys", "tmp", "usr", "var/lib"]
         {
@@ -111,7 +110,7 @@ impl MachineBuilder {
         let root = self.root();
         let group = lab.name(host).to_owned();
         let mut begin = command("unshare");
-        let overlay = self.directory.0.join("over");
+        let overlay = self.directory.path().join("over");
         fs::create_dir_all(&overlay).expect("the directory can be created");
         begin.args(["-m", "sh", "-c", BEGIN, "sh", &group]).arg(&overlay);
         begin.args(["systemd-nspawn", "--quiet", "--boot", "-D"]).arg(&root);
@@ -125,7 +124,7 @@ impl MachineBuilder {
             "--machine=machine",
         ]);
         begin.arg(format!("--network-namespace-path=/run/netns/{}", lab.name(host)));
-        let log = fs::File::create(self.directory.0.join("log")).expect("the file can be created");
+        let log = fs::File::create(self.directory.path().join("log")).expect("the file can be created");
         let errors = log.try_clone().expect("a file can be shared");
         begin.stdin(Stdio::null()).stdout(log).stderr(errors);
         let container = begin.spawn().expect("unshare is installed");
@@ -138,14 +137,14 @@ impl MachineBuilder {
     }
 
     fn root(&self) -> PathBuf {
-        self.directory.0.join("root")
+        self.directory.path().join("root")
     }
 }
 
 impl SystemdMachine {
     fn wait_until_up(&mut self) -> Result<(), String> {
         let until = Instant::now() + PATIENCE;
-        let log = || fs::read_to_string(self.directory.0.join("log")).unwrap_or_default();
+        let log = || fs::read_to_string(self.directory.path().join("log")).unwrap_or_default();
         while Instant::now() < until {
             if let Ok(Some(status)) = self.container.try_wait() {
                 return Err(format!("{status}: {}", log()));
@@ -186,7 +185,7 @@ impl SystemdMachine {
 
     /// Writes a file. The path has no leading `/`.
     pub fn write(&self, path: &str, text: &str) {
-        write(&self.directory.0.join("root"), path, text);
+        write(&self.directory.path().join("root"), path, text);
     }
 
     /// Runs a program inside the machine, with only `PATH` in its environment.

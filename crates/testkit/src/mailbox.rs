@@ -1,7 +1,8 @@
 //! Runs a real mail server, aiosmtpd, which stores received mails: without encryption, with STARTTLS or with TLS, and
 //! with a login.
 
-use crate::process::{TemporaryDirectory, capture_output};
+use crate::folder::Folder;
+use crate::process::capture_output;
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::fs;
@@ -36,7 +37,7 @@ pub struct Mailbox {
     address: SocketAddr,
     child: Child,
     lines: Receiver<String>,
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl Mailbox {
@@ -45,14 +46,14 @@ impl Mailbox {
         if !installed(&[PACKAGE, PYTHON]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
+        let directory = Folder::new();
         let files = [
             ("server.py", include_str!("mailbox/server.py")),
             ("cert.pem", &identity.pem().certificate),
             ("key.pem", &identity.pem().key),
         ];
         for (name, text) in files {
-            fs::write(directory.0.join(name), text).expect("the file can be written");
+            fs::write(directory.path().join(name), text).expect("the file can be written");
         }
         let word = match security {
             MailboxSecurity::Open => "open",
@@ -60,7 +61,7 @@ impl Mailbox {
             MailboxSecurity::Tls => "tls",
         };
         let mut command = Command::new(PYTHON);
-        command.args(["-u", "server.py", word, LOGIN.0, LOGIN.1]).current_dir(&directory.0);
+        command.args(["-u", "server.py", word, LOGIN.0, LOGIN.1]).current_dir(directory.path());
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().expect("python was found");
         let (lines, log) = capture_output(&mut child);

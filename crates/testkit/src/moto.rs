@@ -3,8 +3,9 @@
 //! `cargo xtask test` downloads it.
 
 use crate::downloads;
+use crate::folder::Folder;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output};
+use crate::process::capture_output;
 use crate::skipped::note_skipped;
 use serde_json::Value;
 use std::io;
@@ -46,7 +47,7 @@ pub struct Moto {
     /// The secret of the access key.
     pub secret: String,
     /// Dropped after the process has ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl Moto {
@@ -66,13 +67,13 @@ impl Moto {
     fn try_start() -> Result<Self, String> {
         let home = downloads::folder("moto")?;
         let text = |error: io::Error| error.to_string();
-        let directory = TemporaryDirectory::new().map_err(text)?;
+        let directory = Folder::new();
         let port = port::free().map_err(text)?;
         let mut child = Command::new(home.join("bin/moto_server"))
             .args(["-H", "127.0.0.1", "-p", &port.to_string()])
             .env("INITIAL_NO_AUTH_ACTION_COUNT", "0")
             .env("PYTHONUNBUFFERED", "1")
-            .current_dir(&directory.0)
+            .current_dir(directory.path())
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())

@@ -5,8 +5,9 @@
 //! the TSIG key, which are otherwise fixed.
 
 use crate::downloads;
+use crate::folder::Folder;
 use crate::nameserver::{KEYS, TestNameServer};
-use crate::process::{TemporaryDirectory, capture_output};
+use crate::process::capture_output;
 use crate::skipped::note_skipped;
 use std::io;
 use std::process::{Child, Command, Stdio};
@@ -17,7 +18,7 @@ pub struct NsupdateInfo {
     child: Child,
     base: String,
     /// Dropped after the process has ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl NsupdateInfo {
@@ -37,11 +38,11 @@ impl NsupdateInfo {
     fn try_start(name: &str, password: &str, server: &TestNameServer) -> Result<Self, String> {
         let python = downloads::folder("nsupdate.info")?.join("bin/python");
         let text = |error: io::Error| error.to_string();
-        let directory = TemporaryDirectory::new().map_err(text)?;
+        let directory = Folder::new();
         let script = directory.file("serve.py", include_str!("nsupdate_info/serve.py"));
         let mut child = Command::new(python)
             .arg(script)
-            .arg(&directory.0)
+            .arg(directory.path())
             .args([name, password])
             .arg(server.v4().port().to_string())
             .args([KEYS[0].name, KEYS[0].secret])

@@ -3,7 +3,8 @@
 //! `cargo xtask test` downloads pyOpenSSL with its own OpenSSL.
 
 use crate::downloads;
-use crate::process::{TemporaryDirectory, capture_output};
+use crate::folder::Folder;
+use crate::process::capture_output;
 use crate::skipped::note_skipped;
 use crate::tls::TestCertificate;
 use std::io;
@@ -46,7 +47,7 @@ pub struct OpenSsl {
     child: Child,
     address: SocketAddr,
     /// Contains the server's files. It is deleted on drop, after the process has ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl OpenSsl {
@@ -66,9 +67,10 @@ impl OpenSsl {
     fn try_start(identity: &TestCertificate, groups: &str, version: &str) -> Result<Self, String> {
         let home = downloads::folder("openssl")?;
         let text = |error: io::Error| error.to_string();
-        let directory = TemporaryDirectory::new().map_err(text)?;
-        let certificate = directory.file("certificate.pem", &identity.pem().certificate);
-        let key = directory.file("key.pem", &identity.pem().key);
+        let directory = Folder::new();
+        let certificate =
+            directory.file("certificate.pem", &identity.pem().certificate).display().to_string();
+        let key = directory.file("key.pem", &identity.pem().key).display().to_string();
         let mut child = Command::new(home.join("bin/python"))
             .args(["-c", SERVER, &certificate, &key, groups, version])
             .stdin(Stdio::null())

@@ -2,9 +2,10 @@
 //!
 //! All names resolve to loopback. The state is in memory, so a restarted authority has no accounts.
 
+use crate::folder::Folder;
 use crate::lab::{Lab, LabHost};
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command};
+use crate::process::{capture_output, command};
 use crate::requirements::{find, installed};
 use crate::tls::{CertificateAuthority, CertificateValidity};
 use std::io;
@@ -71,7 +72,7 @@ pub struct Pebble {
     children: Vec<Child>,
     lines: Receiver<String>,
     log: Arc<Mutex<String>>,
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 /// The network of an authority: loopback, or the Internet of a lab with a resolver.
@@ -147,7 +148,7 @@ impl Pebble {
         port: u16,
         site: Site<'_>,
     ) -> io::Result<Self> {
-        let directory = TemporaryDirectory::new()?;
+        let directory = Folder::new();
         let host = site.host();
         let own = match site {
             Site::Loopback => tls.loopback(),
@@ -159,8 +160,8 @@ impl Pebble {
             r#"{{ "pebble": {{ "listenAddress": "{host}:{port}", "managementListenAddress": "{host}:{management}",
             "certificate": "{}", "privateKey": "{}", "httpPort": {}, "tlsPort": {},
             "certificateValidityPeriod": {}, "externalAccountBindingRequired": {}"#,
-            directory.file("cert.pem", &pem.certificate),
-            directory.file("key.pem", &pem.key),
+            directory.file("cert.pem", &pem.certificate).display(),
+            directory.file("key.pem", &pem.key).display(),
             options.http_port,
             options.tls_port,
             options.validity,
@@ -170,7 +171,7 @@ impl Pebble {
             let (id, key) = BINDING;
             config.extend([r#", "externalAccountMACKeys": { ""#, id, r#"": ""#, key, r#"" }"#]);
         }
-        let config = directory.file("config.json", &(config + " } }"));
+        let config = directory.file("config.json", &(config + " } }")).display().to_string();
         let mut children = Vec::new();
         let resolver = match site {
             Site::Lab(_, resolver) => format!("{resolver}:53"),

@@ -2,8 +2,9 @@
 //!
 //! If it is not installed, the test is skipped, or fails in CI.
 
+use crate::folder::Folder;
 use crate::port;
-use crate::process::{RunningServer, TemporaryDirectory, command};
+use crate::process::{RunningServer, command};
 use crate::requirements::find;
 use crate::skipped::{check_programs_allowed, note_skipped};
 use crate::tls::{PemPair, TestCertificate};
@@ -29,7 +30,7 @@ pub struct PostgresServer {
     user: Option<(u32, u32)>,
     port: u16,
     server: Option<RunningServer>,
-    directory: TemporaryDirectory,
+    directory: Folder,
 }
 
 /// A transaction that locks a table. It ends when the value is dropped.
@@ -51,7 +52,7 @@ impl PostgresServer {
             note_skipped("PostgreSQL is not installed (apt-get install postgresql)");
             return None;
         };
-        let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
+        let directory = Folder::new();
         // PostgreSQL refuses to run as root.
         let user = rustix::process::getuid().is_root().then(|| user_id("postgres"));
         let port = port::free().expect("loopback has free ports");
@@ -74,7 +75,7 @@ impl PostgresServer {
 
     /// The directory with the data, and with the Unix socket.
     pub fn data(&self) -> PathBuf {
-        self.directory.0.join("data")
+        self.directory.path().join("data")
     }
 
     fn command(&self, program: &str) -> Command {

@@ -12,8 +12,9 @@ pub use published::{PublishedSpec, excerpt};
 pub use tap::{ExtraRoute, Tap, forward};
 
 use crate::downloads;
+use crate::folder::Folder;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output};
+use crate::process::capture_output;
 use crate::skipped::{note_optional, note_skipped};
 use serde_json::Value;
 use std::fs;
@@ -28,7 +29,7 @@ pub struct Prism {
     child: Child,
     address: SocketAddr,
     /// Dropped after the process has ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl Prism {
@@ -59,8 +60,8 @@ impl Prism {
     fn try_start(document: &Value, upstream: Option<&str>) -> Result<Self, String> {
         let program = program()?;
         let text = |error: io::Error| error.to_string();
-        let directory = TemporaryDirectory::new().map_err(text)?;
-        let file = directory.0.join("document.json");
+        let directory = Folder::new();
+        let file = directory.path().join("document.json");
         fs::write(&file, document.to_string()).map_err(text)?;
         let port = port::free().map_err(text)?;
         let mut child = Command::new("node")

@@ -1,15 +1,13 @@
-//! Starts programs in a temporary directory and captures their output.
+//! Starts programs and captures their output.
 
 use crate::requirements::{find, required_package};
 use std::io::{self, BufRead, BufReader};
 use std::net::{Ipv4Addr, TcpStream};
-use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Arc, Mutex};
+use std::thread;
 use std::time::{Duration, Instant};
-use std::{fs, thread};
 
 /// How long a server may take to start.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
@@ -104,33 +102,4 @@ pub(crate) fn capture_output(child: &mut Child) -> (Receiver<String>, Arc<Mutex<
         });
     }
     (receiver, log)
-}
-
-/// A directory that is deleted when the value is dropped.
-#[derive(Debug)]
-pub(crate) struct TemporaryDirectory(pub(crate) PathBuf);
-
-impl TemporaryDirectory {
-    pub(crate) fn new() -> io::Result<Self> {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let count = COUNT.fetch_add(1, Ordering::Relaxed);
-        let path = std::env::temp_dir().join(format!("dynflare-ns-{}-{count}", std::process::id()));
-        fs::create_dir_all(&path)?;
-        Ok(Self(path))
-    }
-
-    /// Writes a file into the directory and returns its path.
-    #[track_caller]
-    pub(crate) fn file(&self, name: &str, text: &str) -> String {
-        let path = self.0.join(name);
-        fs::write(&path, text).expect("the file can be written");
-        path.display().to_string()
-    }
-}
-
-impl Drop for TemporaryDirectory {
-    fn drop(&mut self) {
-        // The temporary directory is cleaned by the system if this fails.
-        let _ = fs::remove_dir_all(&self.0);
-    }
 }

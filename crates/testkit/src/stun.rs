@@ -1,7 +1,8 @@
 //! Runs coturn, a real STUN server, on loopback over UDP, TCP and TLS.
 
+use crate::folder::Folder;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command};
+use crate::process::{capture_output, command};
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::fs;
@@ -20,7 +21,7 @@ pub struct Coturn {
     child: Child,
     log: Arc<Mutex<String>>,
     /// Dropped after the process has ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl Coturn {
@@ -44,9 +45,9 @@ impl Coturn {
 
     fn try_start(identity: &TestCertificate) -> Result<Self, String> {
         let words = |error: std::io::Error| error.to_string();
-        let directory = TemporaryDirectory::new().map_err(words)?;
-        let [certificate, key, pid, users] =
-            ["certificate.pem", "key.pem", "turnserver.pid", "users.db"].map(|name| directory.0.join(name));
+        let directory = Folder::new();
+        let [certificate, key, pid, users] = ["certificate.pem", "key.pem", "turnserver.pid", "users.db"]
+            .map(|name| directory.path().join(name));
         fs::write(&certificate, &identity.pem().certificate).map_err(words)?;
         fs::write(&key, &identity.pem().key).map_err(words)?;
         let (port, tls) = (port::free().map_err(words)?, port::free().map_err(words)?);

@@ -1,6 +1,7 @@
 //! Creates certificate authorities and certificates for tests.
 
-use crate::process::{TemporaryDirectory, command, run};
+use crate::folder::Folder;
+use crate::process::{command, run};
 use crate::requirements::installed;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose, date_time_ymd,
@@ -17,6 +18,7 @@ pub struct CertificateAuthority {
     pem: String,
     issuer: Issuer<'static, KeyPair>,
     file: PathBuf,
+    _folder: Folder,
 }
 
 /// A server's certificate and key, the HTTP versions it offers, and its key exchange.
@@ -60,9 +62,10 @@ impl CertificateAuthority {
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::DigitalSignature];
         let pem = params.self_signed(&key).expect("parameters are complete").pem();
-        let file = std::env::temp_dir().join(format!("dynflare-ca-{}-{number}.pem", std::process::id()));
-        std::fs::write(&file, &pem).expect("the temporary directory can be written");
-        Self { pem, issuer: Issuer::new(params, key), file }
+
+        let folder = Folder::new();
+        let file = folder.file("ca.pem", &pem);
+        Self { pem, issuer: Issuer::new(params, key), file, _folder: folder }
     }
 
     /// The certificate of the authority in PEM form.
@@ -111,12 +114,6 @@ impl Default for CertificateAuthority {
     }
 }
 
-impl Drop for CertificateAuthority {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_file(&self.file);
-    }
-}
-
 impl TestCertificate {
     /// Creates a self-signed certificate with `openssl req -x509` and these additional arguments. Returns `None` if
     /// OpenSSL is not installed, which is an error in CI.
@@ -124,12 +121,16 @@ impl TestCertificate {
         if !installed(&["openssl"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
+        let directory = Folder::new();
         let mut openssl = command("openssl");
         openssl.args(["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]);
-        openssl.args(["-keyout", "key.pem", "-out", "cert.pem"]).args(arguments).current_dir(&directory.0);
+        openssl
+            .args(["-keyout", "key.pem", "-out", "cert.pem"])
+            .args(arguments)
+            .current_dir(directory.path());
         run(&mut openssl).expect("the arguments are valid");
-        let read = |name| std::fs::read_to_string(directory.0.join(name)).expect("openssl has written it");
+        let read =
+            |name| std::fs::read_to_string(directory.path().join(name)).expect("openssl has written it");
         let pem = PemPair { certificate: read("cert.pem"), key: read("key.pem") };
         let certificate = CertificateDer::from_pem_slice(pem.certificate.as_bytes());
         let key = PrivatePkcs8KeyDer::from_pem_slice(pem.key.as_bytes()).expect("PKCS #8 in PEM form");

@@ -1,6 +1,7 @@
 //! Real reverse proxies, Traefik and Caddy, whose APIs report the hosts of their sites. `cargo xtask test` downloads them.
 
-use crate::process::{TemporaryDirectory, capture_output};
+use crate::folder::Folder;
+use crate::process::capture_output;
 use crate::skipped::note_skipped;
 use crate::{downloads, port};
 use std::net::TcpStream;
@@ -27,7 +28,7 @@ pub struct WebProxy {
     kind: WebProxyKind,
     program: PathBuf,
     ports: [u16; 2],
-    directory: TemporaryDirectory,
+    directory: Folder,
     process: Option<Child>,
     log: Arc<Mutex<String>>,
 }
@@ -48,7 +49,7 @@ impl WebProxy {
             }
         };
         let ports = [port::free(), port::free()].map(|port| port.expect("a free port"));
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
+        let directory = Folder::new();
         let mut proxy = Self { kind, program, ports, directory, process: None, log: Arc::default() };
         proxy.write_hosts(hosts);
         proxy.launch();
@@ -64,7 +65,7 @@ impl WebProxy {
     pub fn set_hosts(&self, hosts: &[&str]) {
         self.write_hosts(hosts);
         if self.kind == WebProxyKind::Caddy {
-            let config = self.directory.0.join("Caddyfile");
+            let config = self.directory.path().join("Caddyfile");
             let mut reload = self.command(&["reload", "--config", &config.display().to_string()]);
             let output = reload.arg("--address").arg(format!("127.0.0.1:{}", self.ports[0])).output();
             let output = output.expect("caddy can be started");
@@ -87,7 +88,8 @@ impl WebProxy {
             format!("{{ loadBalancer: {{ servers: [{{ url: \"http://127.0.0.1:{}\" }}] }} }}", self.ports[1]);
         // Traefik watches the file.
         self.directory.file("new.yml", &format!("http:\n{routers}  services:\n    site: {service}\n"));
-        let (new, current) = (self.directory.0.join("new.yml"), self.directory.0.join("routers.yml"));
+        let (new, current) =
+            (self.directory.path().join("new.yml"), self.directory.path().join("routers.yml"));
         std::fs::rename(new, current).expect("the file can be renamed");
     }
 
@@ -121,14 +123,17 @@ impl WebProxy {
 
     fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(&self.program);
-        command.args(arguments).env("HOME", &self.directory.0).env("XDG_CONFIG_HOME", &self.directory.0);
+        command
+            .args(arguments)
+            .env("HOME", self.directory.path())
+            .env("XDG_CONFIG_HOME", self.directory.path());
         command.stdin(Stdio::null());
         command
     }
 
     /// Starts the server again after [`WebProxy::stop`].
     pub fn launch(&mut self) {
-        let path = |name: &str| self.directory.0.join(name).display().to_string();
+        let path = |name: &str| self.directory.path().join(name).display().to_string();
         let [api, web] = self.ports;
         let arguments = match self.kind {
             WebProxyKind::Caddy => vec!["run".to_owned(), "--config".to_owned(), path("Caddyfile")],

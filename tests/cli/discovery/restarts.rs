@@ -51,7 +51,7 @@ async fn the_daemon_notices_a_restart_of_docker_without_a_failed_request() {
     let docker = FakeDocker::start().await;
     docker.run("a", &[("dynflare.name", BOTH[0])]);
     docker.run("b", &[("dynflare.name", BOTH[1])]);
-    let daemon = daemon(lab().await, "docker-restart", &docker.setting());
+    let daemon = daemon(lab().await, &docker.setting());
     reaches(&daemon.lab, &BOTH).await;
     docker.restart_without("b");
     keeps(&daemon.lab, &BOTH).await;

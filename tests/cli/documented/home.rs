@@ -5,12 +5,12 @@ use super::pages::Block;
 use super::tables::How;
 use crate::cli::lab::{Lab, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::port;
 use dynflare_testkit::tls::CertificateAuthority;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::{Child, Command};
@@ -26,30 +26,20 @@ const CONFIG_DIRS: [&str; 3] = [".config/dynflare", "etc/dynflare", "here"];
 
 pub(crate) struct Home {
     lab: Lab,
-    /// Short enough for the path of a Unix socket.
-    folder: PathBuf,
+    folder: Folder,
     port: u16,
-}
-
-impl Drop for Home {
-    fn drop(&mut self) {
-        let _gone = fs::remove_dir_all(&self.folder);
-    }
 }
 
 impl Home {
     /// Uses the first configuration among these blocks, or that of the quick start.
     pub(crate) async fn new(blocks: &[Block]) -> Self {
-        static NEXT: AtomicUsize = AtomicUsize::new(0);
         let lab = Lab::new().await;
         for zone in ["example.org", "example.com"] {
             lab.cloudflare.add_zone(FakeZone::new(zone));
         }
-        let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let folder = std::env::temp_dir().join(format!("dfl-read-{}-{number}", std::process::id()));
-        let _gone = fs::remove_dir_all(&folder);
+        let folder = Folder::new();
         for part in CONFIG_DIRS.into_iter().chain(["bin"]) {
-            fs::create_dir_all(folder.join(part)).expect("the temporary directory can be written");
+            fs::create_dir_all(folder.path().join(part)).expect("the temporary directory can be written");
         }
         let home = Self { lab, folder, port: port::free().expect("a port") };
         let start = super::pages::blocks("docs/guide/start.md", START);
@@ -93,7 +83,7 @@ impl Home {
     }
 
     fn file(&self, name: &str, text: &str) -> PathBuf {
-        let path = self.folder.join(name);
+        let path = self.folder.path().join(name);
         fs::create_dir_all(path.parent().expect("a folder")).expect("the folder can be created");
         fs::write(&path, text).expect("the file can be written");
         fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).expect("the test owns the file");
@@ -125,7 +115,7 @@ impl Home {
         let head = head.lines().filter(|line| !(own_pool && line.starts_with("pool = ")));
         let head = head.collect::<Vec<_>>().join("\n") + "\n";
         let body = shown.strip_prefix("version = 1\n").unwrap_or(shown);
-        let at_home = format!("{}/etc/dynflare", self.folder.display());
+        let at_home = format!("{}/etc/dynflare", self.folder.path().display());
         let body = body
             .replace("[providers.cloudflare]\n", &format!("[providers.cloudflare]\n{cloudflare}\n"))
             .replace("/etc/dynflare", &at_home);
@@ -136,7 +126,7 @@ impl Home {
     pub(crate) async fn takes(&self, block: &Block) -> Result<(), String> {
         self.secrets(&block.text);
         for path in block.text.split("ca_file = \"/").skip(1).filter_map(|rest| rest.split('"').next()) {
-            fs::copy(CertificateAuthority::new().file(), self.folder.join(path))
+            fs::copy(CertificateAuthority::new().file(), self.folder.path().join(path))
                 .expect("the file can be written");
         }
         let has = |key: &str| block.text.contains(key);
@@ -145,8 +135,9 @@ impl Home {
         let text = if is_whole {
             self.adapted(&block.text, "")
         } else {
-            let start = fs::read_to_string(self.folder.join("here/dynflare.toml")).expect("the file exists");
-            let at_home = format!("{}/etc/dynflare", self.folder.display());
+            let start =
+                fs::read_to_string(self.folder.path().join("here/dynflare.toml")).expect("the file exists");
+            let at_home = format!("{}/etc/dynflare", self.folder.path().display());
             let part = block.text.replace("/etc/dynflare", &at_home);
             // Top-level keys belong before the first table, and tables after the last one.
             match start.split_once("\n[") {
@@ -164,20 +155,20 @@ impl Home {
     fn shell(&self, line: &str) -> Command {
         let line = line
             .replace("cargo run --profile quick --", "dynflare")
-            .replace("/etc/dynflare", &format!("{}/etc/dynflare", self.folder.display()))
-            .replace("/var/lib/dynflare", &format!("{}/state", self.folder.display()))
+            .replace("/etc/dynflare", &format!("{}/etc/dynflare", self.folder.path().display()))
+            .replace("/var/lib/dynflare", &format!("{}/state", self.folder.path().display()))
             .replace("127.0.0.1:9153", &format!("127.0.0.1:{}", self.port));
         let mut shell = Command::new("/bin/sh");
         // The program replaces the shell, so that a signal to the shell's process reaches the program.
         let line = if line.starts_with("dynflare ") { format!("exec {line}") } else { line };
         // `dynflare init` runs in an empty directory, because it creates a new configuration.
         let place = if line.contains("dynflare init") { "empty" } else { "here" };
-        let place = self.folder.join(place);
+        let place = self.folder.path().join(place);
         fs::create_dir_all(&place).expect("the directory can be created");
         shell.args(["-euc", &line]).current_dir(place).env_clear();
-        shell.env("PATH", format!("{}:/usr/bin:/bin", self.folder.join("bin").display()));
-        shell.env("HOME", &self.folder).env("TOKEN", TOKEN).env("TZ", "UTC");
-        shell.env("STATE_DIRECTORY", self.folder.join("state")).kill_on_drop(true);
+        shell.env("PATH", format!("{}:/usr/bin:/bin", self.folder.path().join("bin").display()));
+        shell.env("HOME", self.folder.path()).env("TOKEN", TOKEN).env("TZ", "UTC");
+        shell.env("STATE_DIRECTORY", self.folder.path().join("state")).kill_on_drop(true);
         shell.stdin(std::process::Stdio::piped());
         shell.stdout(std::process::Stdio::piped()).stderr(std::process::Stdio::piped());
         shell

@@ -4,6 +4,7 @@ use super::model::{Account, DnsRecord, INITIAL_RECORDS, Slot};
 use super::variable;
 use crate::cli::lab::Lab;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::nameserver::{self, KEYS, NameServerKind, TestNameServer, TestTsigKey, ZONE};
 use serde_json::Value;
@@ -42,7 +43,7 @@ pub(super) struct Machine {
     behaviour: Arc<Mutex<Option<ProviderBehaviour>>>,
     _api: TestHttpServer,
     /// The directory with the configuration and the state, as the program sees it.
-    folder: PathBuf,
+    folder: Folder,
     /// The process that keeps the small disk. Only root can mount it.
     disk: Option<std::process::Child>,
     daemon: RefCell<Option<Child>>,
@@ -73,9 +74,8 @@ impl Machine {
         let behaviour = Arc::default();
         let api = serve_cloudflare(&lab, Arc::clone(&behaviour)).await;
 
-        let folder = std::env::temp_dir().join(format!("dfl-tasks-{}-{seed}", std::process::id()));
-        fs::create_dir_all(&folder).expect("the temporary directory can be written");
-        let disk = rustix::process::geteuid().is_root().then(|| mount_disk(&folder));
+        let folder = Folder::new();
+        let disk = rustix::process::geteuid().is_root().then(|| mount_disk(folder.path()));
 
         let TestTsigKey { name, algorithm, secret } = KEYS[0];
         let settings = format!(
@@ -143,7 +143,7 @@ impl Machine {
     /// The path of a file for this process, which is outside the mount namespace.
     fn path(&self, name: &str) -> PathBuf {
         let root = self.disk.as_ref().map(|disk| format!("/proc/{}/root", disk.id())).unwrap_or_default();
-        format!("{root}{}", self.folder.join(name).display()).into()
+        format!("{root}{}", self.folder.path().join(name).display()).into()
     }
 
     pub(super) fn read(&self, name: &str) -> String {
@@ -203,7 +203,7 @@ impl Machine {
             command.args(["--mount", "--target", &disk.id().to_string(), &program]);
         }
 
-        let in_folder = |word: &str| word.replace("./", &format!("{}/", self.folder.display()));
+        let in_folder = |word: &str| word.replace("./", &format!("{}/", self.folder.path().display()));
         let words =
             words.iter().map(AsRef::as_ref).chain(["--config", "./dynflare.toml", "--state-dir", "./state"]);
         command.args(words.map(in_folder)).env_clear().stdin(Stdio::null()).kill_on_drop(true);
@@ -292,7 +292,6 @@ impl Drop for Machine {
         if let Some(mut disk) = self.disk.take() {
             disk.wait().expect("it ends with its standard input");
         }
-        fs::remove_dir_all(&self.folder).ok();
     }
 }
 

@@ -24,8 +24,8 @@ const PLAIN: &str =
     "version = 1\nrecords = [\"home.example.org\"]\nproviders.cloudflare.token = \"file:cloudflare-token\"\n";
 
 /// An installation whose secret and state only root can read.
-fn installation(name: &str) -> Option<FakeSystem> {
-    let system = FakeSystem::new(name, "openrc").filter(|_| installed(&["useradd"]))?;
+fn installation() -> Option<FakeSystem> {
+    let system = FakeSystem::new("openrc").filter(|_| installed(&["useradd"]))?;
     system.write("etc/group", "root:x:0:\n");
     system.write(
         "etc/init.d/dynflare",
@@ -48,7 +48,7 @@ fn start(system: &FakeSystem, commands: &str) -> String {
 
 #[test]
 fn an_existing_installation_continues_as_its_own_user_which_can_only_change_the_state() {
-    let Some(system) = installation("own-user") else { return };
+    let Some(system) = installation() else { return };
     let commands = "sed -i 's/home.example.org/renamed.example.org/' /etc/dynflare/dynflare.toml; wait_for reloaded; \
                     stat -Lc '%n %U:%G %a' /etc/dynflare/* /var/lib/dynflare /var/lib/dynflare/history.jsonl";
     let output = start(&system, commands);
@@ -66,7 +66,7 @@ fn an_existing_installation_continues_as_its_own_user_which_can_only_change_the_
 
 #[test]
 fn with_the_page_the_service_saves_changes_itself_and_root_no_longer_loads_its_configuration() {
-    let Some(system) = installation("own-user-page") else { return };
+    let Some(system) = installation() else { return };
     system.write(CONFIG, &format!("{PLAIN}page_password = \"0123456789\"\n"));
     let output = start(&system, "stat -c '%n %U' /etc/dynflare /etc/dynflare/*");
     assert!(output.starts_with("runs as dynflare"), "{output}");
@@ -93,7 +93,7 @@ fn with_the_page_the_service_saves_changes_itself_and_root_no_longer_loads_its_c
 
 #[test]
 fn a_service_that_keeps_root_has_no_page() {
-    let Some(system) = installation("own-user-no-page") else { return };
+    let Some(system) = installation() else { return };
     let config = format!("{PLAIN}uplink.second.mark = 2\n");
     system.write(CONFIG, &format!("{config}page_password = \"0123456789\"\n"));
     let output = start(&system, "");
@@ -112,7 +112,7 @@ fn a_service_that_keeps_root_has_no_page() {
 
 #[test]
 fn the_service_keeps_root_and_says_why_if_its_configuration_needs_it() {
-    let Some(system) = installation("own-user-root") else { return };
+    let Some(system) = installation() else { return };
     for (setting, reason) in [
         (
             "notify.log = { type = \"program\", command = [\"/usr/bin/env\"] }",

@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt as _;
 
 #[test]
 fn names_the_given_settings_that_the_service_does_not_get() {
-    let Some(system) = FakeSystem::new("ignored", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     let install = |config: &str| {
         system.write("root/home.toml", config);
         let (_, notes) = system.service(&[], &["install", "--config", "/root/home.toml"]);
@@ -36,12 +36,13 @@ fn names_the_given_settings_that_the_service_does_not_get() {
 
 #[test]
 fn takes_its_own_secrets_from_another_group_and_names_those_of_the_user() {
-    let Some(system) = FakeSystem::new("group", "systemd/system") else { return };
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
     system.service(&[&format!("CLOUDFLARE_API_TOKEN={TOKEN}")], &["install", "home.example.org"]);
     let restore =
         "cd /etc/dynflare; cp -p cloudflare-token own; chgrp 1234 cloudflare-token dynflare.toml own";
     assert!(system.run(&[], &["sh", "-ec", restore]).status.success());
-    let group = |name| system.root.join("etc/dynflare").join(name).metadata().expect("the file exists").gid();
+    let group =
+        |name| system.root.path().join("etc/dynflare").join(name).metadata().expect("the file exists").gid();
 
     let (steps, notes) = system.service(&[], &["install"]);
     assert_eq!(steps, ["corrected the group of /etc/dynflare/cloudflare-token", RESTARTED]);

@@ -1,10 +1,10 @@
 //! A home network with everything that a visitor needs, and the means to break each part.
 
 use crate::lab::{combined_output, dynflare};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabProcess, LabTopology, Miniupnpd};
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
 
 /// An address that miniupnpd considers public. No packet can leave the lab, so its real owner is never contacted.
 pub(super) const WAN: &str = "11.22.33.44";
@@ -28,7 +28,7 @@ pub(super) struct Site {
     router: Miniupnpd,
     name_server: LabBind,
     _resolver: LabProcess,
-    folder: PathBuf,
+    folder: Folder,
     pub(super) lab: Lab,
 }
 
@@ -45,8 +45,7 @@ impl Site {
         let (router, name_server) = (Miniupnpd::start(&lab)?, LabBind::start(&lab)?);
         let resolver = name_server.start_resolver(&lab);
         lab.resolver(LabHost::HOME, LabBind::RESOLVER);
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(lab.name(LabHost::HOME));
-        std::fs::create_dir_all(&folder).expect("the target folder can be written");
+        let folder = Folder::new();
         let (connects_back, has_key, is_complete_server) = (true, true, false);
         Some(Self {
             connects_back,
@@ -73,7 +72,7 @@ impl Site {
     }
 
     pub(super) fn path(&self, name: &str) -> String {
-        self.folder.join(name).display().to_string()
+        self.folder.path().join(name).display().to_string()
     }
 
     pub(super) fn file(&self, name: &str, text: &str) -> String {
@@ -197,12 +196,6 @@ impl Site {
             ["doctor", "--config", &config].into_iter().chain(arguments.split(' ')).collect();
         let output = dynflare(&self.lab, LabHost::HOME, &words);
         Diagnosis { text: combined_output(&output), exit: output.status.code() }
-    }
-}
-
-impl Drop for Site {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.folder);
     }
 }
 

@@ -11,7 +11,7 @@ const QUESTIONS: usize = 3 * 4 * 2;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn uses_a_changed_resolv_conf_after_the_resolver_failed() {
-    let Some(world) = World::new("nameless") else { return };
+    let Some(world) = World::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
     let name = |server: u8| format!("server{server}.example.org");
     for server in SOURCES.iter().chain([&PROVIDER]) {

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 /// Waits until `dynflare status` shows this text.
 fn until_shown(world: &World, daemon: &LabProcess, text: &str) {
-    let state = world.folder.join("state").display().to_string();
+    let state = world.folder.path().join("state").display().to_string();
     let end = Instant::now() + PATIENCE;
     loop {
         let shown =
@@ -24,7 +24,7 @@ fn until_shown(world: &World, daemon: &LabProcess, text: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn confirms_a_change_at_the_name_server_listed_in_the_zone() {
-    let Some(world) = World::new("confirmed") else { return };
+    let Some(world) = World::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
     // Gives the zone's name server an address that is reachable from home, and uses it as the resolver there.
     let server = format!("ns1.{ZONE}");
@@ -38,7 +38,7 @@ async fn confirms_a_change_at_the_name_server_listed_in_the_zone() {
             "version = 1\nrecords = [\"rfc2136:{ZONE}:A:home\"]\npool = [{pool}]\npanel = 3\n\
              allow = [\"203.0.113.0/24\"]\nconfirm = true\nrouter_events = \"off\"\nstate_dir = \"{}\"\n\
              [providers.rfc2136]\nserver = \"{}\"\nkey = \"{}:{}:{}\"\n",
-            world.folder.join("state").display(),
+            world.folder.path().join("state").display(),
             LabBind::V4,
             key.algorithm,
             key.name,
@@ -51,7 +51,7 @@ async fn confirms_a_change_at_the_name_server_listed_in_the_zone() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_write_test_excuses_slow_name_servers_only_if_they_are_those_of_the_provider() {
-    let Some(world) = World::new("slow-provider") else { return };
+    let Some(world) = World::new() else { return };
     // This server never learns what the provider has saved.
     let Some(bind) = LabBind::start(&world.lab) else { return };
     world.lab.resolver(LabHost::HOME, LabBind::V4);

@@ -20,8 +20,8 @@ struct Home {
 }
 
 impl Home {
-    fn new(name: &str) -> Option<Self> {
-        let world = World::new(name)?;
+    fn new() -> Option<Self> {
+        let world = World::new()?;
         let (lab, authority) = (&world.lab, CertificateAuthority::new());
         lab.set_wan(ADDRESS.parse().expect("an address"));
         lab.resolver(LabHost::HOME, LabBind::RESOLVER);
@@ -44,7 +44,7 @@ impl Home {
         let config = format!(
             "version = 1\nrecords = {records:?}\ninterval = \"10s\"\nca_file = {:?}\nstate_dir = {:?}\n{account}",
             self.authority.file().display().to_string(),
-            self.world.folder.join("state").display().to_string(),
+            self.world.folder.path().join("state").display().to_string(),
         );
         let daemon = self.world.run_with(LabHost::HOME, &config);
         self.wait_for_check(1);
@@ -52,7 +52,7 @@ impl Home {
     }
 
     fn status(&self, arguments: &[&str]) -> String {
-        let state = self.world.folder.join("state").display().to_string();
+        let state = self.world.folder.path().join("state").display().to_string();
         combined_output(&dynflare(
             &self.world.lab,
             LabHost::HOME,
@@ -84,7 +84,7 @@ impl Home {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
-    let Some(home) = Home::new("regular-api") else { return };
+    let Some(home) = Home::new() else { return };
     let fake = &home.world.fake;
     let record = |label: &str| FakeRecord::new("A", &format!("{label}.{ZONE}"), ADDRESS).comment("dynflare");
     let id = fake.add_record(ZONE, record("home"));
@@ -143,7 +143,7 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_record_that_is_changed_at_the_own_name_server_is_restored_by_the_next_check() {
-    let Some(home) = Home::new("regular-own") else { return };
+    let Some(home) = Home::new() else { return };
     let (server, key) = (LabBind::V4, KEYS[0]);
     let account = format!(
         "[providers.rfc2136]\nserver = \"{server}\"\nkey = \"{}:{}:{}\"\n",
@@ -166,13 +166,14 @@ async fn a_record_that_is_changed_at_the_own_name_server_is_restored_by_the_next
 
     home.bind.change(&home.world.lab, &format!("update add home.{ZONE} 60 A 11.22.33.2"));
     home.wait_for_check(4);
-    let state = std::fs::read_to_string(home.world.folder.join("state/memory.json")).expect("the state");
+    let state =
+        std::fs::read_to_string(home.world.folder.path().join("state/memory.json")).expect("the state");
     assert!(state.contains("11.22.33.2"), "the value of others is remembered: {state}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_names_are_looked_up_for_a_family_without_a_route() {
-    let Some(home) = Home::new("regular-no-route") else { return };
+    let Some(home) = Home::new() else { return };
     let (lab, key) = (&home.world.lab, KEYS[0]);
     lab.ip(LabHost::HOME, "route del ::/0\naddr flush dev lan0 to ::/0");
     let hosts = SOURCES.iter().filter_map(|source| source.v4?.strip_prefix("https://")?.split('/').next());
@@ -183,7 +184,7 @@ async fn no_names_are_looked_up_for_a_family_without_a_route() {
          panel = 3\nconfirm = false\nca_file = {:?}\nstate_dir = {:?}\n\
          [providers.rfc2136]\nserver = \"{}\"\nkey = \"{}:{}:{}\"\n",
         home.authority.file().display().to_string(),
-        home.world.folder.join("state").display().to_string(),
+        home.world.folder.path().join("state").display().to_string(),
         LabBind::V4,
         key.algorithm,
         key.name,

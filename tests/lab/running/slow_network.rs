@@ -21,7 +21,7 @@ fn with_dead_name_server(world: &World, bind: &LabBind, options: &str) -> String
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_default_settings_update_the_record_if_the_first_name_server_is_dead() {
-    let Some(world) = World::new("dead-name-server") else { return };
+    let Some(world) = World::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
     let config = with_dead_name_server(&world, &bind, "");
     world.command(&["update"], &config, 0);
@@ -32,7 +32,7 @@ async fn the_default_settings_update_the_record_if_the_first_name_server_is_dead
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_longer_deadline_gives_the_sources_and_the_provider_more_time() {
-    let Some(world) = World::new("longer-deadline") else { return };
+    let Some(world) = World::new() else { return };
     let Some(bind) = LabBind::start(&world.lab) else { return };
     let config = with_dead_name_server(&world, &bind, "options timeout:13\n");
     // Only the sources need a name server.
@@ -45,7 +45,7 @@ async fn a_longer_deadline_gives_the_sources_and_the_provider_more_time() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_first_question_of_the_sentinel_notices_a_change_if_udp_is_blocked() {
-    let Some(world) = World::new("no-udp") else { return };
+    let Some(world) = World::new() else { return };
     world.lab.block(LabHost::ROUTER, "meta l4proto udp", PacketAction::Drop);
     let stun = [50, 70, 80, 90].map(|server| format!("\"stun:{}\", ", v4(server))).concat();
     let config = world.usual_config().replace("pool = [", &format!("sentinel = \"10s\"\npool = [{stun}"));

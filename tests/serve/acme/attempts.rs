@@ -1,8 +1,9 @@
 //! Failed orders and renewals, and the certificate that stays in use meanwhile.
 
 use super::site::{NAME, Place, binding, notes};
-use crate::serve::configuration::{Folder, Serving};
+use crate::serve::configuration::Serving;
 use dynflare_server::acme::ChallengeKind;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::pebble::{BINDING, Pebble, PebbleOptions};
 
 const TLS: [ChallengeKind; 1] = [ChallengeKind::TlsAlpn];
@@ -152,7 +153,7 @@ fn the_configuration_can_name_an_external_account() {
     let place = Place::new();
     let options = PebbleOptions { binding: true, ..place.options() };
     let Some(pebble) = place.authority(&options) else { return };
-    let folder = Folder::new("external-account");
+    let folder = Folder::new();
     let (port, (key_id, key)) = (place.tls_port, BINDING);
     let config = format!(
         "version = 1\n[serve]\nname = \"{NAME}\"\nlisten = [\"127.0.0.1:{port}\", \"[::1]:{port}\"]\n\

@@ -12,12 +12,13 @@ use dynflare_server::acme::{
 use dynflare_server::echo::EchoService;
 use dynflare_server::event::ServerEvent;
 use dynflare_server::services::{HttpServices, ListenerAccess, ServiceRouter};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::pebble::{Pebble, PebbleOptions};
 use dynflare_testkit::port;
 use dynflare_testkit::tls::CertificateAuthority;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 use tokio::net::{TcpListener, TcpStream};
@@ -29,9 +30,11 @@ pub(super) const NAME: &str = "ddns.example.org";
 pub(super) struct Place {
     pub(super) tls_port: u16,
     pub(super) http_port: u16,
+    /// The server creates this folder in `parent`.
     pub(super) folder: PathBuf,
     pub(super) authority: CertificateAuthority,
     ahead: Arc<AtomicU64>,
+    parent: Folder,
 }
 
 /// A running server.
@@ -43,9 +46,8 @@ pub(super) struct Site {
 
 impl Place {
     pub(super) fn new() -> Self {
-        static COUNT: AtomicUsize = AtomicUsize::new(0);
-        let count = COUNT.fetch_add(1, Ordering::Relaxed);
-        let folder = std::env::temp_dir().join(format!("dynflare-acme-{}-{count}", std::process::id()));
+        let parent = Folder::new();
+        let folder = parent.path().join("acme");
         let port = || port::free().expect("loopback has free ports");
         Self {
             tls_port: port(),
@@ -53,6 +55,7 @@ impl Place {
             folder,
             authority: CertificateAuthority::new(),
             ahead: Arc::default(),
+            parent,
         }
     }
 
@@ -141,7 +144,7 @@ impl Place {
 
     /// Requests the server's certificate over TLS as a client that trusts the authority.
     pub(super) async fn ask(&self, pebble: &Pebble, name: &str, at: &str) -> Result<Vec<u8>, String> {
-        let root = self.folder.with_extension("root.pem");
+        let root = self.parent.path().join("root.pem");
         if !root.exists() {
             let pem = self.fetch(pebble.management(), "/roots/0").await;
             std::fs::write(&root, pem).expect("the directory can be written");
@@ -182,13 +185,6 @@ impl Place {
             .await
             .expect("pebble answers")
             .body
-    }
-}
-
-impl Drop for Place {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.folder);
-        let _ = std::fs::remove_file(self.folder.with_extension("root.pem"));
     }
 }
 

@@ -10,11 +10,11 @@ const HOST: &str = "home.dyn.example.org";
 impl Instance {
     /// Starts a server without a database. Also returns the headers of a client.
     fn start_single(cluster: &ServerCluster) -> (Self, String) {
-        let folder = Folder::new(&format!("single-{}", cluster.balancer().port()));
+        let folder = Folder::new();
         let (table, login) = account(&folder, &[HOST]);
         let config = config(cluster, 0).replace("\ndatabase = ", "\n# ") + &table;
         let serving = Serving::start(&folder, &config, &["web", "status"]);
-        (Self { folder, serving }, login)
+        (Self { serving, folder }, login)
     }
 
     /// Repeats an update until it is acknowledged.

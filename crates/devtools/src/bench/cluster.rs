@@ -2,10 +2,11 @@
 //! database, with the servers of the guide "Several servers".
 
 use dynflare_testkit::cluster::{ServerCluster, ZONE};
+use dynflare_testkit::folder::Folder;
 use std::fmt::Write as _;
 use std::io::{BufRead, BufReader, Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Instant;
@@ -29,14 +30,13 @@ pub(super) struct ClusterRates {
 /// A running instance of `dynflare serve`. It ends when the value is dropped.
 struct Instance {
     child: Child,
-    folder: PathBuf,
+    folder: Folder,
 }
 
 impl Instance {
     fn start(program: &Path, cluster: &ServerCluster, index: usize) -> Result<Self, String> {
-        let folder = std::env::temp_dir().join(format!("dynflare-bench-{}-{index}", std::process::id()));
-        std::fs::create_dir_all(&folder).map_err(|error| error.to_string())?;
-        let file = folder.join("serve.toml");
+        let folder = Folder::new();
+        let file = folder.path().join("serve.toml");
         std::fs::write(&file, cluster.serve_config(index)).map_err(|error| error.to_string())?;
         let mut command = Command::new(program);
         command
@@ -44,7 +44,7 @@ impl Instance {
             .arg("--config")
             .arg(file)
             .env_clear()
-            .env("STATE_DIRECTORY", folder.join("state"));
+            .env("STATE_DIRECTORY", folder.path().join("state"));
         // The log is not needed here.
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
         let mut child = command.spawn().map_err(|error| format!("{}: {error}", program.display()))?;
@@ -72,7 +72,7 @@ impl Instance {
             "--host",
             &format!("*.{ZONE}"),
         ]);
-        command.arg("--config").arg(self.folder.join("serve.toml")).env_clear();
+        command.arg("--config").arg(self.folder.path().join("serve.toml")).env_clear();
         let output = command.output().map_err(|error| error.to_string())?;
         let made: serde_json::Value =
             serde_json::from_slice(&output.stdout).map_err(|error| error.to_string())?;
@@ -82,10 +82,9 @@ impl Instance {
 
 impl Drop for Instance {
     fn drop(&mut self) {
-        // An error means that the process has already ended, or that the system cleans up the directory.
+        // An error means that the process has already ended.
         let _ = self.child.kill();
         let _ = self.child.wait();
-        let _ = std::fs::remove_dir_all(&self.folder);
     }
 }
 

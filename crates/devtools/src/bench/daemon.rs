@@ -2,12 +2,13 @@
 
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::nameserver::{KEYS, TestNameServer, ZONE};
 use dynflare_testkit::tls::CertificateAuthority;
 use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Lines};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 
 /// Built-in sources that return only an address. Local servers replace them.
@@ -21,7 +22,7 @@ pub(super) struct DaemonEnvironment {
     sources: Vec<FakeEcho>,
     _api: TestHttpServer,
     api: String,
-    folder: PathBuf,
+    folder: Folder,
 }
 
 impl DaemonEnvironment {
@@ -39,11 +40,10 @@ impl DaemonEnvironment {
             }
             (sources, TestHttpServer::https(&identity, cloudflare.handler()).await)
         });
-        let folder = std::env::temp_dir().join(format!("dynflare-soak-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+        let folder = Folder::new();
         let api = format!("{}/client/v4", server.base());
         // In a separate folder, because the daemon watches the folders of all files in its configuration.
-        let file = folder.join("ca.pem");
+        let file = folder.path().join("ca.pem");
         std::fs::write(&file, authority.pem()).map_err(|error| format!("{}: {error}", file.display()))?;
         Ok(Self { runtime, sources, _api: server, api, folder })
     }
@@ -60,14 +60,14 @@ impl DaemonEnvironment {
             "version = 1\nrecords = [\"{record}\"]\npool = {OPERATORS:?}\n\
              allow = [\"203.0.113.0/24\"]\nca_file = \"{}\"\nstate_dir = \"{}\"\nconfirm = false\n\
              router_events = \"off\"\n{more}\n[providers.cloudflare]\ntoken = \"{TOKEN}\"\nbase_url = \"{}\"\n",
-            self.folder.join("ca.pem").display(),
-            self.folder.join("state").display(),
+            self.folder.path().join("ca.pem").display(),
+            self.folder.path().join("state").display(),
             self.api
         );
         for (name, source) in OPERATORS.iter().zip(&self.sources) {
             writeln!(text, "[sources.{name}]\nurl = \"{}/\"", source.base()).expect("writing to a String");
         }
-        let file = self.folder.join("dynflare.toml");
+        let file = self.folder.path().join("dynflare.toml");
         std::fs::write(&file, text).map_err(|error| format!("{}: {error}", file.display()))?;
         let mut child = Command::new(program)
             .args(["run", "-v", "--config"])
@@ -90,12 +90,6 @@ pub(super) fn signed(server: &TestNameServer) -> [(&'static str, String); 2] {
         ("RFC2136_SERVER", server.v4().to_string()),
         ("RFC2136_KEY", format!("{}:{}:{}", key.algorithm, key.name, key.secret)),
     ]
-}
-
-impl Drop for DaemonEnvironment {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.folder);
-    }
 }
 
 /// A running daemon. It is killed on drop.

@@ -7,6 +7,7 @@
 
 use super::page::PageRow;
 use super::root;
+use dynflare_testkit::folder::Folder;
 use std::fmt::Write as _;
 use std::fs;
 use std::net::UdpSocket;
@@ -61,12 +62,8 @@ pub(super) struct Measurement {
 
 /// Measures all three servers.
 pub(super) fn measure() -> Result<[Measurement; 3], String> {
-    let folder = std::env::temp_dir().join(format!("dynflare-dns-{}", std::process::id()));
-    fs::create_dir_all(&folder).map_err(|error| error.to_string())?;
-    let measured = measured(&folder);
-    // Remaining files are in the temporary directory, where they do no harm.
-    let _left = fs::remove_dir_all(&folder);
-    measured
+    let folder = Folder::new();
+    measured(folder.path())
 }
 
 fn measured(folder: &Path) -> Result<[Measurement; 3], String> {

@@ -4,6 +4,7 @@
 use super::page::{PageRow, verdict};
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{
     DnsHierarchy, Lab, LabBind, LabHost, LabProcess, LabTopology, LabUnbound, PublicServices,
@@ -11,7 +12,7 @@ use dynflare_testkit::lab::{
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity, TestCertificate};
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -42,9 +43,8 @@ pub(super) fn measure(program: &Path) -> Result<Vec<PageRow>, String> {
     let runtime = tokio::runtime::Runtime::new().map_err(|error| format!("cannot start: {error}"))?;
     std::thread::scope(|threads| {
         let runtime = &runtime;
-        let idle = threads.spawn(move || idle_traffic(&Home::new(runtime, program, HOMES)?));
-        let visit =
-            |number| threads.spawn(move || visitor_times(&Home::new(runtime, program, number)?, number));
+        let idle = threads.spawn(move || idle_traffic(&Home::new(runtime, program)?));
+        let visit = |number| threads.spawn(move || visitor_times(&Home::new(runtime, program)?, number));
         let homes: Vec<_> = (0..HOMES).map(visit).collect();
 
         let mut times = Vec::new();
@@ -125,11 +125,9 @@ fn idle_traffic(home: &Home<'_>) -> Result<u64, String> {
     let _resolver = LabUnbound::start(&home.lab).ok_or("Unbound is not installed")?;
     home.lab.hosts(LabHost::HOME, &[API]);
 
-    let file = home.folder.join("dynflare.toml");
+    let file = home.folder.path().join("dynflare.toml");
     let config = format!("version = 1\nproviders.cloudflare.base_url = \"https://{}/client/v4\"\n", API.0);
-    std::fs::create_dir_all(&home.folder)
-        .and_then(|()| std::fs::write(&file, config))
-        .map_err(|error| error.to_string())?;
+    std::fs::write(&file, config).map_err(|error| error.to_string())?;
 
     let variables = [format!("CLOUDFLARE_API_TOKEN={TOKEN}"), format!("DYNFLARE_CONFIG={}", file.display())];
     let before = home.traffic()?;
@@ -156,14 +154,14 @@ struct Home<'r> {
     bind: LabBind,
     lab: Lab,
     program: &'r Path,
-    folder: PathBuf,
+    folder: Folder,
     authority: CertificateAuthority,
     identity: TestCertificate,
     _inside: tokio::runtime::EnterGuard<'r>,
 }
 
 impl<'r> Home<'r> {
-    fn new(runtime: &'r tokio::runtime::Runtime, program: &'r Path, number: u8) -> Result<Self, String> {
+    fn new(runtime: &'r tokio::runtime::Runtime, program: &'r Path) -> Result<Self, String> {
         let inside = runtime.enter();
         let lab = Lab::new(LabTopology::Plain).ok_or("cannot create network namespaces on this machine")?;
         lab.set_wan(wan(0));
@@ -183,14 +181,14 @@ impl<'r> Home<'r> {
         let authority = CertificateAuthority::new();
         let identity = authority.issue(&names, CertificateValidity::Current);
 
-        let folder = std::env::temp_dir().join(format!("dynflare-home-{}-{number}", std::process::id()));
+        let folder = Folder::new();
         let services = PublicServices::start(&lab, &identity);
         Ok(Self { _services: services, bind, lab, program, folder, authority, identity, _inside: inside })
     }
 
     fn start(&self, variables: &[String], arguments: &[&str]) -> LabProcess {
         let own = [
-            format!("DYNFLARE_STATE_DIR={}", self.folder.display()),
+            format!("DYNFLARE_STATE_DIR={}", self.folder.path().display()),
             format!("DYNFLARE_CA_FILE={}", self.authority.file().display()),
             self.program.display().to_string(),
         ];
@@ -205,11 +203,5 @@ impl<'r> Home<'r> {
             serde_json::from_slice(&output.stdout).map_err(|error| error.to_string())?;
         let bytes = ["rx", "tx"].map(|direction| links[0]["stats64"][direction]["bytes"].as_u64());
         bytes.into_iter().sum::<Option<u64>>().ok_or_else(|| "the interface has no counters".to_owned())
-    }
-}
-
-impl Drop for Home<'_> {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.folder);
     }
 }

@@ -2,13 +2,14 @@
 //! is measured from the change to the first correct answer that `dig` receives from a real BIND.
 
 use super::page::PageRow;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabProcess, LabTopology, Miniupnpd, echo_tls};
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::fmt::Write as _;
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// The number of address changes in each case.
@@ -178,15 +179,15 @@ struct HomeDaemon {
     command: [String; 4],
     /// `None` only during a restart.
     daemon: Option<LabProcess>,
-    folder: PathBuf,
+    _folder: Folder,
     _servers: Vec<TestHttpServer>,
     _authority: CertificateAuthority,
 }
 
 impl HomeDaemon {
     fn start(lab: &Lab, case: &BenchCase, program: &Path) -> Self {
-        let folder = std::env::temp_dir().join(format!("dynflare-reaction-{}", std::process::id()));
-        std::fs::create_dir_all(folder.join("state")).expect("the folder can be created");
+        let folder = Folder::new();
+        std::fs::create_dir_all(folder.path().join("state")).expect("the folder can be created");
         let authority = CertificateAuthority::new();
         let names = SOURCES.map(|(name, _)| name);
         let identity = authority.issue(&names, CertificateValidity::Current);
@@ -210,12 +211,13 @@ impl HomeDaemon {
              interval = \"1h\"\nsentinel = \"{sentinel}\"\nconfirm = false\nmax_changes_per_hour = 3600\n{provider}",
             pool.join(", "),
             authority.file().display(),
-            folder.join("state").display()
+            folder.path().join("state").display()
         );
-        let file = folder.join("dynflare.toml").display().to_string();
+        let file = folder.path().join("dynflare.toml").display().to_string();
         std::fs::write(&file, text).expect("the file can be written");
         let command = [program.display().to_string(), "run".to_owned(), "--config".to_owned(), file];
-        let mut home = Self { command, daemon: None, folder, _servers: servers, _authority: authority };
+        let mut home =
+            Self { command, daemon: None, _folder: folder, _servers: servers, _authority: authority };
         home.start_again(lab);
         home
     }
@@ -237,11 +239,5 @@ impl HomeDaemon {
             }
         }
         Ok(())
-    }
-}
-
-impl Drop for HomeDaemon {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.folder);
     }
 }

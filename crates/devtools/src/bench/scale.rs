@@ -8,6 +8,7 @@ mod name_server;
 use super::child::{self, RunEnd, RunMeasurement};
 use super::page::{self, PageRow};
 use accounts::BenchAccounts;
+use dynflare_testkit::folder::Folder;
 pub(crate) use name_server::confirm_for_parent;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -124,22 +125,20 @@ enum RunHistory {
 /// The program and a folder for its files.
 struct ScaleBench<'a> {
     program: &'a Path,
-    folder: PathBuf,
+    folder: Folder,
 }
 
 impl<'a> ScaleBench<'a> {
-    fn new(program: &'a Path) -> Result<Self, String> {
-        let folder = std::env::temp_dir().join(format!("dynflare-scale-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
-        Ok(Self { program, folder })
+    fn new(program: &'a Path) -> Self {
+        Self { program, folder: Folder::new() }
     }
 
     fn state(&self) -> PathBuf {
-        self.folder.join("state")
+        self.folder.path().join("state")
     }
 
     fn write(&self, name: &str, text: &str) -> Result<String, String> {
-        let path = self.folder.join(name);
+        let path = self.folder.path().join(name);
         std::fs::write(&path, text).map_err(|error| format!("{}: {error}", path.display()))?;
         Ok(path.display().to_string())
     }
@@ -166,12 +165,6 @@ impl<'a> ScaleBench<'a> {
             accounts.check_no_writes()?;
         }
         Ok(run)
-    }
-}
-
-impl Drop for ScaleBench<'_> {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.folder);
     }
 }
 
@@ -228,7 +221,7 @@ pub(super) fn measure(program: &Path, filter: &str) -> Result<Vec<Scaling>, Stri
 fn cost(program: &Path, case: &ScaleCase, size: usize) -> Result<Cost, String> {
     let measure = || {
         // Each run starts without saved state.
-        let bench = ScaleBench::new(program)?;
+        let bench = ScaleBench::new(program);
         (case.measure)(&bench, size).map_err(|error| format!("{} (size {size}): {error}", case.title))
     };
     let runs = (0..RUNS).map(|_| measure()).collect::<Result<Vec<RunMeasurement>, String>>()?;

@@ -5,11 +5,12 @@ use super::child::{self, RunMeasurement};
 use super::{BenchCase, BenchRecords};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::slow::{self, Latency};
 use dynflare_testkit::tls::CertificateAuthority;
 use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 /// The content of the records before a run.
@@ -37,11 +38,11 @@ pub(super) struct BenchServers {
     sources: Vec<FakeEcho>,
     authority: CertificateAuthority,
     zone_id: String,
-    folder: PathBuf,
+    folder: Folder,
 }
 
 impl BenchServers {
-    pub(super) async fn new(away: Duration) -> Result<Self, String> {
+    pub(super) async fn new(away: Duration) -> Self {
         let authority = CertificateAuthority::new();
         let identity = authority.loopback();
         let cloudflare = FakeCloudflare::new();
@@ -65,10 +66,7 @@ impl BenchServers {
                 FakeEcho::https(&identity, answer).await
             });
         }
-        let folder = std::env::temp_dir().join(format!("dynflare-bench-{}", std::process::id()));
-        std::fs::create_dir_all(&folder)
-            .map_err(|error| format!("cannot make {}: {error}", folder.display()))?;
-        Ok(Self { cloudflare, api, sources, authority, zone_id, folder })
+        Self { cloudflare, api, sources, authority, zone_id, folder: Folder::new() }
     }
 
     /// Resets the records, runs the program once, and also returns the number of API requests.
@@ -78,8 +76,8 @@ impl BenchServers {
         case: &BenchCase,
     ) -> Result<(RunMeasurement, usize), String> {
         self.restore(case.start);
-        let config = self.folder.join("dynflare.toml");
-        let state = self.folder.join("state");
+        let config = self.folder.path().join("dynflare.toml");
+        let state = self.folder.path().join("state");
         // Earlier cases have left saved state.
         let _absent = std::fs::remove_dir_all(&state);
         std::fs::write(&config, self.config(case.records))
@@ -154,12 +152,6 @@ impl BenchServers {
                 .expect("writing to a String");
         }
         text
-    }
-}
-
-impl Drop for BenchServers {
-    fn drop(&mut self) {
-        let _gone = std::fs::remove_dir_all(&self.folder);
     }
 }
 

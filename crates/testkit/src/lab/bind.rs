@@ -1,8 +1,8 @@
 //! Runs BIND 9 on the Internet of a lab with the zones of [`crate::nameserver`].
 
 use super::{Lab, LabHost, LabProcess};
+use crate::folder::Folder;
 use crate::nameserver::{KEYS, ZONE, bind, client};
-use crate::process::TemporaryDirectory;
 use crate::requirements::installed;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -11,7 +11,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 pub struct LabBind {
     process: LabProcess,
     /// Dropped after the process has ended.
-    directory: TemporaryDirectory,
+    directory: Folder,
 }
 
 impl LabBind {
@@ -29,10 +29,11 @@ impl LabBind {
         if !client::installed() || !installed(bind::PROGRAMS) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
-        let launch = bind::prepare_at(&directory.0, [Self::V4, Self::V6]).expect("the files can be written");
+        let directory = Folder::new();
+        let launch =
+            bind::prepare_at(directory.path(), [Self::V4, Self::V6]).expect("the files can be written");
         let mut command = lab.command_in(LabHost::INTERNET, "named");
-        command.args(launch.command.get_args()).current_dir(&directory.0);
+        command.args(launch.command.get_args()).current_dir(directory.path());
         let process = LabProcess::start(&mut command);
         process.wait_for(launch.ready);
         Some(Self { process, directory })
@@ -41,14 +42,14 @@ impl LabBind {
     /// Starts a second BIND, which caches the answers of this one for their whole TTL. The NS record of the zone then
     /// leads to this server.
     pub fn start_resolver(&self, lab: &Lab) -> LabProcess {
-        let (server, resolver, path) = (Self::V4, Self::RESOLVER, self.directory.0.display());
+        let (server, resolver, path) = (Self::V4, Self::RESOLVER, self.directory.path().display());
         self.change(lab, &format!("update delete ns1.{ZONE} A\nupdate add ns1.{ZONE} 3600 A {server}"));
         let settings = format!(
             "options {{ directory \"{path}\"; pid-file none; lock-file none; session-keyfile none;\n\
              listen-on {{ {resolver}; }}; listen-on-v6 {{ none; }}; dnssec-validation no; empty-zones-enable no;\n\
              allow-recursion {{ any; }}; forward only; forwarders {{ {server}; }}; }};\ncontrols {{ }};\n"
         );
-        let file = self.directory.file("resolver.conf", &settings);
+        let file = self.directory.file("resolver.conf", &settings).display().to_string();
         let process = lab.spawn_in(LabHost::INTERNET, &["named", "-4", "-g", "-n", "1", "-c", &file]);
         process.wait_for("all zones loaded");
         process

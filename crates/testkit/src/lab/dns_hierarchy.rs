@@ -2,15 +2,15 @@
 //! starts at this root. Both servers are BIND 9.
 
 use super::{Lab, LabHost, LabProcess};
+use crate::folder::Folder;
 use crate::nameserver::{ZONE, bind, client};
-use crate::process::TemporaryDirectory;
 use crate::requirements::installed;
 
 /// Two name servers on the Internet. They end when the value is dropped.
 pub struct DnsHierarchy {
     _servers: [LabProcess; 2],
     /// Dropped after the processes have ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl DnsHierarchy {
@@ -25,25 +25,26 @@ impl DnsHierarchy {
         if !client::installed() || !installed(bind::PROGRAMS) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
+        let directory = Folder::new();
+        let file = |name: &str, text: &str| directory.file(name, text).display().to_string();
         let (parent, resolver) = (Self::PARENT, Self::RESOLVER);
         let soa = "ns1.example.org. hostmaster.example.org. 1 3600 600 86400 60";
-        let root = directory.file(
+        let root = file(
             "root.zone",
             &format!(
                 "$TTL 3600\n. IN SOA {soa}\n. IN NS ns.root.\nns.root. IN A {parent}\n\
                  {ZONE}. IN NS ns1.{ZONE}.\nns1.{ZONE}. IN A {parent}\n"
             ),
         );
-        let zone = directory.file(
+        let zone = file(
             "parent.zone",
             &format!(
                 "$TTL 3600\n{ZONE}. IN SOA {soa}\n{ZONE}. IN NS ns1.{ZONE}.\nns1.{ZONE}. IN A {parent}\n{}\n",
                 lines.join("\n")
             ),
         );
-        let hints = directory.file("hints", &format!(". 3600000 NS ns.root.\nns.root. 3600000 A {parent}\n"));
-        let path = directory.0.display();
+        let hints = file("hints", &format!(". 3600000 NS ns.root.\nns.root. 3600000 A {parent}\n"));
+        let path = directory.path().display();
         let common = |name: &str, at: &str| {
             format!(
                 "directory \"{path}\"; pid-file \"{name}.pid\"; lock-file none; session-keyfile none;\n\
@@ -51,7 +52,7 @@ impl DnsHierarchy {
                  dnssec-validation no; notify no;"
             )
         };
-        let served = directory.file(
+        let served = file(
             "parent.conf",
             &format!(
                 "options {{ {} recursion no; }};\ncontrols {{ }};\n\
@@ -60,7 +61,7 @@ impl DnsHierarchy {
                 common("parent", parent)
             ),
         );
-        let resolving = directory.file(
+        let resolving = file(
             "resolver.conf",
             &format!(
                 "options {{ {} recursion yes; allow-query {{ any; }}; allow-recursion {{ any; }};\n\

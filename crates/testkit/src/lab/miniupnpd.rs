@@ -1,7 +1,7 @@
 //! Runs miniupnpd on the router of a lab: UPnP IGD, NAT-PMP and PCP.
 
 use super::{Lab, LabHost, LabProcess};
-use crate::process::TemporaryDirectory;
+use crate::folder::Folder;
 use crate::requirements::installed;
 
 /// The firewall chains that miniupnpd requires.
@@ -19,7 +19,7 @@ pub struct Miniupnpd {
     /// The process and its output.
     pub process: LabProcess,
     /// Dropped after the process has ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl Miniupnpd {
@@ -31,8 +31,8 @@ impl Miniupnpd {
         if !installed(&["miniupnpd"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
-        let path = |file: &str| directory.0.join(file).display().to_string();
+        let directory = Folder::new();
+        let path = |file: &str| directory.path().join(file).display().to_string();
         let leases = path("leases");
         std::fs::write(&leases, "").expect("the file can be written");
         let settings = format!(

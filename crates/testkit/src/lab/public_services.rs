@@ -1,9 +1,9 @@
 //! Stands in for the built-in address services, so that Dynflare can run with its default sources.
 
 use super::{Lab, LabBind, LabHost, LabProcess};
+use crate::folder::Folder;
 use crate::http_server::{TestHttpServer, handler, reply, serve_http};
 use crate::nameserver::ZONE;
-use crate::process::TemporaryDirectory;
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use hyper::Request;
@@ -50,7 +50,7 @@ impl PublicServices {
 /// names to the [`PublicServices`].
 pub struct LabUnbound {
     _process: LabProcess,
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl LabUnbound {
@@ -60,7 +60,7 @@ impl LabUnbound {
             return None;
         }
 
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
+        let directory = Folder::new();
         let settings = format!(
             "server:\n interface: {}\n access-control: 0.0.0.0/0 allow\n username: \"\"\n chroot: \"\"\n\
              pidfile: \"\"\n use-syslog: no\n do-ip6: no\n module-config: \"iterator\"\n\
@@ -69,7 +69,7 @@ impl LabUnbound {
             LabBind::RESOLVER,
             LabBind::V4
         );
-        let file = directory.file("unbound.conf", &settings);
+        let file = directory.file("unbound.conf", &settings).display().to_string();
         let process = lab.spawn_in(LabHost::INTERNET, &["unbound", "-d", "-c", &file]);
         process.wait_for("start of service");
         Some(Self { _process: process, _directory: directory })

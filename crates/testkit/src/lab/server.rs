@@ -1,7 +1,7 @@
 //! Runs real servers on hosts of a lab: nginx, haproxy, dnsdist and coturn, each with its own files.
 
 use super::{Lab, LabHost, LabProcess};
-use crate::process::TemporaryDirectory;
+use crate::folder::Folder;
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::net::{SocketAddr, TcpStream};
@@ -16,7 +16,7 @@ pub struct LabServer {
     /// The process and its output.
     pub process: LabProcess,
     /// Dropped after the process has ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 /// The paths of a certificate file and its key file.
@@ -25,15 +25,16 @@ pub struct PemFiles {
     pub certificate: String,
     /// The key file.
     pub key: String,
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl PemFiles {
     /// Writes a certificate and its key to files, which are deleted when the value is dropped.
     pub fn new(identity: &TestCertificate) -> Self {
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
-        let certificate = directory.file("certificate.pem", &identity.pem().certificate);
-        let key = directory.file("key.pem", &identity.pem().key);
+        let directory = Folder::new();
+        let certificate =
+            directory.file("certificate.pem", &identity.pem().certificate).display().to_string();
+        let key = directory.file("key.pem", &identity.pem().key).display().to_string();
         Self { certificate, key, _directory: directory }
     }
 
@@ -54,15 +55,15 @@ impl LabServer {
         if !installed(&["nginx"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
-        let path = directory.0.display();
+        let directory = Folder::new();
+        let path = directory.path().display();
         let text = format!(
             "daemon off; master_process off; pid {path}/pid; error_log stderr notice; events {{}}\n\
              http {{ access_log off;\n\
              client_body_temp_path {path}/a; proxy_temp_path {path}/b; fastcgi_temp_path {path}/c;\n\
              uwsgi_temp_path {path}/d; scgi_temp_path {path}/e;\n{servers}\n}}\n"
         );
-        let conf = directory.file("conf", &text);
+        let conf = directory.file("conf", &text).display().to_string();
         let argv = ["nginx", "-e", "stderr", "-p", &path.to_string(), "-c", &conf];
         Some(Self::start(lab, (host, ready), &argv, directory))
     }
@@ -73,11 +74,11 @@ impl LabServer {
         if !installed(&["haproxy"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
+        let directory = Folder::new();
         let text = format!(
             "defaults\n  timeout connect 5s\n  timeout client 10s\n  timeout server 10s\n{sections}\n"
         );
-        let conf = directory.file("conf", &text);
+        let conf = directory.file("conf", &text).display().to_string();
         Some(Self::start(lab, (host, ready), &["haproxy", "-db", "-f", &conf], directory))
     }
 
@@ -89,7 +90,7 @@ impl LabServer {
         if !installed(&["dnsdist"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
+        let directory = Folder::new();
         let PemFiles { certificate, key, .. } = pem;
         let mut text = String::from("setACL({'0.0.0.0/0', '::/0'})\nsetSecurityPollSuffix('')\n");
         for (word, address) in [("setLocal", v4.to_owned()), ("addLocal", format!("[{v6}]"))] {
@@ -107,7 +108,7 @@ impl LabServer {
              addAction(whoami, LuaAction(plain))\n\
              addAction(AllRule(), RCodeAction(DNSRCode.REFUSED))\n",
         );
-        let conf = directory.file("conf", &text);
+        let conf = directory.file("conf", &text).display().to_string();
         let argv = ["dnsdist", "-C", &conf, "--supervised", "--disable-syslog"];
         Some(Self::start(lab, (LabHost::INTERNET, &format!("{v4}:443")), &argv, directory))
     }
@@ -119,8 +120,8 @@ impl LabServer {
         if !installed(&["turnserver"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the directory for temporary files can be written");
-        let path = |name: &str| directory.0.join(name).display().to_string();
+        let directory = Folder::new();
+        let path = |name: &str| directory.path().join(name).display().to_string();
         let (pid, users) = (path("pid"), path("users.db"));
         let fixed = ["turnserver", "-n", "--stun-only", "--no-cli", "--no-dtls", "--no-rfc5780"];
         let given = ["--log-file", "stdout", "-L", v4, "-L", v6, "--pidfile", &pid, "--userdb", &users];
@@ -130,12 +131,7 @@ impl LabServer {
     }
 
     #[track_caller]
-    pub(super) fn start(
-        lab: &Lab,
-        (host, ready): (LabHost, &str),
-        argv: &[&str],
-        directory: TemporaryDirectory,
-    ) -> Self {
+    pub(super) fn start(lab: &Lab, (host, ready): (LabHost, &str), argv: &[&str], directory: Folder) -> Self {
         let process = lab.spawn_in(host, argv);
         lab.wait_until_listening(host, ready, &process);
         Self { process, _directory: directory }

@@ -8,8 +8,9 @@
 //! If a server is not installed, the test is skipped, or fails in CI. The modules `bind`, `knot` and `pdns`
 //! contain the configuration of each server.
 
+use crate::folder::Folder;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command, run, start_with_retries};
+use crate::process::{capture_output, command, run, start_with_retries};
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::io;
@@ -119,7 +120,7 @@ pub struct TestNameServer {
     child: Child,
     log: Arc<Mutex<String>>,
     /// Dropped after the process has ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl TestNameServer {
@@ -158,23 +159,22 @@ impl TestNameServer {
         kind: NameServerKind,
         prepare: impl Fn(&Path, u16) -> io::Result<(Launch, T)>,
     ) -> Result<(Self, T), String> {
-        let directory = TemporaryDirectory::new().map_err(|error| format!("no directory for it: {error}"))?;
+        let directory = Folder::new();
         let port = port::free().map_err(|error| format!("no free port: {error}"))?;
-        let (launch, more) = prepare(&directory.0, port).map_err(|error| error.to_string())?;
+        let (launch, more) = prepare(directory.path(), port).map_err(|error| error.to_string())?;
         let server = Self::launch(kind, directory, port, launch)?;
         // If BIND cannot listen on an address, it continues and only logs the error.
         TcpStream::connect(server.v4()).map_err(|error| format!("{error}: {}", server.log()))?;
         Ok((server, more))
     }
 
-    fn launch(
-        kind: NameServerKind,
-        directory: TemporaryDirectory,
-        port: u16,
-        launch: Launch,
-    ) -> Result<Self, String> {
+    fn launch(kind: NameServerKind, directory: Folder, port: u16, launch: Launch) -> Result<Self, String> {
         let Launch { mut command, ready } = launch;
-        command.current_dir(&directory.0).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        command
+            .current_dir(directory.path())
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
         let mut child = command.spawn().map_err(|error| error.to_string())?;
         let (lines, log) = capture_output(&mut child);
         let server = Self { kind, port, child, log, _directory: directory };

@@ -1,7 +1,8 @@
 //! Starts secondary name servers, which receive a change only after a notification.
 
 use super::{NameServerKind, TestNameServer, TestTsigKey, bind, client, knot, pdns};
-use crate::process::{TemporaryDirectory, start_with_retries};
+use crate::folder::Folder;
+use crate::process::start_with_retries;
 use crate::requirements::installed;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -14,11 +15,11 @@ impl TestNameServer {
         if !installed(kind.programs()) {
             return None;
         }
-        let (directory, port) = (TemporaryDirectory::new().expect("a directory for it"), primary.port);
+        let (directory, port) = (Folder::new(), primary.port);
         let launch = match kind {
             NameServerKind::Bind => panic!("BIND listens only at addresses that an interface has"),
-            NameServerKind::Knot => knot::prepare_secondary(&directory.0, primary.v4(), address),
-            NameServerKind::PowerDns => pdns::prepare_secondary(&directory.0, primary.v4(), address),
+            NameServerKind::Knot => knot::prepare_secondary(directory.path(), primary.v4(), address),
+            NameServerKind::PowerDns => pdns::prepare_secondary(directory.path(), primary.v4(), address),
         };
         let server = Self::launch(kind, directory, port, launch.expect("the files can be written"));
         Some(server.unwrap_or_else(|error| panic!("{kind:?} does not start: {error}")))

@@ -2,8 +2,9 @@
 //! [`PROXY`](super::PROXY).
 
 use super::{PROXY, wait};
+use crate::folder::Folder;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command};
+use crate::process::{capture_output, command};
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use std::fmt::Write as _;
@@ -35,7 +36,7 @@ pub struct ForwardProxy {
     /// The port for encrypted connections to the proxy.
     tls_port: Option<u16>,
     /// Dropped after the process has ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl ForwardProxy {
@@ -44,10 +45,10 @@ impl ForwardProxy {
         if !installed(&["squid"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
+        let directory = Folder::new();
         let port = port::free().expect("loopback has free ports");
-        let passwords = directory.file("passwords", PASSWORD_LINE);
-        let hosts = directory.file("hosts", &format!("127.0.0.1 {NAME_AT_PROXY}\n"));
+        let passwords = directory.file("passwords", PASSWORD_LINE).display().to_string();
+        let hosts = directory.file("hosts", &format!("127.0.0.1 {NAME_AT_PROXY}\n")).display().to_string();
         let tunnels = match tunnel_ports {
             TunnelPorts::All => "1-65535",
             TunnelPorts::HttpsOnly => "443",
@@ -63,14 +64,15 @@ impl ForwardProxy {
         );
         let tls_port = certificate.map(|identity| {
             let port = port::free().expect("loopback has free ports");
-            let certificate = directory.file("certificate", &identity.pem().certificate);
-            let key = directory.file("key", &identity.pem().key);
+            let certificate =
+                directory.file("certificate", &identity.pem().certificate).display().to_string();
+            let key = directory.file("key", &identity.pem().key).display().to_string();
             writeln!(text, "https_port 127.0.0.1:{port} tls-cert={certificate} tls-key={key}")
                 .expect("writing to a String");
             port
         });
         let mut program = command("squid");
-        program.args(["-N", "-d", "1", "-f", &directory.file("conf", &text)]);
+        program.args(["-N", "-d", "1", "-f"]).arg(directory.file("conf", &text));
         let mut squid = Self::start(program, port, directory);
         squid.tls_port = tls_port;
         Some(squid)
@@ -81,7 +83,7 @@ impl ForwardProxy {
         if !installed(&["tinyproxy"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
+        let directory = Folder::new();
         let port = port::free().expect("loopback has free ports");
         let tunnels = match tunnel_ports {
             TunnelPorts::All => "",
@@ -92,7 +94,7 @@ impl ForwardProxy {
             "Port {port}\nListen 127.0.0.1\nBind {PROXY}\nTimeout 60\nBasicAuth {user} {password}\n{tunnels}"
         );
         let mut program = command("tinyproxy");
-        program.args(["-d", "-c", &directory.file("conf", &text)]);
+        program.args(["-d", "-c"]).arg(directory.file("conf", &text));
         Some(Self::start(program, port, directory))
     }
 
@@ -101,7 +103,7 @@ impl ForwardProxy {
         if !installed(&["microsocks"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
+        let directory = Folder::new();
         let port = port::free().expect("loopback has free ports");
         let mut program = command("microsocks");
         program.args(["-i", "127.0.0.1", "-p", &port.to_string(), "-b", PROXY]);
@@ -109,7 +111,7 @@ impl ForwardProxy {
         Some(Self::start(program, port, directory))
     }
 
-    fn start(mut program: Command, port: u16, directory: TemporaryDirectory) -> Self {
+    fn start(mut program: Command, port: u16, directory: Folder) -> Self {
         let program = program.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = program.spawn().expect("a program that is installed can be started");
         let (_, log) = capture_output(&mut child);

@@ -5,8 +5,9 @@
 //! Each program has its own process group and directory and ends when the value is dropped. If a program is not
 //! installed, the test is skipped, or fails in CI.
 
+use crate::folder::Folder;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command};
+use crate::process::{capture_output, command};
 use crate::requirements::installed;
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
@@ -33,7 +34,7 @@ pub struct ReverseProxy {
     port: u16,
     log: Arc<Mutex<String>>,
     /// Dropped after the process has ended.
-    _directory: TemporaryDirectory,
+    _directory: Folder,
 }
 
 impl ReverseProxy {
@@ -43,9 +44,9 @@ impl ReverseProxy {
         if !installed(&["nginx"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
+        let directory = Folder::new();
         let port = port::free().expect("loopback has free ports");
-        let path = directory.0.display();
+        let path = directory.path().display();
         let text = format!(
             "daemon off; master_process off; pid {path}/pid; error_log stderr notice; events {{}}\n\
              http {{ access_log off;\n\
@@ -54,9 +55,13 @@ impl ReverseProxy {
              server {{ listen 127.0.0.1:{port}; listen [::1]:{port}; location / {{\n\
              proxy_pass http://127.0.0.1:{to}; proxy_bind {PROXY}; {lines}\n}} }} }}\n"
         );
-        std::fs::write(directory.0.join("conf"), text).expect("the file can be written");
+        std::fs::write(directory.path().join("conf"), text).expect("the file can be written");
         let mut program = command("nginx");
-        program.args(["-e", "stderr", "-p"]).arg(&directory.0).arg("-c").arg(directory.0.join("conf"));
+        program
+            .args(["-e", "stderr", "-p"])
+            .arg(directory.path())
+            .arg("-c")
+            .arg(directory.path().join("conf"));
         Some(Self::start(program, port, directory))
     }
 
@@ -65,20 +70,20 @@ impl ReverseProxy {
         if !installed(&["haproxy"]) {
             return None;
         }
-        let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
+        let directory = Folder::new();
         let port = port::free().expect("loopback has free ports");
         let text = format!(
             "defaults\n  mode {mode}\n  timeout connect 5s\n  timeout client 10s\n  timeout server 10s\n\
              frontend f\n  bind 127.0.0.1:{port}\n  default_backend b\n\
              backend b\n  server s 127.0.0.1:{to} source {PROXY} {options}\n"
         );
-        std::fs::write(directory.0.join("conf"), text).expect("the file can be written");
+        std::fs::write(directory.path().join("conf"), text).expect("the file can be written");
         let mut program = command("haproxy");
-        program.arg("-db").arg("-f").arg(directory.0.join("conf"));
+        program.arg("-db").arg("-f").arg(directory.path().join("conf"));
         Some(Self::start(program, port, directory))
     }
 
-    fn start(mut program: Command, port: u16, directory: TemporaryDirectory) -> Self {
+    fn start(mut program: Command, port: u16, directory: Folder) -> Self {
         let program = program.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = program.spawn().expect("a program that is installed can be started");
         let (_, log) = capture_output(&mut child);

@@ -1,8 +1,9 @@
 //! An OpenSSH server on loopback for `ssh -R`. It accepts a single client key and only allows port forwarding.
 
 use super::wait;
+use crate::folder::Folder;
 use crate::port;
-use crate::process::{TemporaryDirectory, capture_output, command, run};
+use crate::process::{capture_output, command, run};
 use crate::requirements::installed;
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
@@ -18,7 +19,7 @@ pub struct SshServer {
 #[derive(Debug)]
 pub(crate) struct SshServerFiles {
     listen: SocketAddr,
-    directory: TemporaryDirectory,
+    directory: Folder,
 }
 
 impl SshServer {
@@ -49,30 +50,35 @@ impl SshServerFiles {
     pub(crate) fn new(listen: SocketAddr) -> Self {
         // sshd needs this directory for privilege separation. The package creates it only at boot.
         let _ = std::fs::create_dir_all("/run/sshd");
-        let directory = TemporaryDirectory::new().expect("the temporary directory can be written");
+        let directory = Folder::new();
         for key in ["host", "client"] {
             let mut make = command("ssh-keygen");
-            make.args(["-q", "-t", "ed25519", "-N", "", "-f"]).arg(directory.0.join(key));
+            make.args(["-q", "-t", "ed25519", "-N", "", "-f"]).arg(directory.path().join(key));
             run(&mut make).expect("a key can be made");
         }
-        let path = directory.0.display();
+        let path = directory.path().display();
         let text = format!(
             "ListenAddress {listen}\nHostKey {path}/host\nPidFile {path}/pid\nAuthorizedKeysFile {path}/client.pub\n\
              StrictModes no\nUsePAM no\nPasswordAuthentication no\nPermitRootLogin prohibit-password\n\
              AllowTcpForwarding remote\nGatewayPorts clientspecified\nUseDNS no\n"
         );
-        std::fs::write(directory.0.join("sshd_config"), text).expect("the file can be written");
+        std::fs::write(directory.path().join("sshd_config"), text).expect("the file can be written");
         Self { listen, directory }
     }
 
     /// The arguments that keep `sshd` in the foreground and make it log to standard error.
     pub(crate) fn arguments(&self) -> [String; 4] {
-        ["-D".into(), "-e".into(), "-f".into(), self.directory.0.join("sshd_config").display().to_string()]
+        [
+            "-D".into(),
+            "-e".into(),
+            "-f".into(),
+            self.directory.path().join("sshd_config").display().to_string(),
+        ]
     }
 
     /// See [`SshServer::command`].
     pub(crate) fn command(&self, remote_port: u16) -> String {
-        let path = self.directory.0.display();
+        let path = self.directory.path().display();
         let options =
             "-o BatchMode=yes -o StrictHostKeyChecking=no -o LogLevel=ERROR -o ExitOnForwardFailure=yes";
         let user = Command::new("id").arg("-un").output().expect("id runs").stdout;

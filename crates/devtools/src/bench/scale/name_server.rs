@@ -97,7 +97,7 @@ pub(super) fn confirm(bench: &ScaleBench<'_>, count: usize) -> Result<RunMeasure
 /// The other side of [`confirm`]. Returns the figures as text.
 pub(crate) fn confirm_for_parent(program: &str, count: &str) -> Result<String, String> {
     let count = count.parse().map_err(|_| format!("invalid number of names `{count}`"))?;
-    let bench = ScaleBench::new(Path::new(program))?;
+    let bench = ScaleBench::new(Path::new(program));
     let names = ManyNames::new(&bench, count)?;
     let queries = relay(names.server.v4()).map_err(|error| format!("cannot listen on port 53: {error}"))?;
     let began = Instant::now();
