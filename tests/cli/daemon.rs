@@ -86,6 +86,12 @@ impl Daemon {
         }
     }
 
+    /// The reading end of the daemon's standard output.
+    #[cfg(target_os = "linux")]
+    pub(crate) fn stdout(&mut self) -> &ChildStdout {
+        self.lines.get_mut().get_ref()
+    }
+
     pub(crate) fn signal(&self, signal: Signal) {
         let id = self.child.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
         kill_process(id.expect("the process is running"), signal).expect("the process belongs to the test");

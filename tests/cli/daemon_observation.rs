@@ -60,7 +60,7 @@ async fn a_daemon_answers_status_kick_metrics_and_history() {
 async fn updates_records_while_nothing_reads_its_log() {
     let mut daemon = Daemon::start(&[]).await;
     daemon.says("created 203.0.113.7").await;
-    fill_output(daemon.child.id().expect("the process is running"));
+    fill_output(daemon.stdout());
     let current = |daemon: &Daemon| daemon.lab.cloudflare.contents("example.org", "home.example.org", "A");
     for address in ["203.0.113.8", "203.0.113.9"] {
         (0..5).for_each(|source| daemon.lab.say(source, address));

@@ -7,6 +7,9 @@ use serde_json::Value;
 
 const RECORD: &str = "records = [\"cloudflare:example.org:A:home\"]";
 
+/// The finding if the permissions of all files were checked and are safe.
+const SAFE_FILES: &str = "other users can neither read secrets nor change the configuration";
+
 /// A lab whose only record is up to date.
 async fn right() -> Lab {
     let lab = Lab::new().await;
@@ -63,6 +66,7 @@ async fn reports_ok_for_every_subject_if_everything_works_and_writes_nothing() {
     assert_eq!(about(&ran, "sources"), [sources]);
     let quorum = "ok: quorum: IPv4: 5 operators agree, 3 must, so 2 may fail";
     assert_eq!(about(&ran, "quorum"), [quorum]);
+    assert!(ran.stdout.contains(SAFE_FILES), "{}", ran.stdout);
     assert!(!ran.stdout.contains("error:"), "{}", ran.stdout);
     assert_eq!(headline(&ran) == "no problems found", !ran.stdout.contains("warning:"), "{}", ran.stdout);
     assert!(lab.cloudflare.writes().is_empty());
@@ -303,11 +307,7 @@ async fn reports_a_configuration_error_and_still_runs_the_other_checks() {
     assert!(about(&ran, "sources")[0].starts_with("ok:"), "{}", ran.stdout);
     assert!(about(&ran, "record")[0].starts_with("note:"), "{}", ran.stdout);
     assert!(lab.cloudflare.log().is_empty());
-    assert!(
-        !ran.stdout.contains("nobody else can read a secret"),
-        "not all secrets were checked: {}",
-        ran.stdout
-    );
+    assert!(!ran.stdout.contains(SAFE_FILES), "not all secrets were checked: {}", ran.stdout);
     // An invalid setting: the sources that may be asked are unknown, so none is asked.
     let asked: usize = lab.sources.iter().map(dynflare_testkit::echo::FakeEcho::request_count).sum();
     let ran = run(&["doctor", "-v", "--panel", "many"]).await.exits(2);

@@ -62,11 +62,28 @@ async fn lists_the_records_again_if_the_new_one_already_exists() {
 #[tokio::test]
 async fn creates_a_record_again_that_was_deleted_meanwhile() {
     let lab = world().await;
-    lab.cloudflare.add_record("example.org", FakeRecord::new("A", "home.example.org", "198.51.100.4"));
-    lab.cloudflare
-        .fail_next(RequestFilter::Write, ScriptedFailure::refusal(404, 81044, "Record does not exist."));
-    lab.update(&[RECORD], &[]).await.exits(0);
+    let old_id =
+        lab.cloudflare.add_record("example.org", FakeRecord::new("A", "home.example.org", "198.51.100.4"));
+
+    // The record is deleted after the program has listed it, just before the first write.
+    let cloudflare = lab.cloudflare.clone();
+    let deleted_id = old_id.clone();
+    let server = TestHttpServer::http(handler(move |request| {
+        if request.method() != "GET" {
+            cloudflare.remove_record(&deleted_id);
+        }
+        cloudflare.handler()(request)
+    }))
+    .await;
+
+    let config = lab.config_at(&format!("records = [{RECORD:?}]"), server.base());
+    let config = lab.folder.file("dynflare.toml", &config).display().to_string();
+    let arguments = vec!["update".to_owned(), "--config".to_owned(), config];
+    let variables = vec![("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned())];
+    program(arguments, variables).await.exits(0);
+
     assert_eq!(contents(&lab), ["203.0.113.7"]);
+    assert_ne!(lab.cloudflare.records("example.org")[0].id, old_id, "the record is a new one");
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@ use crate::machine::vps::{ADDRESSES, SERVICE, VPS, Vps, after};
 use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology};
 use dynflare_testkit::machine::SystemdMachine;
 use dynflare_testkit::requirements::installed;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::Path;
 use std::process::Output;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -65,8 +66,14 @@ fn nobody_is_turned_away(lab: &Lab, vps: &Vps, what: impl FnOnce()) {
             }
             asked
         });
-        what();
+
+        // The scope waits for the threads, so they must also stop after a panic.
+        let outcome = catch_unwind(AssertUnwindSafe(what));
         over.store(true, Ordering::Relaxed);
+        if let Err(panic) = outcome {
+            resume_unwind(panic);
+        }
+
         (web.join().expect("every request was answered"), names.join().expect("every question was answered"))
     });
     assert!(asked > 0 && named > 0);

@@ -107,13 +107,16 @@ impl Drop for Serving {
     }
 }
 
-/// Fills the pipe that is the standard output of a process, so that the process cannot write to it.
+/// Fills the pipe with this reading end, so that the process at the other end cannot write to it.
 #[cfg(target_os = "linux")]
-pub(crate) fn fill_output(pid: u32) {
+pub(crate) fn fill_output(reader: &impl std::os::fd::AsRawFd) {
+    // Opening the pipe again gives a writing end with its own flags, so the writes of the process still block.
+    let path = format!("/proc/self/fd/{}", reader.as_raw_fd());
     let mut options = fs::OpenOptions::new();
     let nonblocking = i32::try_from(rustix::fs::OFlags::NONBLOCK.bits()).expect("a flag");
     std::os::unix::fs::OpenOptionsExt::custom_flags(&mut options, nonblocking);
-    let mut pipe = options.write(true).open(format!("/proc/{pid}/fd/1")).expect("the process is running");
+    let mut pipe = options.write(true).open(path).expect("the test owns the pipe");
+
     for line in [&[b'\n'; 4096][..], b"\n"] {
         while pipe.write(line).is_ok() {}
     }
@@ -196,7 +199,7 @@ fn answers_requests_and_reloads_while_nothing_reads_its_log() {
     let mut serving = Serving::start(&folder, PLAIN, &["web", "status"]);
     let mut connection = TcpStream::connect(serving.at("web")).expect("the server listens");
     connection.set_read_timeout(Some(MESSAGE_TIMEOUT)).expect("a duration");
-    fill_output(serving.child.id());
+    fill_output(serving.said.get_ref());
     write_config(
         &folder,
         &format!("{PLAIN}client_from = \"forwarded\"\ntrusted_proxies = [\"127.0.0.0/8\"]\n"),
