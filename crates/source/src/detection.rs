@@ -161,6 +161,7 @@ impl DetectionContext<'_> {
         for candidate in 0..run.source_indexes.len() {
             run.ask(candidate);
         }
+
         let limit = self.rules.times().source_timeout.saturating_add(GRACE);
         while let Some(end) = run.running.iter().map(|question| limit + question.log.extra_time()).max()
             && run.start.elapsed() < end
@@ -211,8 +212,8 @@ struct DetectionRun<'a> {
     start: Instant,
     tasks: JoinSet<(Result<Opinion, SourceError>, AnswerDetails)>,
     running: Vec<PendingQuestion>,
-    /// Candidates that are not asked because this machine has no route for the family.
-    unreachable: VecDeque<usize>,
+    /// The failures of candidates that were not asked, until the vote has received them.
+    skipped: VecDeque<QuorumEvent>,
     /// Candidates that are no longer waited for, how long they ran, and the name that they were still resolving.
     dropped: Vec<(usize, Duration, Option<String>)>,
     answers: Vec<SourceAnswer>,
@@ -235,7 +236,7 @@ impl<'a> DetectionRun<'a> {
             start: Instant::now(),
             tasks: JoinSet::new(),
             running: Vec::new(),
-            unreachable: VecDeque::new(),
+            skipped: VecDeque::new(),
             dropped: Vec::new(),
             answers: Vec::new(),
         }
@@ -248,9 +249,9 @@ impl<'a> DetectionRun<'a> {
     fn ask(&mut self, candidate: usize) {
         let source = self.source(candidate).clone();
         if is_out_of_reach(&source, self.family, self.route) || (self.has_no_route() && source.is_remote()) {
-            self.unreachable.push_back(candidate);
-            return;
+            return self.skip(candidate);
         }
+
         let log = time_limits::connection_log(self.context.rules.times());
         let network = self.context.network.with_connection_log(log.clone());
         let (family, route) = (self.family, self.route);
@@ -269,10 +270,18 @@ impl<'a> DetectionRun<'a> {
         self.running.push(PendingQuestion { candidate, task, since: Instant::now(), log });
     }
 
+    /// Notes at once that there is no route to a candidate.
+    fn skip(&mut self, candidate: usize) {
+        let fault = unavailable(format!("not asked: no {} route to the Internet", self.family));
+        let failure = Err(SourceError::unroutable(fault));
+        let event = self.note_answer((candidate, Instant::now()), failure, AnswerDetails::default());
+        self.skipped.push_back(event);
+    }
+
     /// Whether enough sources for a quorum have answered and all of them found no route. The remaining
     /// sources are then not asked, which saves their DNS lookups.
     fn has_no_route(&self) -> bool {
-        self.answers.len() >= self.context.rules.quorum()
+        self.answers.len() - self.skipped.len() >= self.context.rules.quorum()
             && self.answers.iter().all(SourceAnswer::has_no_route)
     }
 
@@ -288,11 +297,10 @@ impl<'a> DetectionRun<'a> {
 
     /// Waits for the next answer, at most until `wake`.
     async fn next(&mut self, wake: Duration) -> QuorumEvent {
-        if let Some(candidate) = self.unreachable.pop_front() {
-            let fault = unavailable(format!("not asked: no {} route to the Internet", self.family));
-            let failure = SourceError::unroutable(fault);
-            return self.note_answer((candidate, Instant::now()), Err(failure), AnswerDetails::default());
+        if let Some(event) = self.skipped.pop_front() {
+            return event;
         }
+
         let wake = self.start + wake;
         loop {
             tokio::select! {
