@@ -13,13 +13,12 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
+      - name: install the compiler that the project is tested with
+        run: |
+          rustup toolchain install 1.95.0 --profile minimal --component clippy
+          rustup default 1.95.0
       - name: fuzz every parser for five minutes
         run: cargo xtask fuzz 300
-      - name: kill the daemon at 1,000 random moments
-        run: |
-          sudo apt-get update -qq
-          sudo apt-get install -y --no-install-recommends bind9 bind9-dnsutils
-          DYNFLARE_TEST_KILLS=1000 cargo test --locked --test integration cli::killed
       - name: build and run the container image
         run: |
           docker build --tag dynflare --file etc/container/Containerfile .
@@ -28,6 +27,15 @@ jobs:
         run: |
           cargo clippy --locked --no-default-features --features serve -- -D warnings
           cargo clippy --locked --no-default-features --features setup -- -D warnings
+
+  endurance:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      - name: run all tests at their full length
+        run: .github/in-container.sh env DYNFLARE_TEST_LONG=true .ci/run
 
   emulated:
     strategy:
