@@ -19,7 +19,7 @@ other providers. Runs from cron or as a service, and can also provide dynamic
 DNS for other machines.
 
 %install
-cp -a {tree}/. %{buildroot}/
+cp -a "{tree}/." "%{buildroot}/"
 
 %post
 # The temporary user of an earlier version has the same name, and must not count as existing.

@@ -3,6 +3,7 @@
 use crate::cli::lab::{Lab, Ran, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::requirements::privileged;
 use dynflare_testkit::skipped::{MachineLimit, skip};
 
 /// Runs a command with five services: Cloudflare and ipify, which belong to the same group, and three others.
@@ -54,8 +55,8 @@ async fn a_missing_aaaa_record_is_no_failure_on_a_machine_without_ipv6() {
     if has_ipv6() {
         return skip(MachineLimit::HasIpv6);
     }
-    if !rustix::process::geteuid().is_root() {
-        return skip(MachineLimit::NotRoot);
+    if !privileged() {
+        return;
     }
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

@@ -198,8 +198,9 @@ async fn labels_change_neither_foreign_nor_configured_records() {
     run("update").await.exits(1);
     assert_eq!(lab.cloudflare.contents("example.org", "mail.example.org", "A"), ["198.51.100.4"]);
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
-    // The sources of the lab have no IPv6, so the AAAA records fail.
-    single_run(&lab, "home", &format!("{platform}take_over = true"), &["update"]).await.exits(75);
+    // With this source, the AAAA records are skipped on every machine.
+    let update = ["update", "--source", "static:203.0.113.7", "--panel", "1"];
+    single_run(&lab, "home", &format!("{platform}take_over = true"), &update).await.exits(0);
     assert_eq!(lab.cloudflare.contents("example.org", "mail.example.org", "A"), ["203.0.113.7"]);
 }
 

@@ -114,7 +114,7 @@ async fn shows_a_pending_update_without_applying_it() {
 #[tokio::test]
 async fn reports_a_refused_token_once_with_a_hint() {
     let lab = right().await;
-    let more = "records = [\"cloudflare:example.org:A+AAAA:home\"]";
+    let more = "records = [\"cloudflare:example.org:A:home\", \"cloudflare:example.org:A:nas\"]";
     lab.cloudflare.add_token(TOKEN, FakePermissions::all().refused_from("203.0.113.7"));
     let ran = exits(lab.run(more, &["doctor", "-v"]).await, 1);
     let [credential] = about(&ran, "credential")[..] else { panic!("{}", ran.stdout) };
@@ -129,7 +129,7 @@ async fn reports_a_refused_token_once_with_a_hint() {
     );
     let records = about(&ran, "record");
     assert!(
-        records[0].contains("cannot read home.example.org A and home.example.org AAAA at cloudflare"),
+        records[0].contains("cannot read home.example.org A and nas.example.org A at cloudflare"),
         "{records:?}"
     );
     let sources = "ok: sources: IPv4: all 5 services report 203.0.113.7";
@@ -324,8 +324,7 @@ async fn notes_an_unused_account() {
     let lab = right().await;
     let config = format!("{}\n[providers.spare]\ntype = \"cloudflare\"\n", lab.config(RECORD));
     let config = lab.folder.file("spare.toml", &config).display().to_string();
-    let arguments = ["--config", &config, "doctor", "-v"].map(str::to_owned).to_vec();
-    let ran = exits(program(arguments, vec![("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned())]).await, 0);
+    let ran = exits(lab.run("", &["--config", &config, "doctor", "-v"]).await, 0);
     let [note, _] = about(&ran, "configuration")[..] else { panic!("{}", ran.stdout) };
     assert!(note.starts_with("note: configuration: the account `spare` ("), "{note}");
     assert!(note.ends_with(") is not used"), "{note}");

@@ -111,7 +111,7 @@ async fn a_new_name_is_created_with_a_short_ttl_and_the_file_keeps_its_comments(
     assert!(ran.stdout.contains("nas.example.org A: create 203.0.113.7"), "{ran:?}");
     assert_eq!(home.everything(), before);
 
-    let ran = home.run(&["add", "nas.example.org,git.example.org"]).await.exits(0);
+    let ran = home.run(&["add", "nas.example.org,git.example.org", "--type", "A"]).await.exits(0);
     assert!(ran.stdout.contains("nas.example.org A: created 203.0.113.7"), "{ran:?}");
     for name in ["nas.example.org", "git.example.org"] {
         assert_eq!(
@@ -322,7 +322,10 @@ async fn a_notification_is_only_saved_if_its_test_message_is_accepted() {
 async fn a_configuration_that_cannot_be_written_gets_instructions() {
     let home = Home::new().await;
     let before = home.everything();
-    let ran = home.run_with(&["add", "nas.example.org"], &[("RECORDS", "home.example.org")]).await.exits(1);
+    let ran = home
+        .run_with(&["add", "nas.example.org", "--type", "A"], &[("RECORDS", "home.example.org")])
+        .await
+        .exits(1);
     assert!(ran.stderr.contains("RECORDS=home.example.org,cloudflare:example.org:A:nas?ttl=60\n"), "{ran:?}");
     fs::set_permissions(home.path("dynflare.toml"), fs::Permissions::from_mode(0o444)).expect("a file");
     let ran = home.run(&["set", "home.example.org", "ttl=60"]).await.exits(1);

@@ -3,7 +3,7 @@
 use crate::cli::daemon::{Daemon, Start};
 use crate::cli::lab::Lab;
 use dynflare_testkit::cloudflare::FakeZone;
-use dynflare_testkit::skipped::{MachineLimit, skip};
+use dynflare_testkit::requirements::privileged;
 use rustix::process::Signal;
 use std::process::{Command, Output};
 
@@ -23,8 +23,8 @@ fn contents(lab: &Lab) -> Vec<String> {
 
 #[tokio::test]
 async fn warns_about_a_full_disk_and_saves_the_state_once_there_is_room() {
-    if !rustix::process::geteuid().is_root() {
-        return skip(MachineLimit::NotRoot);
+    if !privileged() {
+        return;
     }
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));

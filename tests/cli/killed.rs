@@ -5,12 +5,13 @@
 //! client, and both servers respond with delays. The daemon is killed after a random time, either just after its
 //! start or after some rounds. The next daemon is killed too or may finish its round. Then the test checks all
 //! values, and the surviving daemon is the next one to be killed. One in five killed processes is a single run.
-//! `DYNFLARE_TEST_KILLS` sets how many daemons are killed (default 60), `DYNFLARE_TEST_SEED` the seed of the random
+//! `DYNFLARE_TEST_KILLS` sets how many daemons are killed (30, or 1,000 in a long run), `DYNFLARE_TEST_SEED` the seed of the random
 //! numbers.
 
 use crate::cli::lab::{Lab, TOKEN};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeResponse, FakeZone};
 use dynflare_testkit::http_server::{TestHttpServer, handler};
+use dynflare_testkit::length::length;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
@@ -313,7 +314,7 @@ async fn a_daemon_killed_at_any_moment_loses_no_value_and_leaves_no_duplicate() 
     world.lab.cloudflare.add_record("example.org", FakeRecord::new("A", "home.example.org", FOREIGN));
     let mut living = Some(daemon);
     let (mut counts, mut over, mut looks, mut hits) = ([0_u64; 3], 0, 0, Hits::default());
-    while counts[0] + counts[1] < number("DYNFLARE_TEST_KILLS", 60) {
+    while counts[0] + counts[1] < number("DYNFLARE_TEST_KILLS", length(30, 1_000)) {
         let (address, before) = (next(), world.there()[0].clone());
         let (prey, mut victim) = match living.take() {
             Some(mut daemon) => {

@@ -4,6 +4,7 @@
 use crate::cli::lab::{Lab, Ran, TOKEN};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::length::length;
 use std::fmt::Write as _;
 use std::fs::File;
 use std::process::{Command, Stdio};
@@ -47,18 +48,27 @@ fn sparse_file(folder: &Folder, name: &str, size: usize) -> String {
     path.display().to_string()
 }
 
-/// A configuration of at most 4 MiB with as many records as possible.
+/// How much of a file with 4 MiB is filled with records. In a usual run, the rest is a comment.
+fn size_of_records() -> usize {
+    length(MIB / 8, 4 * MIB)
+}
+
+fn filled_up(text: &str) -> String {
+    format!("{text}{}", "#".repeat(4 * MIB - text.len()))
+}
+
+/// A configuration of 4 MiB.
 fn largest_config() -> String {
     let (start, end) = ("version = 1\nrecords = [\n", "]\n[providers.cloudflare]\ntoken = \"example\"\n");
     let mut text = start.to_owned();
     for number in 0.. {
         let line = format!("\"cloudflare:example.org:A:host-{number}.lab\",\n");
-        if text.len() + line.len() + end.len() > 4 * MIB {
+        if text.len() + line.len() + end.len() > size_of_records() {
             break;
         }
         text += &line;
     }
-    text + end
+    filled_up(&(text + end))
 }
 
 #[tokio::test]
@@ -68,7 +78,7 @@ async fn configurations_may_have_4_mib() {
     let rejected = run_within(LITTLE, &folder, &["check", "--config", &large]).await.exits(2);
     assert!(rejected.stderr.contains("the file is larger than 4 MiB"), "{rejected:?}");
     let allowed = folder.file("allowed.toml", &largest_config()).display().to_string();
-    let accepted = run_within(512, &folder, &["check", "--config", &allowed]).await.exits(0);
+    let accepted = run_within(length(128, 512), &folder, &["check", "--config", &allowed]).await.exits(0);
     assert!(accepted.stdout.starts_with("the configuration is valid"), "{accepted:?}");
 }
 
@@ -81,13 +91,13 @@ async fn imported_files_may_have_4_mib() {
     let mut text = String::new();
     for number in 0.. {
         let line = format!("protocol=duckdns, password=secret-{number} host-{number}\n");
-        if text.len() + line.len() > 4 * MIB {
+        if text.len() + line.len() > size_of_records() {
             break;
         }
         text += &line;
     }
-    let allowed = folder.file("allowed.conf", &text).display().to_string();
-    let imported = run_within(768, &folder, &["import", &allowed]).await.exits(0);
+    let allowed = folder.file("allowed.conf", &filled_up(&text)).display().to_string();
+    let imported = run_within(length(192, 768), &folder, &["import", &allowed]).await.exits(0);
     assert!(imported.stdout.contains("duckdns:auto:A:host-0"), "{}", imported.stderr);
 }
 

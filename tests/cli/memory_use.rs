@@ -1,8 +1,9 @@
-//! Memory use stays constant over thousands of rounds. `DYNFLARE_TEST_ROUNDS` sets their number (default
-//! 3,000). `cargo xtask soak` measures a release build.
+//! Memory use stays constant over many rounds. `DYNFLARE_TEST_ROUNDS` sets their number (default
+//! 450, or 3,000 in a long run). `cargo xtask soak` measures a release build.
 
 use crate::cli::daemon::{Daemon, Start};
 use crate::cli::lab::Lab;
+use dynflare_testkit::length::length;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
 use rustix::process::Signal;
 use std::fs;
@@ -13,7 +14,9 @@ const UNREST: u64 = 192;
 
 #[expect(clippy::disallowed_methods, reason = "a variable sets the length of the test")]
 fn rounds() -> u32 {
-    std::env::var("DYNFLARE_TEST_ROUNDS").ok().map_or(3_000, |text| text.parse().expect("a number"))
+    std::env::var("DYNFLARE_TEST_ROUNDS")
+        .ok()
+        .map_or(length(450, 3_000), |text| text.parse().expect("a number"))
 }
 
 /// The private memory of the process in KiB, without the program's code.
@@ -26,7 +29,7 @@ fn own_memory(pid: u32) -> u64 {
 
 #[tokio::test]
 #[expect(clippy::print_stderr, reason = "the measured values are useful in the test's output")]
-async fn memory_does_not_grow_over_thousands_of_rounds() {
+async fn memory_does_not_grow_over_many_rounds() {
     let Some(bind) = TestNameServer::start(NameServerKind::Bind) else { return };
     let lab = Lab::new().await;
     let more = format!(

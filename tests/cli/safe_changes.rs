@@ -7,7 +7,7 @@ use crate::cli::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
 use dynflare_testkit::echo::EchoAnswer;
 use dynflare_testkit::nameserver::{HOME_ONLY, KEYS, NameServerKind, TestNameServer, TestTsigKey};
-use dynflare_testkit::skipped::{MachineLimit, skip};
+use dynflare_testkit::requirements::privileged;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
@@ -313,8 +313,8 @@ async fn files_keep_their_owner_mode_links_and_encoding() {
 #[tokio::test]
 async fn a_file_keeps_its_access_list_and_can_be_mounted_alone() {
     use rustix::fs::{XattrFlags, getxattr, setxattr};
-    if !rustix::process::geteuid().is_root() {
-        return skip(MachineLimit::NotRoot);
+    if !privileged() {
+        return;
     }
     let home = Home::new().await;
     let config = home.path("dynflare.toml");

@@ -3,7 +3,7 @@
 use crate::cli::lab::{Lab, Ran, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::requirements::installed;
+use dynflare_testkit::requirements::{installed, privileged};
 use dynflare_testkit::skipped::{MachineLimit, skip};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -53,13 +53,21 @@ impl<'a> Home<'a> {
 
     /// Starts the program in a namespace without a network, after these commands.
     fn isolated(self, commands: &str) -> Option<Self> {
-        if !rustix::process::geteuid().is_root() {
-            skip(MachineLimit::NotRoot);
+        if !privileged() {
             return None;
         }
         let script = format!("set -e; ip link set lo up; {commands}; exec env \"$@\"");
         let launcher = ["unshare", "--net", "--mount", "sh", "-c", &script, "sh"].map(str::to_owned).into();
         installed(&["unshare", "ip"]).then_some(Self { launcher, ..self })
+    }
+
+    /// The variable that loads the probe. It names a link, because it cannot contain a path with spaces.
+    fn preload(&self, probe: &Path) -> String {
+        let link = self.folder.path().join("probe.so");
+        if !link.exists() {
+            std::os::unix::fs::symlink(probe, &link).expect("the link can be created");
+        }
+        format!("LD_PRELOAD={}", link.display())
     }
 
     fn command(&self, variables: &[String], arguments: &[&str]) -> Command {
@@ -107,8 +115,7 @@ impl<'a> Home<'a> {
         let folder = Folder::new();
         let socket = folder.path().join("probe.sock");
         let _listener = UnixListener::bind(&socket).expect("a new socket");
-        let variables =
-            [format!("LD_PRELOAD={}", probe.display()), format!("PROBE_SOCKET={}", socket.display())];
+        let variables = [self.preload(probe), format!("PROBE_SOCKET={}", socket.display())];
         self.run(&variables, &[command]).await
     }
 }
@@ -195,7 +202,7 @@ async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_
         command
     };
     let log = lab.folder.path().join("log");
-    let variables = [format!("LD_PRELOAD={}", probe.display()), "PROBE_SOCKET=/nowhere".to_owned()];
+    let variables = [home.preload(probe), "PROBE_SOCKET=/nowhere".to_owned()];
     let mut daemon = tokio::process::Command::from(dynflare(&variables, &["run"]));
     let output = fs::File::create(&log).expect("a new file");
     daemon.stdout(output.try_clone().expect("a file can be shared")).stderr(output).kill_on_drop(true);
@@ -367,7 +374,7 @@ async fn a_run_only_contacts_the_hosts_that_check_shows() {
         "smtp.example.org",
         "www.duckdns.org",
     ];
-    let mut command = home.command(&[format!("LD_PRELOAD={}", probe.display())], &["update"]);
+    let mut command = home.command(&[home.preload(probe)], &["update"]);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("the program starts");
     let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
     let mut contacted = BTreeSet::new();

@@ -2,13 +2,11 @@
 
 use dynflare::fuzzing;
 use dynflare_import::{Tool, fuzzing as import};
+use dynflare_testkit::length::length;
 use std::path::Path;
 
 #[path = "../../crates/xtask/src/fuzz/inputs.rs"]
 mod inputs;
-
-/// The number of changed copies of each input.
-const COPIES: usize = 4;
 
 /// Defines a test for each fuzz target, and the list of all targets.
 macro_rules! targets {
@@ -69,7 +67,7 @@ fn run(name: &str, target: fn(&[u8])) {
     assert!(!inputs.is_empty());
     let mut random = 0x9E37_79B9_7F4A_7C15;
     for input in &inputs {
-        let changed = (0..COPIES).map(|_| change(input, &inputs, &mut random));
+        let changed = (0..length(1, 4)).map(|_| change(input, &inputs, &mut random));
         for octets in std::iter::once(input.clone()).chain(changed) {
             assert!(
                 std::panic::catch_unwind(|| target(&octets)).is_ok(),

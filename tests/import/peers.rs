@@ -3,6 +3,7 @@
 use super::{samples, text};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
+use dynflare_testkit::skipped::{MachineLimit, skip};
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Output};
@@ -14,7 +15,11 @@ fn without_network(program: &str, arguments: &[&str]) -> Option<Output> {
     }
     let try_with = |flags: &str| Command::new("unshare").args([flags, program]).args(arguments).output().ok();
     let worked = |output: &Output| !text(&output.stderr).contains("unshare:");
-    try_with("-n").filter(worked).or_else(|| try_with("-rn").filter(worked))
+    let output = try_with("-n").filter(worked).or_else(|| try_with("-rn").filter(worked));
+    if output.is_none() {
+        skip(MachineLimit::NoNamespaces);
+    }
+    output
 }
 
 #[test]

@@ -1,13 +1,13 @@
 //! Runs the small static program for routers, and the container image with it, as a user would.
 
 use crate::install::{root, text};
-use dynflare_testkit::cargo::cargo;
+use dynflare_testkit::cargo::{build_command, cargo};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::container::Image;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
-use dynflare_testkit::requirements::installed;
+use dynflare_testkit::requirements::{installed, privileged};
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
@@ -29,33 +29,26 @@ pub(super) fn program() -> &'static Path {
 }
 
 fn build() -> PathBuf {
-    let target = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
-    let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("static");
-    let ran = cargo(root())
-        .args(["build", "--quiet", "--bin", "dynflare", "--no-default-features"])
-        .args(["--target", &target, "--target-dir"])
-        .arg(&place)
-        .env("RUSTFLAGS", "-Ctarget-feature=+crt-static")
-        .env("CARGO_PROFILE_DEV_DEBUG", "0")
-        .output()
-        .expect("cargo runs");
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("it is in the target folder");
+    let script = root().join("tests/install/small-program.sh");
+    let ran = build_command(&script, root()).arg(target).output().expect("the script starts");
     assert!(ran.status.success(), "{}", text(&ran.stderr));
-    place.join(target).join("debug/dynflare")
+    target.join("tmp/small/debug/dynflare")
 }
 
 /// The image in a separate store. It is built once for all tests.
 fn image() -> Option<Image> {
-    static PACKED: OnceLock<Option<PathBuf>> = OnceLock::new();
-    let archive = PACKED.get_or_init(packed).as_deref()?;
+    static PACKED: OnceLock<PathBuf> = OnceLock::new();
+    if !privileged() || !installed(&["buildah", "podman", "readelf", "strip"]) {
+        return None;
+    }
+
+    let archive = PACKED.get_or_init(packed);
     Image::load(archive, concat!("dynflare:", env!("CARGO_PKG_VERSION")))
 }
 
 #[expect(clippy::print_stderr, reason = "the size of the image is useful in the test's output")]
-fn packed() -> Option<PathBuf> {
-    if !installed(&["buildah", "podman", "readelf", "strip"]) {
-        return None;
-    }
-
+fn packed() -> PathBuf {
     // The archive is used until the process ends, so it cannot be in a `Folder`.
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("image");
     let _gone = fs::remove_dir_all(&place);
@@ -70,7 +63,7 @@ fn packed() -> Option<PathBuf> {
     let size = text(&ran.stderr);
     assert!(size.contains(" octets, ") && size.contains(" compressed"), "{size}");
     eprintln!("of a program that is not optimized: {}", size.trim());
-    Some(PathBuf::from(text(&ran.stdout).trim()))
+    PathBuf::from(text(&ran.stdout).trim())
 }
 
 #[test]

@@ -3,8 +3,7 @@
 use crate::install::{image, root, text};
 use dynflare_testkit::cargo::cargo;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::requirements::installed;
-use dynflare_testkit::skipped::{MachineLimit, skip};
+use dynflare_testkit::requirements::{installed, privileged};
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::process::Command;
@@ -15,8 +14,8 @@ const ENTER: &str = "mount -t proc proc \"$1/proc\" && mount --bind /dev \"$1/de
 
 #[test]
 fn the_package_for_openwrt_passes_all_values_on_and_leaves_nothing_behind() {
-    if !rustix::process::geteuid().is_root() {
-        return skip(MachineLimit::NotRoot);
+    if !privileged() {
+        return;
     }
     if !installed(&["busybox", "/usr/share/doc/busybox-static/copyright", "readelf", "strip", "unshare"]) {
         return;

@@ -3,8 +3,7 @@
 
 use crate::install::text;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::requirements::installed;
-use dynflare_testkit::skipped::{MachineLimit, skip};
+use dynflare_testkit::requirements::{installed, privileged};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
@@ -55,8 +54,7 @@ struct FakeSystem {
 impl FakeSystem {
     /// Creates a system with this directory in `/run`, by which the init system is recognized.
     fn new(manager: &str) -> Option<Self> {
-        if !rustix::process::geteuid().is_root() {
-            skip(MachineLimit::NotRoot);
+        if !privileged() {
             return None;
         }
         if !installed(&["unshare", "chroot", "setpriv"]) {

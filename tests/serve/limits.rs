@@ -4,6 +4,7 @@ use crate::serve::{body, exchange, get, serve, start};
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::http_server::listen::HttpServerLimits;
 use dynflare_server::echo::EchoService;
+use dynflare_testkit::requirements::ipv6_loopback;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -29,6 +30,9 @@ async fn every_path_returns_the_clients_address() {
 
 #[tokio::test]
 async fn reports_ipv6_addresses_as_ipv6() {
+    if !ipv6_loopback() {
+        return;
+    }
     let echo = EchoService::default();
     let server = start("[::1]:0", echo, HttpServerLimits::default()).await;
     assert_eq!(body(&get(server.address(), "/json", "").await), r#"{"family":6,"ip":"::1"}"#);

@@ -4,6 +4,7 @@ use super::configuration::{Serving, dynflare_in, get, write_config};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::nameserver::{clients_installed, dig};
 use dynflare_testkit::port;
+use dynflare_testkit::requirements::ipv6_loopback;
 use std::fs;
 use std::net::SocketAddr;
 
@@ -19,6 +20,9 @@ fn config(dns: &str, more: &str) -> String {
 
 #[test]
 fn listens_on_ipv4_and_ipv6_wildcard_addresses_with_the_same_port() {
+    if !ipv6_loopback() {
+        return;
+    }
     let folder = Folder::new();
     let [dns, web, status, stun] = [(); 4].map(|()| port::free().expect("a port"));
     let both = |port: u16| format!("[\"0.0.0.0:{port}\", \"[::]:{port}\"]");

@@ -4,6 +4,7 @@
 use super::configuration::{Serving, get, write_config};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::port;
+use dynflare_testkit::requirements::ipv6_loopback;
 use std::net::{SocketAddr, TcpListener, TcpStream, UdpSocket};
 use std::slice::from_ref;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -71,6 +72,9 @@ const KEY: &str = "[serve.keys.copy]\nkey = \"file:KEY\"\ntransfer = true\n\
 
 #[test]
 fn answers_every_query_while_zones_keys_secondaries_and_addresses_change() {
+    if !ipv6_loopback() {
+        return;
+    }
     let folder = Folder::new();
     let key = folder.path().join("key");
     std::fs::write(&key, "hmac-sha256:copy:MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE=").expect("a file");

@@ -10,7 +10,7 @@ use dynflare::status_server::{metrics, status_pages};
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::proxy::ReverseProxy;
-use dynflare_testkit::requirements::installed;
+use dynflare_testkit::requirements::{installed, ipv6_loopback};
 use std::io::Write;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
@@ -164,6 +164,9 @@ async fn a_name_that_resolves_to_another_address_is_still_healthy() {
 
 #[tokio::test]
 async fn returns_the_status_as_json() {
+    if !ipv6_loopback() {
+        return;
+    }
     let stage = Stage::new("[::1]:0").await;
     let answer = stage.get("/status", "").await;
     assert!(answer.contains("content-type: application/json\r\n"), "{answer}");

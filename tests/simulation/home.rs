@@ -254,8 +254,9 @@ impl Home {
         let vpn = situation.has_vpn.then(|| (Family::V4, "tun0".to_owned()));
         let network = LocalNetwork { vpn_interfaces: vpn.into_iter().collect(), ..LocalNetwork::default() };
         round.detection.review.local_network = Some(Arc::new(move || Box::pin(ready(network.clone()))));
+        // Built-in services would not be asked on a machine without an IPv6 route.
         round.detection.sources =
-            ["akamai", "amazon", "ipify"].map(|id| Source::new(id.to_owned(), self.clone())).into();
+            ["one", "two", "three"].map(|id| Source::new(id.to_owned(), self.clone())).into();
         round.name_servers = None;
         if let Some(check) = &mut round.regular_check {
             check.name_servers = Arc::new(self.clone());

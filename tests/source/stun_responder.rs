@@ -4,20 +4,23 @@ use crate::source::dns::ask_over;
 use dynflare_core::address::Family;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_server::stun::StunResponder;
-use dynflare_testkit::requirements::installed;
+use dynflare_testkit::requirements::{installed, ipv6_loopback};
 use std::net::SocketAddr;
 use tokio::process::Command;
 
-fn responder() -> (StunResponder, SocketAddr, SocketAddr) {
+fn responder() -> Option<(StunResponder, SocketAddr, SocketAddr)> {
+    if !ipv6_loopback() {
+        return None;
+    }
     let any = ["127.0.0.1:0", "[::1]:0"].map(|address| address.parse().expect("an address"));
     let stun = StunResponder::bind(&any).expect("loopback has free ports");
     let [v4, v6] = *stun.addresses() else { panic!("both are there") };
-    (stun, v4, v6)
+    Some((stun, v4, v6))
 }
 
 #[tokio::test]
 async fn stun_sources_get_their_address_from_the_responder() {
-    let (_stun, v4, v6) = responder();
+    let Some((_stun, v4, v6)) = responder() else { return };
     let network = Network::new(NetworkSettings::default());
     for (family, server, me) in [(Family::V4, v4, "127.0.0.1"), (Family::V6, v6, "::1")] {
         for scheme in ["", "udp://", "tcp://"] {
@@ -32,7 +35,7 @@ async fn coturns_client_gets_its_address_from_the_responder() {
     if !installed(&["/usr/bin/turnutils_stunclient"]) {
         return;
     }
-    let (_stun, v4, v6) = responder();
+    let Some((_stun, v4, v6)) = responder() else { return };
     for (server, me) in [(v4, "127.0.0.1:"), (v6, "::1:")] {
         let mut client = Command::new("/usr/bin/turnutils_stunclient");
         client.args(["-p", &server.port().to_string(), &server.ip().to_string()]);

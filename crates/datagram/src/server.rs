@@ -237,7 +237,8 @@ mod tests {
             ("127.0.0.2:0", &["127.0.0.2"]),
         ] {
             let (_serving, port) = served(address, 2);
-            for peer in peers {
+            // Some containers lack `::1`.
+            for peer in peers.iter().filter(|peer| UdpSocket::bind((**peer, 0)).is_ok()) {
                 let own = if peer.contains(':') { "::1" } else { "127.0.0.9" };
                 let socket = client(own, (peer, port));
                 let me = socket.local_addr().expect("a bound socket has an address");

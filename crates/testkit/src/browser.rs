@@ -4,15 +4,17 @@
 //! xtask test` installs all dependencies.
 
 use crate::downloads;
+use crate::folder::Folder;
+use crate::length::is_long_run;
 use crate::requirements::installed;
 use crate::skipped::note_skipped;
 use serde_json::{Value, json};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Stdio;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 
-const CHROMIUM: &str = "/usr/bin/chromium";
+const CHROMIUM: &str = "/usr/bin/chromium-headless-shell";
 
 const SCRIPT: &str = include_str!("browser.js");
 
@@ -22,6 +24,8 @@ pub struct Browser {
     _child: Child,
     commands: ChildStdin,
     results: Lines<BufReader<ChildStdout>>,
+    /// For its profile and caches.
+    _folder: Folder,
 }
 
 impl Browser {
@@ -41,9 +45,11 @@ impl Browser {
     }
 
     fn with(modules: &Path) -> Self {
+        let folder = Folder::new();
         let mut child = Command::new("node")
             .args(["-e", SCRIPT, "--", CHROMIUM])
             .env("NODE_PATH", modules)
+            .envs([("HOME", folder.path()), ("TMPDIR", folder.path())])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .kill_on_drop(true)
@@ -51,7 +57,7 @@ impl Browser {
             .expect("node starts");
         let commands = child.stdin.take().expect("a pipe");
         let results = BufReader::new(child.stdout.take().expect("a pipe")).lines();
-        Self { _child: child, commands, results }
+        Self { _child: child, commands, results, _folder: folder }
     }
 
     /// Executes a command. The error is the browser's message.
@@ -110,13 +116,16 @@ impl Browser {
         self.done("reload", json!({})).await;
     }
 
-    /// Saves a screenshot of the whole page in `target/screenshots`.
-    pub async fn picture(&mut self, name: &str) -> PathBuf {
+    /// In a long run, saves a screenshot of the whole page in `target/screenshots`.
+    pub async fn picture(&mut self, name: &str) {
+        if !is_long_run() {
+            return;
+        }
+
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/screenshots");
         std::fs::create_dir_all(&folder).expect("a folder in the target folder");
         let file = folder.join(format!("{name}.png"));
         self.done("picture", json!({ "file": file })).await;
-        file
     }
 
     /// The result of axe: violated rules, and rules that it could not check.

@@ -5,7 +5,7 @@
 
 use crate::folder::Folder;
 use crate::process::command;
-use crate::requirements::installed;
+use crate::requirements::{installed, privileged};
 use std::fs;
 use std::path::Path;
 use std::process::{Output, Stdio};
@@ -35,7 +35,7 @@ pub struct Image {
 impl Image {
     /// Loads an archive in the format of `docker save`. Returns `None` if podman is not installed.
     pub fn load(archive: &Path, name: &str) -> Option<Self> {
-        if !installed(&["podman", "unshare"]) {
+        if !privileged() || !installed(&["podman", "unshare"]) {
             return None;
         }
         let store = Folder::new();

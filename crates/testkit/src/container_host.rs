@@ -5,7 +5,7 @@
 use crate::container::{BEGIN, FIXED};
 use crate::folder::Folder;
 use crate::process::command;
-use crate::requirements::installed;
+use crate::requirements::{installed, privileged};
 use std::io::Read;
 use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
@@ -29,7 +29,7 @@ impl ContainerHost {
     /// # Panics
     /// If podman does not work.
     pub fn start() -> Option<Self> {
-        if !installed(&["podman", "unshare", "ldd"]) {
+        if !privileged() || !installed(&["podman", "unshare", "ldd"]) {
             return None;
         }
         let store = Folder::new();

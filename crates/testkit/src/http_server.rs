@@ -1,5 +1,6 @@
 //! HTTP servers with a function as their request handler. The fake APIs and all other test servers use them.
 
+use crate::requirements::ipv6_loopback;
 use crate::tls::TestCertificate;
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Bytes, Incoming};
@@ -125,7 +126,7 @@ pub async fn loopback() -> TcpListener {
 
 /// A listener on `::1` with a port from the kernel, or `None` if this machine has no IPv6.
 pub async fn loopback6() -> Option<TcpListener> {
-    TcpListener::bind(("::1", 0)).await.ok()
+    if ipv6_loopback() { TcpListener::bind(("::1", 0)).await.ok() } else { None }
 }
 
 /// Serves HTTP/1.1 or HTTP/2, depending on the client, until the connection ends.

@@ -31,7 +31,7 @@ pub use public_services::{LabUnbound, PublicServices};
 pub use server::{LabServer, PemFiles};
 pub use tunnel::{LabLocaltunnelServer, LabSshServer};
 
-use crate::requirements::installed;
+use crate::requirements::{installed, ipv6_loopback, privileged};
 use crate::skipped::{MachineLimit, skip};
 use namespace::Namespace;
 use std::io::{self, ErrorKind};
@@ -276,11 +276,7 @@ fn bind<T>(socket: impl Fn() -> io::Result<T>) -> T {
 fn possible() -> bool {
     // Checked only once, because tests run in parallel and the check uses a fixed name.
     static IS_AVAILABLE: OnceLock<bool> = OnceLock::new();
-    if !rustix::process::geteuid().is_root() {
-        skip(MachineLimit::NotRoot);
-        return false;
-    }
-    if !installed(&["ip", "nft"]) {
+    if !privileged() || !installed(&["ip", "nft"]) || !ipv6_loopback() {
         return false;
     }
     let is_available = *IS_AVAILABLE.get_or_init(namespace::can_be_made);

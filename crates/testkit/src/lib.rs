@@ -20,6 +20,7 @@ pub mod http_server;
 pub mod json_schema;
 pub mod kubernetes;
 pub mod lab;
+pub mod length;
 pub mod machine;
 pub mod mailbox;
 pub mod moto;

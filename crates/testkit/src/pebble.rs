@@ -6,7 +6,7 @@ use crate::folder::Folder;
 use crate::lab::{Lab, LabHost};
 use crate::port;
 use crate::process::{capture_output, command};
-use crate::requirements::{find, installed};
+use crate::requirements::{find, installed, ipv6_loopback};
 use crate::tls::{CertificateAuthority, CertificateValidity};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpStream};
@@ -108,7 +108,7 @@ impl Site<'_> {
 impl Pebble {
     /// Starts an authority whose own server has a certificate from `tls`. Returns `None` if it is not installed.
     pub fn start(options: &PebbleOptions, tls: &CertificateAuthority) -> Option<Self> {
-        if !installed(&["pebble", "pebble-challtestsrv"]) {
+        if !ipv6_loopback() || !installed(&["pebble", "pebble-challtestsrv"]) {
             return None;
         }
         let started = port::free().and_then(|port| Self::try_start(options, tls, port, Site::Loopback));

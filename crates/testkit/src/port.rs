@@ -1,9 +1,8 @@
 //! Reserves ports for servers that cannot use a port selected by the kernel.
 
-use rustix::fs::{FlockOperation, flock};
-use std::fs::{self, File};
+use crate::requirements::loopback_addresses;
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, UdpSocket};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -12,29 +11,29 @@ use tokio::time::{sleep, timeout};
 
 /// Below the ports that Linux assigns to outgoing connections (`ip_local_port_range`, 32768 to 60999). Otherwise, a
 /// connection could use the port before the server starts, or during its restart.
-const PORTS: Range<u16> = 15_000..32_000;
+const PORTS: Range<u16> = 15_000..23_500;
 
-/// The lock files of the ports reserved by this process, until it ends.
-static LOCKS: Mutex<Vec<File>> = Mutex::new(Vec::new());
+/// A process reserves a port by binding the one that is this much higher. That needs no file, and works across users.
+const RESERVATION_OFFSET: u16 = PORTS.end - PORTS.start;
 
-/// Reserves a port that is free for UDP and TCP on both loopback addresses. Other tests in this and other processes
+/// The reservations of this process, until it ends.
+static RESERVATIONS: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
+
+/// Reserves a port that is free for UDP and TCP on the loopback addresses. Other tests in this and other processes
 /// get different ports, even while no server listens on it.
 pub fn free() -> io::Result<u16> {
-    let folder = std::env::temp_dir().join("dynflare-ports");
-    fs::create_dir_all(&folder)?;
     // Each process starts its search at a different port, so that processes rarely try the same ones.
     let count = PORTS.end - PORTS.start;
     let first =
         u16::try_from(std::process::id() % u32::from(count)).unwrap_or_default().wrapping_mul(97) % count;
     let mut last = io::Error::from(io::ErrorKind::AddrInUse);
     for port in (0..count).map(|step| PORTS.start + (first + step) % count) {
-        let lock = File::create(folder.join(port.to_string()))?;
-        if flock(&lock, FlockOperation::NonBlockingLockExclusive).is_err() {
+        let Ok(reservation) = UdpSocket::bind((Ipv4Addr::LOCALHOST, port + RESERVATION_OFFSET)) else {
             continue;
-        }
+        };
         match bind_all(port) {
             Ok(()) => {
-                LOCKS.lock().unwrap_or_else(PoisonError::into_inner).push(lock);
+                RESERVATIONS.lock().unwrap_or_else(PoisonError::into_inner).push(reservation);
                 return Ok(port);
             }
             Err(error) => last = error,
@@ -58,9 +57,10 @@ pub async fn wait_until_closed(address: SocketAddr) {
 }
 
 fn bind_all(port: u16) -> io::Result<()> {
-    let (v4, v6) = (Ipv4Addr::LOCALHOST, Ipv6Addr::LOCALHOST);
-    let _datagrams = (UdpSocket::bind((v4, port))?, UdpSocket::bind((v6, port))?);
-    let _streams = (TcpListener::bind((v4, port))?, TcpListener::bind((v6, port))?);
+    for address in loopback_addresses() {
+        UdpSocket::bind((address, port))?;
+        TcpListener::bind((address, port))?;
+    }
     Ok(())
 }
 

@@ -114,8 +114,7 @@ pub fn document(name: &str) -> Option<Value> {
         Ok(text) => Some(serde_json::from_slice(&text).expect("the document is JSON")),
         Err(error) => {
             note_optional(&format!(
-                "cannot read {}: {error}; set DYNFLARE_SPECS to its folder",
-                file.display()
+                "cannot read {name}: {error}; no command installs this API description, so set DYNFLARE_SPECS to its folder"
             ));
             None
         }

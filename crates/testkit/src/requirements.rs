@@ -1,4 +1,4 @@
-//! Checks that the programs and files that a test needs are installed, and skips the test otherwise.
+//! Checks that this machine has the programs, files, rights and addresses that a test needs, and skips the test otherwise.
 //!
 //! A test can only ask for what `cargo xtask install` installs. Anything else is a failure, even on a machine that has
 //! it.
@@ -6,8 +6,11 @@
 mod debian;
 
 use crate::downloads;
-use crate::skipped::{check_programs_allowed, note_skipped};
+use crate::process::{command, run};
+use crate::skipped::{MachineLimit, check_programs_allowed, note_skipped, skip};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 pub use debian::{FILES, PROGRAMS};
 
@@ -26,6 +29,41 @@ pub fn installed(required: &[&str]) -> bool {
         note_skipped(&format!("{name} is not installed (apt-get install {package})"));
     }
     missing.is_none()
+}
+
+/// Whether this process is root and may create namespaces and mounts, which an unprivileged container forbids.
+pub fn is_privileged() -> bool {
+    static IS_PRIVILEGED: LazyLock<bool> = LazyLock::new(|| {
+        let trial = ["--mount", "--net", "mount", "-n", "-t", "tmpfs", "none", "/dev"];
+        rustix::process::geteuid().is_root() && run(command("unshare").args(trial)).is_ok()
+    });
+    *IS_PRIVILEGED
+}
+
+/// The same, but otherwise the test is reported as skipped.
+pub fn privileged() -> bool {
+    if !is_privileged() {
+        skip(MachineLimit::NotPrivileged);
+    }
+    is_privileged()
+}
+
+/// The loopback addresses of this machine. Some containers lack `::1`.
+pub fn loopback_addresses() -> Vec<IpAddr> {
+    let mut addresses = vec![Ipv4Addr::LOCALHOST.into()];
+    if UdpSocket::bind((Ipv6Addr::LOCALHOST, 0)).is_ok() {
+        addresses.push(Ipv6Addr::LOCALHOST.into());
+    }
+    addresses
+}
+
+/// Whether this machine has the address `::1`. Otherwise the test is reported as skipped.
+pub fn ipv6_loopback() -> bool {
+    let exists = loopback_addresses().iter().any(IpAddr::is_ipv6);
+    if !exists {
+        skip(MachineLimit::NoIpv6Loopback);
+    }
+    exists
 }
 
 /// The directory of a package from Debian, npm, `PyPI` or conda-forge. If it is missing, the test is reported as skipped.

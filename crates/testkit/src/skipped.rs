@@ -3,7 +3,7 @@
 //! `cargo xtask test` sets the variable `TEST_LEVEL`. With `complete`, which CI uses, a skipped test fails. With `quick`,
 //! every test that needs an installed program is skipped.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs::{self, OpenOptions};
 use std::io::Write;
@@ -13,8 +13,10 @@ use std::path::PathBuf;
 /// [`crate::requirements`].
 #[derive(Clone, Copy, Debug)]
 pub enum MachineLimit {
-    /// The test needs root.
-    NotRoot,
+    /// The test needs root with the right to create namespaces and mounts.
+    NotPrivileged,
+    /// The test needs the address `::1`.
+    NoIpv6Loopback,
     /// The test needs a machine without IPv6.
     HasIpv6,
     /// The test needs a kernel with Landlock.
@@ -28,7 +30,8 @@ pub enum MachineLimit {
 /// Reports that the running test is skipped.
 pub fn skip(limit: MachineLimit) {
     note_skipped(match limit {
-        MachineLimit::NotRoot => "the test needs root",
+        MachineLimit::NotPrivileged => "the test needs root, and in a container `--privileged`",
+        MachineLimit::NoIpv6Loopback => "this machine does not have the address ::1",
         MachineLimit::HasIpv6 => "this machine has an IPv6 address",
         MachineLimit::NoLandlock => "the kernel has no Landlock",
         MachineLimit::NoNamespaces => "this machine does not allow network namespaces",
@@ -80,7 +83,12 @@ pub fn print_report() {
 /// The file that all test programs started by the same cargo process share.
 fn list() -> Option<PathBuf> {
     #[cfg(unix)]
-    let run = std::os::unix::process::parent_id();
+    let run = {
+        // Process IDs repeat, above all in containers. Field 22 is the start time (proc_pid_stat(5)).
+        let cargo = std::os::unix::process::parent_id();
+        let fields = fs::read_to_string(format!("/proc/{cargo}/stat")).unwrap_or_default();
+        format!("{cargo}-{}", fields.split(' ').nth(21).unwrap_or_default())
+    };
     #[cfg(not(unix))]
     let run = "tests";
     Some(std::env::current_exe().ok()?.with_file_name(format!("skipped-{run}")))
@@ -94,11 +102,11 @@ fn report(list: &str) -> String {
             tests.push(test);
         }
     }
-    let count: usize = reasons.values().map(Vec::len).sum();
+    let count = reasons.values().flatten().collect::<BTreeSet<_>>().len();
     if count == 0 {
         return "no test was skipped\n".to_owned();
     }
-    let mut text = format!("{count} tests were skipped; `cargo xtask test` installs what they need:\n");
+    let mut text = format!("{count} tests were skipped:\n");
     for (reason, tests) in reasons {
         let _ = writeln!(text, "  {reason}\n    {}", tests.join(", "));
     }
@@ -112,7 +120,7 @@ mod tests {
     #[test]
     fn groups_skipped_tests_by_reason_and_names_each_once() {
         let list = "needs root\tlab::a\nno dig\tdns::b\nneeds root\tlab::c\nneeds root\tlab::a\n";
-        let expected = "3 tests were skipped; `cargo xtask test` installs what they need:\n  \
+        let expected = "3 tests were skipped:\n  \
                         needs root\n    lab::a, lab::c\n  no dig\n    dns::b\n";
         assert_eq!(report(list), expected);
     }

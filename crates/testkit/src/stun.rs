@@ -3,7 +3,7 @@
 use crate::folder::Folder;
 use crate::port;
 use crate::process::{capture_output, command};
-use crate::requirements::installed;
+use crate::requirements::{installed, ipv6_loopback};
 use crate::tls::TestCertificate;
 use std::fs;
 use std::net::TcpStream;
@@ -29,7 +29,7 @@ impl Coturn {
     ///
     /// Returns `None` if it is not installed, which is an error in CI.
     pub fn start(identity: &TestCertificate) -> Option<Self> {
-        if !installed(&["turnserver"]) {
+        if !ipv6_loopback() || !installed(&["turnserver"]) {
             return None;
         }
         // Several attempts, because another process may use the port before the server starts.

@@ -7,6 +7,7 @@ use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::nameserver::{self, KEYS, NameServerKind, TestNameServer, TestTsigKey, ZONE};
+use dynflare_testkit::requirements::is_privileged;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::fs;
@@ -75,7 +76,7 @@ impl Machine {
         let api = serve_cloudflare(&lab, Arc::clone(&behaviour)).await;
 
         let folder = Folder::new();
-        let disk = rustix::process::geteuid().is_root().then(|| mount_disk(folder.path()));
+        let disk = is_privileged().then(|| mount_disk(folder.path()));
 
         let TestTsigKey { name, algorithm, secret } = KEYS[0];
         let settings = format!(

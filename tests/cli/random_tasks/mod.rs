@@ -2,12 +2,13 @@
 //! stay true, and nothing else may change.
 //!
 //! Even seeds have a daemon, and odd ones have single runs. `DYNFLARE_TEST_SEED` sets the first seed, `DYNFLARE_TEST_SEEDS`
-//! their number (default 4), and `DYNFLARE_TEST_PROGRAM` another build of the program.
+//! their number (2, or 20 in a long run), and `DYNFLARE_TEST_PROGRAM` another build of the program.
 
 mod machine;
 mod model;
 
 use dynflare_core::random::Random;
+use dynflare_testkit::length::length;
 use machine::{Machine, ProviderBehaviour};
 use model::{Model, Task, TaskOutcome};
 use std::time::Duration;
@@ -40,7 +41,7 @@ async fn the_file_dns_and_the_status_agree_with_what_the_tasks_have_acknowledged
     let number = |name, usual| variable(name).map_or(usual, |text| text.parse().expect("a number"));
     let first: u64 = number("DYNFLARE_TEST_SEED", 0);
 
-    for seed in first..first + number("DYNFLARE_TEST_SEEDS", 4) {
+    for seed in first..first + number("DYNFLARE_TEST_SEEDS", length(2, 20)) {
         let Some(machine) = Machine::new(seed, seed % 2 == 0).await else { return };
         let mut run = SeededRun { machine, model: Model::new(), random: Random::new(seed), counts: [0; 3] };
 

@@ -13,7 +13,8 @@ fn answers_dig_over_ipv4_and_ipv6_udp_and_tcp() {
         return;
     }
     let served = serve(None, Vec::new());
-    for server in [served.v4, served.v6] {
+    let Some(v6) = served.v6() else { return };
+    for server in [served.v4, v6] {
         for transport in ["+notcp", "+tcp"] {
             for edns in ["+noedns", "+edns=0", "+dnssec", "+nsid", "+cookie"] {
                 let output = dig(server, &[transport, edns, "+short", "home.dyn.example.org", "A"]);
@@ -60,15 +61,16 @@ fn whoami_names_return_the_client_address_uncached() {
         return;
     }
     let served = serve(None, Vec::new());
+    let Some(v6) = served.v6() else { return };
     let short =
         |server: SocketAddr, arguments: &[&str]| dig(server, &[&["+short", WHOAMI], arguments].concat());
     for transport in ["+notcp", "+tcp"] {
         assert_eq!(short(served.v4, &[transport, "A"]), "127.0.0.1\n");
         assert_eq!(short(served.v4, &[transport, "AAAA"]), "");
         assert_eq!(short(served.v4, &[transport, "TXT"]), "\"127.0.0.1\"\n");
-        assert_eq!(short(served.v6, &[transport, "AAAA"]), "::1\n");
-        assert_eq!(short(served.v6, &[transport, "A"]), "");
-        assert_eq!(short(served.v6, &[transport, "TXT"]), "\"::1\"\n");
+        assert_eq!(short(v6, &[transport, "AAAA"]), "::1\n");
+        assert_eq!(short(v6, &[transport, "A"]), "");
+        assert_eq!(short(v6, &[transport, "TXT"]), "\"::1\"\n");
     }
     let output = dig(served.v4, &["+noall", "+answer", WHOAMI, "A"]);
     assert_eq!(output.split_whitespace().nth(1), Some("0"), "{output}");

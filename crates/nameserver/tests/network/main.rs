@@ -20,6 +20,7 @@ use dynflare_nameserver::{
     StorageLocation, TransferPermission, TsigAlgorithm, TsigHmacKey, ZoneRrSetChange,
 };
 use dynflare_testkit::nameserver::KEYS;
+use dynflare_testkit::requirements::{ipv6_loopback, loopback_addresses};
 use std::net::SocketAddr;
 
 pub(crate) const ZONE: &str = "dyn.example.org";
@@ -67,7 +68,7 @@ pub(crate) fn name_server() -> NameServer {
 }
 
 pub(crate) fn sockets() -> Sockets {
-    let any = ["127.0.0.1:0", "[::1]:0"].map(|address| address.parse().expect("an address"));
+    let any = loopback_addresses().into_iter().map(|address| SocketAddr::new(address, 0)).collect::<Vec<_>>();
     bind(&any).expect("loopback has free ports")
 }
 
@@ -84,18 +85,22 @@ pub(crate) fn serve_with(
     let name_server = name_server();
     let settings = DnsListenerSettings { rate, whoami: Some(name(WHOAMI)), secondaries };
     let server = DnsListener::start(name_server.clone(), sockets(), streams, settings).expect("it starts");
-    let [v4, v6] = *server.addresses() else { panic!("both are there") };
-    Served { name_server, server, v4, v6 }
+    let v4 = server.addresses()[0];
+    Served { name_server, server, v4 }
 }
 
 pub(crate) struct Served {
     pub(crate) name_server: NameServer,
     pub(crate) server: DnsListener,
     pub(crate) v4: SocketAddr,
-    pub(crate) v6: SocketAddr,
 }
 
 impl Served {
+    /// Its IPv6 address. Without one, the test is reported as skipped.
+    pub(crate) fn v6(&self) -> Option<SocketAddr> {
+        ipv6_loopback().then(|| self.server.addresses()[1])
+    }
+
     /// Changes the address of `home` through the program's interface. Returns the serial number.
     pub(crate) fn change(&self, address: &str) -> u32 {
         let change = ZoneRrSetChange::unconditional(set("home.dyn.example.org", RecordType::A, &[address]));

@@ -118,7 +118,8 @@ fn dig_can_transfer_the_zone_with_axfr_and_ixfr() {
         "{part}"
     );
     assert!(part.contains(&after.to_string()), "{part}");
-    let refused = dig(served.v6, &["+tcp", ZONE, "AXFR"]);
+    let Some(v6) = served.v6() else { return };
+    let refused = dig(v6, &["+tcp", ZONE, "AXFR"]);
     assert!(
         refused.contains("Transfer failed") || refused.contains("REFUSED"),
         "this address has no permission: {refused}"

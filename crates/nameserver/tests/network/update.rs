@@ -12,7 +12,8 @@ fn nsupdate_changes_a_record_and_dig_sees_it() {
         return;
     }
     let served = serve(None, Vec::new());
-    for (server, address) in [(served.v4, "203.0.113.8"), (served.v6, "203.0.113.9")] {
+    let Some(v6) = served.v6() else { return };
+    for (server, address) in [(served.v4, "203.0.113.8"), (v6, "203.0.113.9")] {
         let script = format!(
             "zone {ZONE}\nupdate delete home.dyn.example.org A\nupdate add home.dyn.example.org 60 A {address}"
         );

@@ -7,7 +7,14 @@ use std::io::Write as _;
 use std::os::fd::AsFd as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::Mutex;
 use std::thread;
+
+/// The directory with the files of all namespaces. The last namespace deletes it.
+const ETC_NETNS: &str = "/etc/netns";
+
+/// Keeps one test from deleting that directory while another one creates it.
+static ETC_LOCK: Mutex<()> = Mutex::new(());
 
 /// The prefix of all namespaces that the testkit creates.
 const PREFIX: &str = "dfl-";
@@ -76,6 +83,7 @@ impl Namespace {
     /// Writes a file that programs inside see as `/etc/<file>`. Running programs see a change only if the file
     /// existed when they started.
     pub(super) fn etc(&self, file: &str, text: &str) -> Result<(), String> {
+        let _lock = ETC_LOCK.lock();
         let folder = folder(&self.name);
         fs::create_dir_all(&folder)
             .and_then(|()| fs::write(folder.join(file), text))
@@ -91,18 +99,21 @@ impl Drop for Namespace {
 
 /// The directory whose files `ip netns exec` mounts over those in `/etc`.
 fn folder(name: &str) -> PathBuf {
-    Path::new("/etc/netns").join(name)
+    Path::new(ETC_NETNS).join(name)
 }
 
 fn remove(name: &str) {
     // If this fails, the next call of [`sweep`] tries again.
     let _gone = run(command("ip").args(["netns", "del", name]));
     let _gone = fs::remove_dir_all(folder(name));
+
+    let _lock = ETC_LOCK.lock();
+    let _still_in_use = fs::remove_dir(ETC_NETNS);
 }
 
 /// Removes the namespaces of test processes that were killed.
 pub(super) fn sweep() {
-    let Ok(entries) = fs::read_dir("/run/netns") else { return };
+    let entries = ["/run/netns", ETC_NETNS].into_iter().flat_map(fs::read_dir).flatten();
     for name in entries.flatten().filter_map(|entry| entry.file_name().into_string().ok()) {
         let maker = name.strip_prefix(PREFIX).and_then(|rest| rest.split('-').next()?.parse::<u32>().ok());
         if maker.is_some_and(|process| !Path::new("/proc").join(process.to_string()).exists()) {

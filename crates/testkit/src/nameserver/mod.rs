@@ -11,7 +11,7 @@
 use crate::folder::Folder;
 use crate::port;
 use crate::process::{capture_output, command, run, start_with_retries};
-use crate::requirements::installed;
+use crate::requirements::{installed, ipv6_loopback};
 use crate::tls::TestCertificate;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream};
@@ -128,7 +128,7 @@ impl TestNameServer {
     ///
     /// Returns `None` if it is not installed, which is an error in CI.
     pub fn start(kind: NameServerKind) -> Option<Self> {
-        if !client::installed() || !installed(kind.programs()) {
+        if !ipv6_loopback() || !client::installed() || !installed(kind.programs()) {
             return None;
         }
         Some(start_with_retries(|| Self::try_start(kind)))
@@ -136,7 +136,7 @@ impl TestNameServer {
 
     /// Starts BIND with DNS over TLS and HTTPS on additional ports. See [`SecurePorts`].
     pub fn start_secured(identity: &TestCertificate) -> Option<(Self, SecurePorts)> {
-        if !client::installed() || !installed(bind::PROGRAMS) {
+        if !ipv6_loopback() || !client::installed() || !installed(bind::PROGRAMS) {
             return None;
         }
         let prepare = |path: &Path, port| bind::prepare_secured(path, port, identity);

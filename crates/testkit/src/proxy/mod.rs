@@ -8,7 +8,7 @@
 use crate::folder::Folder;
 use crate::port;
 use crate::process::{capture_output, command};
-use crate::requirements::installed;
+use crate::requirements::{installed, ipv6_loopback};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
@@ -41,7 +41,7 @@ impl ReverseProxy {
     /// Starts nginx in front of a port, with these lines in its `location` block. Returns `None` if it is not
     /// installed.
     pub fn nginx(to: u16, lines: &str) -> Option<Self> {
-        if !installed(&["nginx"]) {
+        if !ipv6_loopback() || !installed(&["nginx"]) {
             return None;
         }
         let directory = Folder::new();

@@ -12,7 +12,7 @@ pub const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/bin/chgrp", "coreutils"),
     ("/usr/bin/chmod", "coreutils"),
     ("/usr/bin/chown", "coreutils"),
-    ("/usr/bin/chromium", "chromium"),
+    ("/usr/bin/chromium-headless-shell", "chromium-headless-shell"),
     ("/usr/bin/cp", "coreutils"),
     ("/usr/bin/curl", "curl"),
     ("/usr/bin/ddclient", "ddclient"),
