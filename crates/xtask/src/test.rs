@@ -12,9 +12,11 @@ mod failures;
 mod slowest;
 
 use crate::command::is_installed;
+use crate::cross::without_package_variables;
+use crate::files::root;
 use debian::{FILES, PROGRAMS};
 use std::io::{BufRead, BufReader};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
@@ -22,7 +24,7 @@ use std::time::{Duration, Instant};
 /// One step of the tests: its name and the arguments of cargo.
 type Step = (&'static str, &'static [&'static str]);
 
-/// Steps that need only cargo. The packages for the tests are downloaded at the same time.
+/// Steps that need only cargo.
 const CHECKS: &[Step] = &[
     ("format", &["fmt", "--all", "--check"]),
     ("lints", &["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]),
@@ -34,6 +36,9 @@ const DENY: &[&str] = &["--workspace", "check", "--hide-inclusion-graph", "bans"
 
 /// Runs a command that installs packages, and keeps their services stopped and disabled.
 const WITHOUT_SERVICES: &str = include_str!("test/without-services.sh");
+
+/// The packages that can replace a part of the C compiler.
+const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
 
 /// Most tests wait for servers, so more of them run at once than there are processors.
 const TEST_THREADS: usize = 6;
@@ -54,19 +59,38 @@ const LONG_TESTS: &[&str] = &[
 
 /// Installs what the tests need; the error names what could not be installed.
 pub(crate) fn install() -> Result<(), String> {
-    let missing = [install_packages(), downloads::download_all()].concat();
+    let missing = install_all();
     if missing.is_empty() { Ok(()) } else { Err(missing.join("\n")) }
+}
+
+/// Returns what is still missing.
+fn install_all() -> Vec<String> {
+    [install_packages(|_| true), downloads::download_all()].concat()
 }
 
 /// Runs everything; the error names what failed.
 pub(crate) fn run() -> Result<(), String> {
     let mut report = Report::default();
-    let mut missing = report.time("Debian packages", install_packages);
-    let downloads = std::thread::spawn(downloads::download_all);
-    report.run(CHECKS);
-    missing.extend(report.time("downloads", || downloads.join().expect("downloads do not panic")));
-    report.check("dependencies", Command::new(downloads::cargo_deny()).args(DENY));
+
+    // Installing and downloading mostly wait, so the build runs at the same time. Its compiler must not be replaced.
+    report.time("compiler", || install_packages(|package| BUILD_PACKAGES.contains(&package)));
+    let installation = std::thread::spawn(install_all);
+    report.run(&[("build", &["test", "--workspace", "--no-run"])]);
+    let missing = report.time("packages and downloads", || installation.join().expect("it does not panic"));
+
+    if is_installed("podman") {
+        report.check("small program", build_command("tests/install/small-program.sh").arg(target_folder()));
+    }
+    if downloads::cargo_deny().exists() {
+        report.check("dependencies", Command::new(downloads::cargo_deny()).args(DENY));
+    }
+
+    // The lints use the time in which tests wait for servers.
+    let checks = std::thread::spawn(run_checks_in_background);
     report.run_tests(if in_ci() { "complete" } else { "" }, &[]);
+    for (name, output) in report.time("rest of the lints", || checks.join().expect("they do not panic")) {
+        report.note_failure(name, &output);
+    }
 
     report.print();
     for part in &missing {
@@ -76,6 +100,47 @@ pub(crate) fn run() -> Result<(), String> {
         report.failed.push("set-up (with CI=true, every part must run)");
     }
     report.result()
+}
+
+/// Runs the checks with the lowest priority, and returns the output of the failed ones. They have their own folder,
+/// because some tests run cargo, which would wait for their lock.
+fn run_checks_in_background() -> Vec<(&'static str, String)> {
+    let mut failures = Vec::new();
+    for (name, arguments) in CHECKS {
+        let mut cargo = build_command("nice");
+        cargo.args(["-n", "19", "cargo", "--quiet"]).args(*arguments);
+        if let Err(output) = show_output(cargo.env("CARGO_TARGET_DIR", target_folder().join("lints")), |_| {})
+        {
+            failures.push((*name, output));
+        }
+    }
+    failures
+}
+
+/// A command that compiles, in the repository. Huge pages make the compiler faster.
+fn build_command(program: &str) -> Command {
+    let mut command = without_package_variables(Command::new(program));
+    command.current_dir(root()).env("MALLOC_CONF", "thp:always,metadata_thp:always");
+
+    // Preparing for later changes makes a first build slower. Switching to it would build everything again.
+    if !has_incremental_build() {
+        command.env("CARGO_INCREMENTAL", "0");
+    }
+    command
+}
+
+/// Whether a developer has built the project with cargo's defaults.
+fn has_incremental_build() -> bool {
+    let mut crates =
+        std::fs::read_dir(target_folder().join("debug/incremental")).into_iter().flatten().flatten();
+    crates.any(|entry| entry.file_name().to_string_lossy().starts_with("dynflare"))
+}
+
+/// The folder that contains `debug/xtask`.
+fn target_folder() -> PathBuf {
+    let program = PathBuf::from(std::env::args_os().next().unwrap_or_default());
+    let folder = program.ancestors().nth(2).and_then(|folder| folder.canonicalize().ok());
+    folder.unwrap_or_else(|| root().join("target"))
 }
 
 /// Runs the checks and tests that need only Rust; the error names what failed.
@@ -113,21 +178,25 @@ impl Report {
         self.times.push((name, start.elapsed()));
 
         if let Err(output) = result {
-            self.failed.push(name);
-            self.reasons.push(format!("== failed: {name}\n{}", failures::summary(&output)));
+            self.note_failure(name, &output);
         }
+    }
+
+    fn note_failure(&mut self, name: &'static str, output: &str) {
+        self.failed.push(name);
+        self.reasons.push(format!("== failed: {name}\n{}", failures::summary(output)));
     }
 
     fn run(&mut self, steps: &[Step]) {
         for (name, arguments) in steps {
             println!("== {name}: cargo {}", arguments.join(" "));
-            self.check(name, Command::new("cargo").args(*arguments));
+            self.check(name, build_command("cargo").args(*arguments));
         }
     }
 
     /// `crates/testkit/src/skipped.rs` describes the levels.
     fn run_tests(&mut self, level: &str, left_out: &[&str]) {
-        let mut cargo = Command::new("cargo");
+        let mut cargo = build_command("cargo");
         cargo.args([
             "test",
             "--workspace",
@@ -162,10 +231,12 @@ impl Report {
     }
 }
 
-fn install_packages() -> Vec<String> {
+/// Installs the wanted packages that are missing, and returns what still cannot run.
+fn install_packages(is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
     let missing = || -> Vec<&'static str> {
         let mut packages: Vec<&str> =
             PROGRAMS.iter().chain(FILES).filter(|row| !Path::new(row.0).exists()).map(|row| row.1).collect();
+        packages.retain(|package| is_wanted(package));
         packages.sort_unstable();
         packages.dedup();
         packages
