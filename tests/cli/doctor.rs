@@ -324,7 +324,7 @@ async fn notes_an_unused_account() {
     let lab = right().await;
     let config = format!("{}\n[providers.spare]\ntype = \"cloudflare\"\n", lab.config(RECORD));
     let config = lab.folder.file("spare.toml", &config).display().to_string();
-    let ran = exits(lab.run("", &["--config", &config, "doctor", "-v"]).await, 0);
+    let ran = exits(lab.run("", &["doctor", "-v", "--config", &config]).await, 0);
     let [note, _] = about(&ran, "configuration")[..] else { panic!("{}", ran.stdout) };
     assert!(note.starts_with("note: configuration: the account `spare` ("), "{note}");
     assert!(note.ends_with(") is not used"), "{note}");

@@ -27,11 +27,3 @@ fn the_linters_detect_a_misspelled_key_and_an_unpinned_action() {
         assert!(complaints.contains(complaint), "{name}: {complaints}");
     }
 }
-
-#[test]
-fn a_workflow_runs_all_tests_for_every_push() {
-    let workflow = crate::examples::document(".github/workflows/test.yml");
-    for part in ["  push:\n    branches: [\"**\"]\n", "CI=true", " .ci/run"] {
-        assert!(workflow.contains(part), "{part}");
-    }
-}

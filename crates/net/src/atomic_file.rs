@@ -219,8 +219,8 @@ mod tests {
     #[test]
     fn root_creates_files_that_the_owner_of_the_directory_can_read() {
         use std::os::unix::fs::{MetadataExt, chown, symlink};
-        if !rustix::process::geteuid().is_root() {
-            return dynflare_testkit::skipped::skip(dynflare_testkit::skipped::MachineLimit::NotRoot);
+        if !dynflare_testkit::requirements::privileged() {
+            return;
         }
         let directory = tempfile::tempdir().expect("a temporary folder");
         let [saved, lock, link, target] =

@@ -6,10 +6,10 @@
 mod debian;
 
 use crate::downloads;
-use crate::process::{command, run};
 use crate::skipped::{MachineLimit, check_programs_allowed, note_skipped, skip};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::LazyLock;
 
 pub use debian::{FILES, PROGRAMS};
@@ -35,7 +35,8 @@ pub fn installed(required: &[&str]) -> bool {
 pub fn is_privileged() -> bool {
     static IS_PRIVILEGED: LazyLock<bool> = LazyLock::new(|| {
         let trial = ["--mount", "--net", "mount", "-n", "-t", "tmpfs", "none", "/dev"];
-        rustix::process::geteuid().is_root() && run(command("unshare").args(trial)).is_ok()
+        rustix::process::geteuid().is_root()
+            && Command::new("unshare").args(trial).output().is_ok_and(|ran| ran.status.success())
     });
     *IS_PRIVILEGED
 }
