@@ -221,12 +221,16 @@ impl ConnectionRoute {
         }
     }
 
+    /// Whether the best IPv6 source address is a unique local or a link-local one.
+    pub fn has_local_source(&self) -> bool {
+        matches!(self.source_address, Some(IpAddr::V6(from)) if from.is_unique_local() || from.is_unicast_link_local())
+    }
+
     /// The error for a server that did not respond in time. If the best source address is a unique local
     /// address (RFC 4193), only address translation could make the server reachable, and a link-local one cannot reach
     /// it. A failed connection then means that there is no route, even if no router reports that.
     pub fn timeout_error(&self, to: String, phase: RequestPhase, after: Duration) -> NetError {
-        let local = matches!(self.source_address, Some(IpAddr::V6(from)) if from.is_unique_local() || from.is_unicast_link_local());
-        if local && phase == RequestPhase::Connect {
+        if self.has_local_source() && phase == RequestPhase::Connect {
             NetError::NoRoute { to, family: self.family }
         } else {
             NetError::TimedOut { to, phase, after }

@@ -214,8 +214,8 @@ struct DetectionRun<'a> {
     running: Vec<PendingQuestion>,
     /// The failures of candidates that were not asked, until the vote has received them.
     skipped: VecDeque<QuorumEvent>,
-    /// Candidates that are no longer waited for, how long they ran, and the name that they were still resolving.
-    dropped: Vec<(usize, Duration, Option<String>)>,
+    /// The failures of the candidates that are no longer waited for. Only those that were late are reported.
+    dropped: Vec<(usize, SourceAnswer)>,
     answers: Vec<SourceAnswer>,
 }
 
@@ -292,7 +292,17 @@ impl<'a> DetectionRun<'a> {
         };
         let PendingQuestion { task, since, log, .. } = self.running.swap_remove(index);
         task.abort();
-        self.dropped.push((candidate, since.elapsed(), log.unresolved_name()));
+
+        // Many routers silently drop packets from an address that only works in the local network.
+        let was_connecting = log.unresolved_name().is_none() && log.server().is_none();
+        let no_route =
+            was_connecting && self.source(candidate).is_built_in() && self.route.has_local_source();
+
+        let duration = since.elapsed();
+        let result = Err(SourceError { fault: late_fault(duration, log.unresolved_name()), no_route });
+        let source = self.source_indexes[candidate];
+        self.dropped
+            .push((candidate, SourceAnswer { source, result, duration, details: AnswerDetails::default() }));
     }
 
     /// Waits for the next answer, at most until `wake`.
@@ -402,11 +412,8 @@ impl<'a> DetectionRun<'a> {
     /// sources.
     fn finish(mut self, mut verdict: Verdict) -> Detection {
         self.dropped.retain(|(candidate, ..)| verdict.late.contains(candidate));
-        for (candidate, duration, unresolved_name) in self.dropped {
-            let source = self.source_indexes[candidate];
-            let result = Err(late_fault(duration, unresolved_name).into());
-            self.answers.push(SourceAnswer { source, result, duration, details: AnswerDetails::default() });
-        }
+        self.answers.extend(self.dropped.into_iter().map(|(_, answer)| answer));
+
         // A service that is down must not hide that there is no route.
         if self.answers.iter().all(|answer| answer.result.is_err())
             && self.answers.iter().any(SourceAnswer::has_no_route)

@@ -88,6 +88,12 @@ impl ReviewSetup {
         }
 
         for family in Family::BOTH {
+            // Without an IPv6 address of its own, the kernel borrows that of any interface, such as Tailscale's. That
+            // does not show that the VPN carries traffic.
+            if family == Family::V6 && !snapshots.after.has_own_ipv6() {
+                continue;
+            }
+
             for interface in snapshots.vpn_interfaces(family).into_iter().flatten() {
                 let vpn = Detour::Vpn(interface.clone());
                 if routes.may_block_family(&vpn, published) {

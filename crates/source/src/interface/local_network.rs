@@ -38,6 +38,16 @@ impl LocalNetwork {
         link.is_vpn().then(|| link.name.clone())
     }
 
+    /// Whether an interface outside of VPNs has a public IPv6 address that its router has not withdrawn.
+    pub fn has_own_ipv6(&self) -> bool {
+        self.snapshot.addresses.iter().any(|entry| {
+            entry.address.is_ipv6()
+                && !entry.flags.is_deprecated()
+                && !local_address::is_in_local_network(entry.address)
+                && self.vpn_with_address(entry.address).is_none()
+        })
+    }
+
     /// Whether this is a temporary address of this machine (RFC 8981).
     pub fn is_temporary(&self, address: IpAddr) -> bool {
         self.snapshot.find_address(address).is_some_and(|(_, entry)| entry.flags.is_temporary())
