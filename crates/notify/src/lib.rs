@@ -22,6 +22,7 @@ pub mod message;
 mod mqtt;
 pub mod program;
 mod queue;
+mod repetitions;
 pub mod retry;
 pub mod settings;
 pub mod template;
@@ -40,6 +41,7 @@ use dynflare_report::history_event::HistoryEvent;
 use kinds::{ChannelPurpose, ChannelTransport};
 use parking_lot::Mutex;
 use queue::NotificationQueue;
+use repetitions::RecentChanges;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -69,6 +71,7 @@ pub struct Notifier {
     outcomes: mpsc::Sender<TargetDeliveryReport>,
     /// Includes the targets that were removed.
     counts: Arc<Mutex<DeliveryCounts>>,
+    recent_changes: Mutex<RecentChanges>,
 }
 
 struct Entry {
@@ -93,7 +96,14 @@ impl Notifier {
         let (outcomes, receiver) = mpsc::channel(REPORT_QUEUE);
         let tasks = JoinSet::new();
         let counts = Arc::default();
-        let mut notifier = Self { targets: Vec::new(), tasks, cleaner: Cleaner::default(), outcomes, counts };
+        let mut notifier = Self {
+            targets: Vec::new(),
+            tasks,
+            cleaner: Cleaner::default(),
+            outcomes,
+            counts,
+            recent_changes: Mutex::default(),
+        };
         notifier.reconfigure(targets, network, cleaner);
         (notifier, receiver)
     }
@@ -151,6 +161,7 @@ impl Notifier {
     /// Queues events for the targets that want them, and returns immediately.
     pub fn notify(&self, events: &[HistoryEvent]) {
         let for_programs = OnceCell::new();
+        let for_people = self.recent_changes.lock().news(events);
         for Entry { settings, queue, .. } in &self.targets {
             let wants_event = |event: &&HistoryEvent| settings.wants(event.details.kind());
             if settings.receives_single_records() {
@@ -161,7 +172,7 @@ impl Notifier {
                 let wanted = events.iter().zip(messages).filter(|(event, _)| wants_event(event));
                 wanted.for_each(|(_, message)| queue.push(NotificationJob::Message(Arc::clone(message))));
             } else {
-                let wanted: Vec<&HistoryEvent> = events.iter().filter(wants_event).collect();
+                let wanted: Vec<&HistoryEvent> = for_people.iter().copied().filter(wants_event).collect();
                 for message in NotificationMessage::for_causes(&wanted, &self.cleaner) {
                     queue.push_or_combine(message);
                 }
