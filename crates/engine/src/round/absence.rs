@@ -45,6 +45,11 @@ impl RoundContext {
     /// Notes the records whose sources have found no address at all. Another machine may update their names meanwhile,
     /// and providers that do not return records do not show that.
     pub(super) fn note_outages(&self, reports: &[Arc<DetectionReport>]) {
+        // The detections that would have found an address have no report then.
+        if self.round.interrupt.is_set() {
+            return;
+        }
+
         for (index, managed) in self.round.records.iter().enumerate() {
             let mut related = self.related(index, reports).peekable();
             if related.peek().is_some() && related.all(|report| report.is_absent() || report.is_silent()) {
