@@ -77,7 +77,9 @@ pub(super) async fn run(
 
     if output.format == OutputFormat::Text && verbosity > Verbosity::Quiet {
         let mut status = status::current(&folders, folder, settings).await;
-        status.records.retain(|record| record.is_failing() && filter.matches_record(&record.record));
+        status
+            .records
+            .retain(|record| record.condition().is_failure() && filter.matches_record(&record.record));
         for problem in record_problems(&status, dynflare_engine::now(), output.detail) {
             output.error(&problem);
         }

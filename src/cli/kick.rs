@@ -35,12 +35,12 @@ pub(super) async fn run(folders: &StateDirs, output: &Output) -> Exit {
 }
 
 #[cfg(unix)]
-async fn send_kick(folder: &Path) -> Result<(), String> {
+pub(super) async fn send_kick(folder: &Path) -> Result<(), String> {
     use dynflare_daemon::status_server::control::{ControlRequest, ask};
     ask(folder, ControlRequest::Kick).await.map(|_| ()).map_err(|error| error.to_string())
 }
 
 #[cfg(not(unix))]
-async fn send_kick(_: &Path) -> Result<(), String> {
+pub(super) async fn send_kick(_: &Path) -> Result<(), String> {
     std::future::ready(Err("this system has no control socket".to_owned())).await
 }

@@ -140,8 +140,8 @@ impl Notifications {
 
 /// The first cause of failing records, or else the failure of the daemon. `None` if nothing fails.
 fn describe_failure(status: &DaemonStatus) -> Option<String> {
-    let cause = |record: &RecordStatus| record.cause.clone().unwrap_or_else(|| record.state.to_string());
-    let failing = status.records.iter().filter(|record| record.is_failing());
+    let cause = |record: &RecordStatus| record.problems().next().unwrap_or_default().0.to_owned();
+    let failing = status.records.iter().filter(|record| record.condition().is_failure());
     let causes = group(failing.map(|record| (cause(record), &record.record)));
 
     match causes.first() {

@@ -1,5 +1,6 @@
 //! `dynflare`, `dynflare update`, `dynflare plan`: one round.
 
+use crate::cli::kick::send_kick;
 use crate::cli::notifications::Notifications;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
@@ -8,6 +9,7 @@ use dynflare_command::progress;
 use dynflare_command::terminal::colour;
 use dynflare_config::round_setup::{self, RoundSetup};
 use dynflare_config::{ConfigNotice, RecordSettings, Settings};
+use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::saved_state::SavedState;
 use dynflare_daemon::discovery::{self, ServiceProblems};
 use dynflare_daemon::{self as daemon, SingleRunOutcome};
@@ -35,7 +37,7 @@ pub struct Args {
     /// Retry updates that were stopped, once you have fixed the cause at the provider
     #[arg(long)]
     pub retry_stopped: bool,
-    /// Update now, even if the address has changed too often or updates were stopped; the address services must still agree
+    /// Update now, even if the address has changed too often or updates were stopped, and send a lost record again; the address services must still agree
     #[arg(long)]
     pub force: bool,
 }
@@ -96,6 +98,7 @@ pub(super) async fn run(
     let mut round = setup.round(&settings, setup.records.clone(), state.clone(), command.mode());
     if arguments.force {
         round.skip_waiting_times();
+        round.is_forced = true;
     }
 
     let notifications = start_notifications(command, &settings, setup.network());
@@ -105,11 +108,18 @@ pub(super) async fn run(
 
     // Only an update saves its outcome and sends notifications.
     if let Some(notifications) = &notifications {
+        let has_news_for_daemon =
+            outcome.round.records.iter().any(|record| changes_verdict(record, &state.lock()));
         let SingleRunOutcome { events, status } = save(&mut outcome, &settings, &setup, &state, output);
         let status = DaemonStatus { problems: problems.failures, ..Arc::unwrap_or_clone(status) };
         notifications.notify(&events);
         notifications.round_ended(&status);
         outcome.recovered = events.into_iter().filter(is_recovery).collect();
+
+        if has_news_for_daemon && let Some(folder) = &settings.state_dir.value {
+            // Usually, no daemon is running.
+            send_kick(folder).await.ok();
+        }
     }
 
     print(outcome, command, &settings, output);
@@ -219,7 +229,9 @@ fn exit_code(command: RoundCommand, records: &[RecordEvent], platform_failures: 
     };
 
     let is_incomplete = !platform_failures.is_empty() && matches!(exit, Exit::Success | Exit::Pending);
-    if is_incomplete { Exit::TemporaryFailure } else { exit }
+    let is_wrong_in_dns =
+        exit == Exit::Success && records.iter().any(|record| record.dns_difference().is_some());
+    if is_incomplete || is_wrong_in_dns { Exit::TemporaryFailure } else { exit }
 }
 
 /// Evaluates an update, and writes the history and the state. Adds a note for each file that cannot be written.
@@ -252,6 +264,15 @@ fn save(
         outcome.notes.push(note(warning));
     }
     evaluation
+}
+
+/// Whether an outcome ends a saved problem, or is the first to show a difference in DNS. A daemon would otherwise
+/// report the opposite until its next check.
+fn changes_verdict(record: &RecordEvent, saved: &SavedState) -> bool {
+    let key = record.account_rrset_key();
+    let was_wrong = saved.dns_finding(&key).and_then(DnsFinding::difference).is_some();
+    let was_failing = saved.troubles.of(&key).is_some();
+    is_up_to_date(record) && (was_failing || was_wrong != record.dns_difference().is_some())
 }
 
 fn is_up_to_date(record: &RecordEvent) -> bool {

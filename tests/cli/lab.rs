@@ -85,8 +85,10 @@ impl Lab {
     /// The same configuration with another base URL for Cloudflare.
     pub(crate) fn config_at(&self, more: &str, api: &str) -> String {
         let pool: Vec<String> = OPERATED.iter().map(|id| format!("{id:?}")).collect();
+        // Without a closed network, the real name servers of example.org would contradict the fake Cloudflare.
+        let confirm = if more.contains("confirm =") { "" } else { "confirm = false" };
         let mut text = format!(
-            "version = 1\n{more}\npool = [{}]\nallow = [\"203.0.113.0/24\", \"198.51.100.0/24\", \"2001:db8::/32\"]\n\n\
+            "version = 1\n{more}\npool = [{}]\nallow = [\"203.0.113.0/24\", \"198.51.100.0/24\", \"2001:db8::/32\"]\n{confirm}\n\
              [providers.cloudflare]\nbase_url = \"{}/client/v4\"\n",
             pool.join(", "),
             api

@@ -92,7 +92,7 @@ pub(crate) fn delegation(message: &[u8]) -> Vec<u8> {
     octets
 }
 
-fn wire_name(text: &str) -> Vec<u8> {
+pub(crate) fn wire_name(text: &str) -> Vec<u8> {
     let labels = text
         .split('.')
         .map(|label| [&[u8::try_from(label.len()).expect("short")], label.as_bytes()].concat());
@@ -146,7 +146,9 @@ impl Place {
         let play = move |message: &[u8], _| {
             let names = names.lock().expect("the mutex is not poisoned");
             let records = match asked(message) {
-                (zone, 2) if zone == ZONE => names.iter().map(|(name, _)| (2, wire_name(name))).collect(),
+                (zone, 2) if zone == ZONE => {
+                    names.iter().map(|(name, _)| (2, wire_name(&name.to_uppercase()))).collect()
+                }
                 (host, 1) => {
                     let of = names.iter().filter(|(name, _)| *name == host);
                     of.map(|(_, address)| (1, address.octets().to_vec())).collect()
@@ -302,7 +304,7 @@ async fn ignores_answers_from_a_resolver_cache() {
     let confirmation = place.confirming().await.confirm(question(&[NEW], &[]), |_| {}).await;
     assert_eq!(
         confirmation_text(&confirmation),
-        "confirmed by 1 of 2 name servers: ns2.example.net (127.0.53.3) is not authoritative for the zone"
+        "confirmed by 1 of 2 name servers: ns2.example.net (127.0.53.3) cannot be checked, because the local network answers"
     );
 }
 
@@ -350,7 +352,7 @@ async fn ignores_forged_responses_with_another_id_or_letter_case() {
     let mut place = Place::anywhere().await;
     place.play(move |message, tcp| if tcp { Vec::new() } else { forged(message) }).await;
     let confirmation = place.confirming().await.confirm(question(&[NEW], &[]), |_| {}).await;
-    assert_eq!((confirmation.servers, confirmation.right), (1, 0), "{confirmation:?}");
+    assert_eq!(confirmation.state, ConfirmationState::NotPossible, "{confirmation:?}");
     // Forged responses before the real one change nothing.
     let mut place = Place::anywhere().await;
     place.play(move |message, _| [forged(message), vec![answer(message, &[a(OLD)])]].concat()).await;
@@ -432,33 +434,6 @@ async fn accepts_values_of_other_clients_but_no_old_ones() {
     assert_eq!(confirming.confirm(gone, |_| {}).await.state, ConfirmationState::Partly);
     let nothing = question(&[], &[]);
     assert_eq!(confirming.confirm(nothing, |_| {}).await.state, ConfirmationState::Partly);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_lookup_returns_the_expected_values_if_any_server_has_them() {
-    let cached = |message: &[u8], _: bool| {
-        let mut octets = answer(message, &[a("203.0.113.99")]);
-        octets[2] &= !0x04;
-        vec![octets]
-    };
-    let mut place = Place::anywhere().await;
-    place.play(cached).await;
-    // The answer of a name with an alias.
-    place.play(|message, _| vec![answer(message, &[(5, wire_name("www.example.net"))])]).await;
-    place.play(|_, _| Vec::new()).await;
-    let mut seen = Vec::new();
-    for next in ["nothing", OLD, NEW] {
-        if next != "nothing" {
-            place.play(move |message, _| vec![answer(message, &[a(next)])]).await;
-        }
-        let deadline = Instant::now() + Duration::from_secs(1);
-        let ConfirmationRequest { key, values, .. } = question(&[NEW], &[]);
-        let found = place.confirming().await.look_up(&key, &values, deadline).await;
-        assert!(Instant::now() <= deadline + Duration::from_millis(10));
-        seen.push(found.map(|rrset| (rrset.values, rrset.ttl)));
-    }
-    let of = |value: &str| Some((vec![value.to_owned()], Some(60)));
-    assert_eq!(seen, [None, of(OLD), of(NEW)]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -43,7 +43,7 @@ fn names_a_wrong_record_an_old_answer_of_the_resolver_and_the_proxy() {
     result
         .reports(1, ["`record` is broken", WORKS])
         .shows("11.22.33.1 for home.example.org instead of 11.22.33.44");
-    result.hints("run `dynflare update`");
+    result.hints("run `dynflare update --force`");
 
     site.publish("home", &[WAN, HOME6]);
     let result = site.doctor("home", "home.example.org:8000");

@@ -306,7 +306,8 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         now: NOW,
         mode: RoundMode::Apply,
         interrupt: Interrupt::default(),
-        name_servers: None,
+        dns: None,
+        is_forced: false,
         regular_check: None,
     }
 }

@@ -5,7 +5,7 @@ use dynflare::confirm::Confirmer;
 use dynflare::daemon::{LateResultSender, run_with_late_results};
 use dynflare::report::event::RecordOutcome;
 use dynflare::round::{
-    AddressInput, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, Uplink,
+    AddressInput, DetectionSetup, DnsAccess, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode, Uplink,
 };
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::desired::{DesiredRrSet, OwnerMark, RecordTemplate};
@@ -322,6 +322,7 @@ pub(crate) struct Play {
     pub(crate) by_uplink: Option<RecordType>,
     /// Asks the name servers of the records.
     pub(crate) name_servers: Option<Confirmer>,
+    pub(crate) is_forced: bool,
     pub(crate) review: ReviewSetup,
 }
 
@@ -344,6 +345,7 @@ impl Play {
             settled: Vec::new(),
             by_uplink: None,
             name_servers: None,
+            is_forced: false,
             review: ReviewSetup::default(),
         }
     }
@@ -434,7 +436,10 @@ impl Play {
             now: self.now,
             mode: self.mode,
             interrupt: self.interrupt,
-            name_servers: self.name_servers,
+            dns: self
+                .name_servers
+                .map(|servers| DnsAccess { name_servers: Arc::new(servers), views: BTreeMap::new() }),
+            is_forced: self.is_forced,
             regular_check: None,
         };
         let outcome = match self.late {

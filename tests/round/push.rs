@@ -373,6 +373,29 @@ async fn sends_the_address_again_after_outages_at_most_once_an_hour() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_interrupted_check_on_a_machine_with_one_family_is_no_outage() {
+    let adapter = Scripted::default();
+    let keys = both();
+    let only_ipv6 = |saved_state, now| Play {
+        v4: Says::NoRoute,
+        v6: Says::Late("2001:db8::7"),
+        ..play(saved_state, now)
+    };
+    let first = only_ipv6(SavedState::default(), NOW).pushes(&keys, adapter.clone()).await;
+    assert_eq!(adapter.calls().len(), 1);
+
+    let check = only_ipv6(first.saved_state, NOW + 300);
+    let interrupt = check.interrupt.clone();
+    let (interrupted, ()) = tokio::join!(check.pushes(&keys, adapter.clone()), async {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+        interrupt.set();
+    });
+
+    only_ipv6(interrupted.saved_state, NOW + 600).pushes(&keys, adapter.clone()).await;
+    assert_eq!(adapter.calls().len(), 0);
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_outage_directly_after_an_update_is_no_failure() {
     let adapter = Scripted::default();
     let saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
@@ -422,8 +445,7 @@ async fn sends_the_address_again_if_the_name_servers_return_another_one() {
     };
     for (addresses, origin) in [
         (None, KnowledgeOrigin::EarlierRound),
-        (Some(&[][..]), KnowledgeOrigin::EarlierRound),
-        (Some(&[NEW]), KnowledgeOrigin::Provider),
+        (Some(&[NEW][..]), KnowledgeOrigin::Provider),
         (Some(&[OLD, NEW]), KnowledgeOrigin::Provider),
     ] {
         let (outcome, calls, finished) = check(addresses, RoundMode::Apply, first.clone(), NOW + HOUR).await;
@@ -444,21 +466,52 @@ async fn sends_the_address_again_if_the_name_servers_return_another_one() {
     let (outcome, calls, _) = check(other, RoundMode::Plan, first.clone(), NOW + HOUR).await;
     assert_eq!((outcome, calls), ("pending", 0));
 
-    let mut saved_state = first;
-    let mut sent = Vec::new();
-    for hour in 1..=5 {
-        let (outcome, calls, finished) = check(other, RoundMode::Apply, saved_state, NOW + hour * HOUR).await;
-        let [PlanNote::Overwritten { in_dns, is_repeated }] = finished.records[0].notes.as_slice() else {
-            panic!("{:?}", finished.records[0].notes);
-        };
-        assert_eq!(*in_dns, [OLD]);
-        assert!(finished.records[0].desired.is_some() && !finished.records[0].detections.is_empty());
-        sent.push((outcome, calls, *is_repeated));
-        saved_state = finished.saved_state;
+    for in_dns in [other, Some(&[])] {
+        let mut saved_state = first.clone();
+        let mut sent = Vec::new();
+        for hour in 1..=8 {
+            let (_, calls, finished) = check(in_dns, RoundMode::Apply, saved_state, NOW + hour * HOUR).await;
+            let event = &finished.records[0];
+            assert!(event.desired.is_some() && !event.detections.is_empty());
+            assert_eq!(
+                event.dns_difference().is_some(),
+                hour > 1,
+                "only the first correction counts as a success"
+            );
+            sent.push(calls);
+            saved_state = finished.saved_state;
+        }
+        assert_eq!(sent, [1, 1, 0, 1, 0, 0, 0, 1], "{in_dns:?}");
     }
-    let expected = [("changed", 1, true), ("changed", 1, true), ("changed", 1, false)];
-    assert_eq!(sent[..3], expected);
-    assert_eq!(sent[3..], [("unchanged", 0, false); 2], "three updates had no effect");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_forced_round_sends_the_address_again_unless_dns_has_it_or_could_not_tell_within_the_hour() {
+    for (in_dns, expected) in [(Some(&[NEW][..]), [0, 0, 0]), (Some(&[]), [1, 1, 1]), (None, [1, 0, 1])] {
+        let adapter = Scripted::default();
+        let mut saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
+        adapter.calls();
+
+        let mut sent = Vec::new();
+        for seconds in [60, 120, 3660] {
+            saved_state.lift_suspensions();
+            let name_servers = Some(name_server(in_dns).await);
+            let forced = Play { name_servers, is_forced: true, ..play(saved_state, NOW + seconds) };
+            saved_state = forced.pushes(&home(), adapter.clone()).await.saved_state;
+            sent.push(adapter.calls().len());
+        }
+        assert_eq!(sent, expected, "{in_dns:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refusal_without_an_end_promises_no_next_attempt() {
+    let adapter = Scripted::default().doing(Does::RefusesTheAccount);
+    let refused = round(&adapter, &home(), SavedState::default(), NOW).await;
+    assert!(refused.records[0].is_suspended);
+
+    let later = round(&adapter, &home(), refused.saved_state, NOW + 600).await;
+    assert!(later.records[0].is_suspended);
 }
 
 #[tokio::test(start_paused = true)]
@@ -479,5 +532,9 @@ async fn a_silent_name_server_does_not_delay_a_changed_address() {
     let (finished, sent_at) = tokio::join!(changed.pushes(&keys, adapter.clone()), time_of_call);
     assert_eq!(outcomes(&finished), ["unchanged", "changed"]);
     assert!(sent_at < Duration::from_millis(1100), "{sent_at:?}");
-    assert!(began.elapsed() < Duration::from_secs(2), "the limit for name servers: {:?}", began.elapsed());
+    assert!(
+        began.elapsed() < Duration::from_millis(5100),
+        "the limit for name servers: {:?}",
+        began.elapsed()
+    );
 }

@@ -89,6 +89,9 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         service: None,
         had_unclear_write: false,
         is_superseded: false,
+        is_suspended: false,
+        is_name_proxied: None,
+        dns: None,
         next_try: None,
     }
 }

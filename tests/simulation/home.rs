@@ -257,9 +257,8 @@ impl Home {
         // Built-in services would not be asked on a machine without an IPv6 route.
         round.detection.sources =
             ["one", "two", "three"].map(|id| Source::new(id.to_owned(), self.clone())).into();
-        round.name_servers = None;
-        if let Some(check) = &mut round.regular_check {
-            check.name_servers = Arc::new(self.clone());
+        if let Some(dns) = &mut round.dns {
+            dns.name_servers = Arc::new(self.clone());
         }
         round.detection.seed = self.lock().minute;
         (round.accounts, round.now) = (Arc::new(provider::adapters(&self)), now());

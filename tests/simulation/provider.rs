@@ -2,7 +2,8 @@
 
 use super::home::Home;
 use async_trait::async_trait;
-use dynflare::round::NameServers;
+use dynflare::confirm::{DnsQuestion, NameServers};
+use dynflare_core::dns_finding::DnsAnswers;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{RecordChange, RrSetReplacement};
@@ -124,13 +125,14 @@ impl RrSetAdapter for Home {
     }
 }
 
+#[async_trait]
 impl NameServers for Home {
-    fn answers<'a>(
-        &'a self,
-        _: Option<&'a DomainName>,
-        key: &'a RrSetKey,
-        _: Instant,
-    ) -> BoxFuture<'a, Vec<RrSet>> {
+    async fn find_delegation(&self, _: &DomainName, _: &RrSetKey, _: Instant) -> Option<DomainName> {
+        None
+    }
+
+    async fn look_up(&self, question: DnsQuestion<'_>) -> DnsAnswers {
+        let key = question.key;
         let home = self.lock();
         let StoredRecord { address, option } = home.referee.in_dns(key);
         let answer = |address: &str| {
@@ -138,10 +140,10 @@ impl NameServers for Home {
             RrSet { key: key.clone(), ttl: Some(ttl(option)), values: values.into_iter().collect() }
         };
 
-        let is_proxied = option && has_proxy(key) && !address.is_empty();
+        let is_proxied = home.referee.is_proxied(&key.name);
         let current = answer(if is_proxied { "192.0.2.80" } else { &address });
         let second = if home.has_lagging_server() { answer("192.0.2.98") } else { current.clone() };
-        Box::pin(ready(vec![current, second]))
+        Ok(vec![current, second])
     }
 }
 

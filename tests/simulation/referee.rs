@@ -4,8 +4,9 @@
 use super::home::{EVENTS, HomeEvent, VPN_ADDRESS, now};
 use super::provider::{ACCOUNTS, StoredRecord, has_proxy, option_of};
 use dynflare::report::history_event::{HistoryEvent, HistoryEventDetails};
-use dynflare::report::status::{DaemonStatus, RecordCondition};
+use dynflare::report::status::DaemonStatus;
 use dynflare::round::ManagedRecord;
+use dynflare_core::name::DomainName;
 use dynflare_core::random::Random;
 use dynflare_core::record::{RecordType, RrSetKey};
 use std::collections::{BTreeMap, BTreeSet};
@@ -143,6 +144,13 @@ impl Referee {
         Some(facts.in_dns.clone()).filter(|record| !record.address.is_empty())
     }
 
+    /// Whether the proxy answers for a name. One proxied record is enough.
+    pub(super) fn is_proxied(&self, name: &DomainName) -> bool {
+        self.records.iter().any(|(key, facts)| {
+            key.name == *name && has_proxy(key) && facts.in_dns.option && !facts.in_dns.address.is_empty()
+        })
+    }
+
     pub(super) fn in_dns(&self, key: &RrSetKey) -> StoredRecord {
         self.records[key].in_dns.clone()
     }
@@ -247,6 +255,8 @@ impl Referee {
     /// Judges whether checks take place in time, and whether the status shows what they have seen.
     pub(super) fn judge_minute(&mut self, situation: &Situation, status: &DaemonStatus) {
         self.two_lines.0 += u64::from(situation.second_line.is_some());
+        let is_name_proxied = self.records.iter().any(|(key, facts)| has_proxy(key) && facts.seen.option);
+        let is_proxy_answering = self.records.keys().any(|key| self.is_proxied(&key.name));
         for (key, facts) in &mut self.records {
             let address = situation.possible_address(key).filter(|_| !facts.may_wait_in(situation, key));
             let has_new_option = facts.configured != situation.option(key);
@@ -254,15 +264,15 @@ impl Referee {
                 address.is_some() && (!situation.accepts(key, &facts.in_dns.address) || has_new_option);
             facts.overdue = if is_due { facts.overdue + 1 } else { 0 };
             let is_hidden = has_proxy(key)
-                && facts.seen.option
+                && is_name_proxied
                 && facts.seen != facts.in_dns
-                && !facts.in_dns.address.is_empty();
+                && (is_proxy_answering || !facts.in_dns.address.is_empty());
             let limit = CHECK_MINUTES + if is_hidden { AUDIT_MINUTES } else { 0 };
             assert!(facts.overdue <= limit, "{key} is not updated at {}: {situation:?} {facts:#?}", now());
         }
         for (account, condition) in ACCOUNTS.into_iter().zip(status.name_conditions()) {
             let of_name = || self.records.iter().filter(|(key, _)| key.name.as_str().starts_with(account));
-            let is_acceptable = if condition == RecordCondition::UpToDate {
+            let is_acceptable = if condition.is_accepted() {
                 of_name().all(|(_, facts)| facts.is_up_to_date != Some(false))
             } else {
                 of_name().any(|(_, facts)| facts.is_up_to_date != Some(true))

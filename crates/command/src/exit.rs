@@ -37,7 +37,10 @@ pub const MEANINGS: &[(Exit, &str)] = &[
     ),
     (Exit::Pending, "`plan`: there are pending changes"),
     (Exit::Warnings, "`doctor`: there are warnings, but no errors"),
-    (Exit::TemporaryFailure, "all failures are temporary: try again later"),
+    (
+        Exit::TemporaryFailure,
+        "all failures are temporary, or a record is wrong in DNS although its provider has accepted it: try again later",
+    ),
 ];
 
 impl Exit {

@@ -180,6 +180,10 @@ impl SandboxPolicy {
             for path in std::iter::once(directory.clone()).chain(linked_files(directory)) {
                 policy.allow(access, &path, "state");
             }
+            if usage == SandboxUse::Update {
+                // To ask a daemon for a check.
+                policy.allow(PathAccess::Connect, directory, "state");
+            }
         }
 
         policy.obstacle = if !settings.general.sandbox.value {

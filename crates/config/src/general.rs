@@ -181,8 +181,7 @@ declare_settings! {
         parse: LocatedValue::boolean,
         default: "true",
         description: "whether to ask the zone's name servers for the records: after a change until all of them return \
-            the new value (daemon only), in each regular check of the daemon, and in a single run if the provider does \
-            not return its records",
+            the new value (daemon only), and in each check that changes nothing",
     }
     confirm_deadline: Duration {
         parse: |value| value.duration(SECOND..=HOUR),

@@ -11,8 +11,8 @@ use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::round::{
-    AddressInput, DetectionHistory, DetectionSetup, Interrupt, ManagedRecord, ReviewSetup, Round, RoundMode,
-    Uplink,
+    AddressInput, DetectionHistory, DetectionSetup, DnsAccess, DnsView, Interrupt, ManagedRecord,
+    ReviewSetup, Round, RoundMode, Uplink,
 };
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::{self, LoadedState, StateFile};
@@ -184,9 +184,12 @@ impl RoundSetup {
         }
     }
 
-    /// Whether the provider of a record returns its records, and so has confirmed the zone.
-    pub fn lists_records(&self, record: &ManagedRecord) -> bool {
-        !matches!(self.accounts.get(&record.adapter_key()), Some(Adapter::Push(_)))
+    /// Whether DNS can show the name of a record. Some names only select a group of hosts at the provider.
+    pub fn is_in_dns(&self, record: &ManagedRecord) -> bool {
+        match self.accounts.get(&record.adapter_key()) {
+            Some(Adapter::Push(push)) => push.is_in_dns(&record.template.key().name),
+            Some(Adapter::Records(_) | Adapter::RrSets(_)) | None => true,
+        }
     }
 
     /// The network of the rounds.
@@ -208,9 +211,14 @@ impl RoundSetup {
         mode: RoundMode,
     ) -> Round {
         let detection = detection_setup(settings, &self.network, &state.lock());
-        let confirms_changes = settings.general.confirm.value;
-        let name_servers =
-            confirms_changes.then(|| Confirmer::new(self.network.clone(), ConfirmationSettings::default()));
+        let dns = settings.general.confirm.value.then(|| DnsAccess {
+            name_servers: Arc::new(Confirmer::new(self.network.clone(), ConfirmationSettings::default())),
+            views: settings
+                .accounts
+                .iter()
+                .map(|(name, account)| (name.clone(), dns_view(account)))
+                .collect(),
+        });
 
         Round {
             accounts: Arc::clone(&self.accounts),
@@ -222,9 +230,19 @@ impl RoundSetup {
             now: now(),
             mode,
             interrupt: Interrupt::default(),
-            name_servers,
+            dns,
+            is_forced: false,
             regular_check: None,
         }
+    }
+}
+
+/// Where the records of an account appear in DNS.
+fn dns_view(account: &AccountSettings) -> DnsView {
+    match account {
+        AccountSettings::Fields(account) if !account.provider.has_public_zones() => DnsView::Hidden,
+        AccountSettings::Rfc2136(_) => DnsView::OwnServer,
+        _ => DnsView::Public,
     }
 }
 

@@ -12,8 +12,8 @@
 //!   the mark. Without proof, the record is kept, and a note says so.
 //! * If a replacement was interrupted after it had created the new value, it is completed: the old value is deleted.
 //! * Write-only providers do not return records. There, Dynflare deletes only the address that it sent last. It sends an
-//!   unchanged address again after an outage, or if the name servers return another one, but at most once an hour. After
-//!   three updates without effect, it waits until the address changes.
+//!   unchanged address again after an outage, or if the name servers return another one or none, but at most once an hour.
+//!   After each update without effect, it waits twice as long, up to a day.
 
 use crate::desired::DesiredRrSet;
 use crate::plan::{
@@ -23,7 +23,7 @@ use crate::plan::{
 use crate::record::{AccountRrSetKey, Record, RrSet};
 use crate::record_policy::{CleanupPolicy, RecordPolicy};
 use crate::safety::{self, SafetyLimits, SafetyRefusal};
-use crate::saved_state::{MAX_REPEATS, PushCertainty, SavedState};
+use crate::saved_state::{PushCertainty, SavedState};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -42,7 +42,8 @@ pub use takeover::{ExistingAddress, refuse_shared_name};
 pub use takeover::{covering_keys, find_foreign_wildcard, may_change_for_service};
 
 /// How long name servers may need to publish an update, in seconds, in addition to the TTL.
-const PUBLICATION_TIME: u64 = 5 * 60;
+#[doc(hidden)]
+pub const PUBLICATION_TIME: u64 = 5 * 60;
 
 /// Whether name servers must return the values of an update that was accepted at `written`.
 pub fn is_published(written: Option<u64>, ttl: u32, now: u64) -> bool {
@@ -155,11 +156,9 @@ impl DecisionInput<'_> {
         RefreshState::of(self.policy.refresh_after, self.state.last_written(self.key), self.now)
     }
 
-    /// Whether the name servers return other values although they must have published the last push. An empty answer
-    /// proves nothing: the name may be an alias, or only exist at the provider.
+    /// Whether the name servers return other values or none, although they must have published the last push.
     fn is_overwritten(&self, in_dns: &RrSet) -> bool {
         is_published(self.state.last_written(self.key), in_dns.ttl.unwrap_or_default(), self.now)
-            && !in_dns.values.is_empty()
             && !in_dns.contains_all(&self.desired.values)
     }
 
@@ -255,10 +254,7 @@ fn plan_for_push(
 
     let mut notes = Vec::new();
     if let Some(in_dns) = overwritten_by {
-        let is_corrected_now = step.as_ref().is_some_and(|step| step.reason.is_correction());
-        let corrections = input.state.push_repeats(input.key).without_effect + u32::from(is_corrected_now);
-        let is_repeated = corrections < MAX_REPEATS;
-        notes.push(PlanNote::Overwritten { in_dns: in_dns.values.clone(), is_repeated });
+        notes.push(PlanNote::Overwritten { in_dns: in_dns.values.clone(), is_repeated: true });
     }
 
     let Some(step) = step else {

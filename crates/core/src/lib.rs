@@ -66,6 +66,8 @@ pub mod decision;
 pub mod desired;
 #[doc(hidden)]
 pub mod detour;
+#[doc(hidden)]
+pub mod dns_finding;
 pub mod encoding;
 pub mod fault;
 pub mod incident;

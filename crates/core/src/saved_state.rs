@@ -7,6 +7,7 @@
 
 use crate::breaker::SourceBreakers;
 use crate::detour::RouteHistory;
+use crate::dns_finding::DnsFinding;
 use crate::incident::Incidents;
 use crate::known_zones::KnownZones;
 use crate::name::DomainName;
@@ -139,6 +140,8 @@ pub struct SavedState {
     details: BTreeMap<AccountRrSetKey, RecordDetails>,
     #[cfg_attr(feature = "serde", serde(with = "rows", default, skip_serializing_if = "is_default"))]
     unmanaged: BTreeMap<AccountRrSetKey, UnmanagedValues>,
+    #[cfg_attr(feature = "serde", serde(with = "rows", default, skip_serializing_if = "is_default"))]
+    dns: BTreeMap<AccountRrSetKey, DnsFinding>,
 }
 
 impl SavedState {
@@ -366,8 +369,8 @@ impl SavedState {
         &mut self.routes
     }
 
-    /// Allows updates that wait for the user: those that a provider has refused, and those that were repeated without an
-    /// effect.
+    /// Allows updates that wait for the user: those that a provider has refused. Updates that had no effect may be repeated
+    /// at once.
     pub fn lift_suspensions(&mut self) {
         self.stops.lift_lasting();
         self.places.values_mut().for_each(|entry| entry.repeats.lift_limits());
@@ -401,6 +404,7 @@ impl SavedState {
             has_values || entry.changes.iter().any(is_recent) || is_used(&key.key.name)
         });
         self.details.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
+        self.dns.retain(|key, _| self.places.contains_key(key));
         self.unmanaged.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
     }
 
@@ -429,6 +433,7 @@ impl SavedState {
             && self.notices == other.notices
             && self.services == other.services
             && self.details == other.details
+            && self.dns == other.dns
             && self.unmanaged == other.unmanaged
             && self.troubles.has_same_notifications(&other.troubles)
     }

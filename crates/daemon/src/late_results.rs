@@ -25,8 +25,12 @@ pub async fn run_with_late_results(round: Round, sender: LateResultSender) -> Ro
     let state = round.state.clone();
     let (outcome, mut results) = round.start().await;
     let mut records = BTreeMap::new();
-    if timeout(GRACE, results.read_to_end(&mut records)).await.is_err() {
-        tokio::spawn(send_late_results(results, state, sender));
+    while timeout(GRACE, results.read_to_end(&mut records)).await.is_err() {
+        // Slow name servers do not make a provider slow, and a new round interrupts the wait for them.
+        if !results.is_asking_dns() {
+            tokio::spawn(send_late_results(results, state, sender));
+            break;
+        }
     }
     RoundOutcome { records: records.into_values().collect(), ..outcome }
 }

@@ -3,16 +3,22 @@
 //! A check does not always learn everything: the provider may fail, or need not be asked. What is not learned stays as
 //! it was, so that a warning neither disappears too early nor is reported again.
 
+mod dns;
+#[cfg(test)]
+mod tests;
+
 use super::translate;
 use dynflare_config::RecordSettings;
+use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::desired::DesiredRrSet;
+use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning, SavedState};
 use dynflare_core::scheduler::AttemptOutcome;
 use dynflare_core::service_names::ServiceNeed;
-use dynflare_engine::round::{DnsSighting, ManagedRecord};
+use dynflare_engine::round::ManagedRecord;
 use dynflare_report::cause::explain;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
@@ -38,6 +44,7 @@ impl SavedWrite {
 
 /// The status of one record.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about the last attempts")]
 pub(super) struct RecordTracker {
     pub(super) status: RecordStatus,
     pub(super) details: RecordDetails,
@@ -50,7 +57,13 @@ pub(super) struct RecordTracker {
     /// Whether the provider has accepted the credentials, and has not refused them since.
     is_accepted: bool,
     /// Whether the provider has refused them for certain.
-    pub(super) is_denied: bool,
+    is_denied: bool,
+    /// Whether its last refusal also applies to the next checks.
+    pub(super) is_suspended: bool,
+    /// Since when the record lacks values that it should have, because their update fails.
+    outdated_since: Option<u64>,
+    /// What DNS has shown since the last change.
+    dns: Option<DnsFinding>,
     /// Whether the last attempt has failed for a reason that does not end by itself.
     pub(super) needs_user: bool,
     /// The problem that was logged last, so that it is not logged after each attempt: the outcome and its
@@ -138,6 +151,7 @@ impl RecordTracker {
     pub(super) fn note_outcome(&mut self, event: &RecordEvent, now: u64, cleaner: &Cleaner) -> bool {
         let status = &mut self.status;
         status.state = RecordState::from(&event.outcome);
+        status.unanswered = None;
         if let Some(zone) = &event.zone {
             status.zone = Some(zone.to_string());
         }
@@ -176,6 +190,7 @@ impl RecordTracker {
             None => (None, None),
         };
         self.needs_user = event.outcome.severity() == OutcomeSeverity::Failed;
+        self.is_suspended = event.is_suspended;
         let class = event.outcome.fault().map(|fault| fault.class);
         let failure = status.cause.as_ref().map(|_| (event.outcome.as_str(), class));
         let is_new = failure.is_none() || self.reported != failure;
@@ -201,6 +216,12 @@ impl RecordTracker {
             KnowledgeOrigin::Provider if event.desired.is_some() => Some(now),
             KnowledgeOrigin::Provider | KnowledgeOrigin::EarlierRound => self.status.read.or(self.saved.at),
         };
+
+        if lacks_values(event, state) {
+            self.outdated_since.get_or_insert(now);
+        } else if !self.status.condition().is_failure() {
+            self.outdated_since = None;
+        }
 
         let correction = correction_warning(state.changes(&record_key), now);
         let details = state.details_mut(&record_key);
@@ -234,17 +255,14 @@ impl RecordTracker {
     }
 
     /// The status with its details, and with what the name servers have returned.
-    pub(super) fn complete_status(&self, sighting: Option<&DnsSighting>) -> RecordStatus {
-        let mut status = self.status.clone().with_details(&self.details);
-        if let Some(DnsSighting { confirmed, other_values, .. }) = sighting {
-            status.read = status.read.max(*confirmed);
-            status.in_dns.clone_from(other_values);
+    pub(super) fn complete_status(&self) -> RecordStatus {
+        self.status.clone().with_details(&self.details).with_dns(self.dns.as_ref())
+    }
 
-            // The name servers have caught up after the confirmation had given up.
-            let have_caught_up = other_values.is_none() && confirmed.is_some();
-            status.confirmation.take_if(|confirmation| have_caught_up && confirmation.has_failed());
-        }
-        status
+    /// When a failure of this record makes the daemon unhealthy, if that is sooner than for any failed check.
+    pub(super) fn healthy_until(&self) -> Option<u64> {
+        // Waiting does not help against refused credentials.
+        if self.is_denied { Some(0) } else { Some(self.outdated_since? + PUBLICATION_TIME) }
     }
 
     /// The event for the start of an incident. `details` receives its cause.
@@ -262,7 +280,7 @@ impl RecordTracker {
 
     /// The event for the end of an incident.
     pub(super) fn recovery_event(&self, at: u64, since: u64) -> HistoryEvent {
-        let details = match self.details.warnings.iter().find(|warning| warning.differs) {
+        let details = match self.complete_status().warnings.iter().find(|warning| warning.differs) {
             None => HistoryEventDetails::Recovered { since },
             Some(warning) => HistoryEventDetails::Warning {
                 cause: format!("updates work again, but {}", warning.cause),
@@ -271,6 +289,19 @@ impl RecordTracker {
         };
         HistoryEvent::new(at, self.status.record.clone(), details)
     }
+}
+
+/// Whether an update has failed that visitors need, and not only a read.
+fn lacks_values(event: &RecordEvent, state: &SavedState) -> bool {
+    let has_failed =
+        matches!(event.outcome.severity(), OutcomeSeverity::Failed | OutcomeSeverity::FailedTemporarily);
+    let current = match &event.existing {
+        Some(existing) => Some(existing.values.as_slice()),
+        None => state.published(&event.account_rrset_key()),
+    };
+
+    let (true, Some(desired), Some(current)) = (has_failed, &event.desired, current) else { return false };
+    !desired.values.is_empty() && !current.iter().any(|value| desired.contains_value(value))
 }
 
 /// Replaces the warnings about which the check has learned something. Returns the new ones.
@@ -294,21 +325,4 @@ fn note_warnings(
     }
     details.warnings = current;
     new
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use dynflare_report::status::{Confirmation, ConfirmationState};
-
-    #[test]
-    fn a_failed_confirmation_ends_when_the_name_servers_have_the_values() {
-        let (mut tracker, mut sighting) = (RecordTracker::default(), DnsSighting::default());
-        tracker.status.confirmation =
-            Some(Confirmation { state: ConfirmationState::Partly, ..Confirmation::default() });
-        assert!(tracker.complete_status(Some(&sighting)).confirmation.is_some());
-
-        sighting.confirmed = Some(100);
-        assert_eq!(tracker.complete_status(Some(&sighting)).confirmation, None);
-    }
 }

@@ -9,6 +9,7 @@ use dynflare_config::calendar::Schedule;
 use dynflare_config::round_setup::RoundSetup;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::incident::Incidents;
+use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
@@ -34,7 +35,7 @@ pub(super) struct RecordNews {
     pub(super) is_new: bool,
     /// The changes that are not in the history yet.
     pub(super) changes: Vec<HistoryEvent>,
-    /// The warnings that were not reported yet.
+    /// The warnings that were not reported yet, and the start or the end of a difference in DNS.
     pub(super) warnings: Vec<HistoryEvent>,
 }
 
@@ -138,7 +139,8 @@ impl Recorder {
 
         let is_new = self.records[index].note_outcome(event, now, cleaner);
         let changes = history::unreported_changes(event, state, now, cleaner);
-        let warnings = self.records[index].note_details(event, state, now, cleaner);
+        let mut warnings = self.records[index].note_details(event, state, now, cleaner);
+        warnings.extend(self.records[index].note_dns(event, state, now, cleaner));
         RecordNews { is_new, changes, warnings }
     }
 
@@ -229,29 +231,31 @@ impl Recorder {
         }
     }
 
+    /// When a failing record is tried again. The checks of a suspended one send nothing, so they are no attempts.
+    pub(super) fn next_try(&self, index: usize) -> Option<MonotonicTime> {
+        if self.records.get(index)?.is_suspended { None } else { self.scheduler.next_try(index) }
+    }
+
     /// Creates the status report.
     pub(super) fn status(&self, now: CurrentTime) -> Arc<DaemonStatus> {
         let scheduler = &self.scheduler;
         let to_wall_clock = |moment| DaemonClock::wall_of(now, moment);
-        let sightings = self.sightings.lock();
-        let sighting = |index: usize| sightings.get(&scheduler.settings().records.get(index)?.place);
         let record = |(index, record): (usize, &RecordTracker)| RecordStatus {
             failures: scheduler.failures(index),
-            next_try: scheduler.next_try(index).map(to_wall_clock),
+            next_try: self.next_try(index).map(to_wall_clock),
             unanswered: record.status.unanswered.filter(|_| scheduler.is_awaiting_answer(index)),
-            ..record.complete_status(sighting(index))
+            ..record.complete_status()
         };
         let next = scheduler.next_round();
         Arc::new(DaemonStatus {
             at: now.wall,
             in_round: scheduler.current_round_cause().is_some(),
             fine: scheduler.last_healthy(),
-            // Waiting does not help against refused credentials.
-            healthy_until: if self.records.iter().any(|record| record.is_denied) {
-                0
-            } else {
-                scheduler.healthy_until()
-            },
+            healthy_until: self
+                .records
+                .iter()
+                .filter_map(RecordTracker::healthy_until)
+                .fold(scheduler.healthy_until(), u64::min),
             next: next.map(|(at, cause)| NextRound { at: to_wall_clock(at), cause: cause.as_str().into() }),
             addresses: self.addresses.values().cloned().collect(),
             records: self.records.iter().enumerate().map(record).chain(self.paused.clone()).collect(),

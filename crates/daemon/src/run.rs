@@ -30,7 +30,7 @@ use dynflare_core::scheduler::{
 };
 use dynflare_engine::config_lock::ConfigGuard;
 use dynflare_engine::confirm::Confirmer;
-use dynflare_engine::round::{Interrupt, ManagedRecord, NameServers, RoundOutcome};
+use dynflare_engine::round::{Interrupt, ManagedRecord, RoundOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_provider::RequestBudgets;
@@ -123,8 +123,8 @@ pub(super) struct Daemon {
     unconfirmed: Vec<ManagedRecord>,
     background: JoinSet<BackgroundOutcome>,
     confirmations: Confirmations,
-    /// For regular checks.
-    name_servers: Arc<dyn NameServers>,
+    /// For the rounds. It remembers the servers of each zone.
+    name_servers: Confirmer,
     snapshot: watch::Sender<Arc<DaemonStatus>>,
 }
 
@@ -146,7 +146,7 @@ impl Daemon {
         let confirmer =
             || Confirmer::new(setup.network().clone(), dependencies.confirmation_settings.clone());
         let confirmations = Confirmations::new(confirmer());
-        let name_servers = Arc::new(confirmer().with_reuse_time(regular_check::SERVER_REUSE_TIME));
+        let name_servers = confirmer().with_reuse_time(regular_check::SERVER_REUSE_TIME);
         let mut daemon = Self {
             dependencies,
             guard: settings.guard(),
@@ -333,7 +333,15 @@ impl Daemon {
         }
         self.adopt_writer_state();
         let mut round = self.setup.round(&self.settings, managed, self.guarded_state(), self.round_mode());
-        round.regular_check = (cause == RoundCause::Schedule).then(|| self.regular_check(&records));
+        if cause == RoundCause::Schedule {
+            round.regular_check = Some(self.regular_check(&records));
+        }
+        if self.may_have_other_name_servers(cause) {
+            self.name_servers.forget_servers();
+        }
+        if let Some(dns) = &mut round.dns {
+            dns.name_servers = Arc::new(self.name_servers.clone());
+        }
 
         self.notify_round(&RoundEvent::Began);
         let interrupt = round.interrupt.clone();
@@ -432,6 +440,7 @@ impl Daemon {
             let RecordNews { is_new, changes, warnings } =
                 self.recorder.note_result(record, &event, &mut self.state.lock(), now, &self.cleaner);
             if !changes.is_empty()
+                && self.setup.is_in_dns(&self.setup.records[record])
                 && let Some(result) = self.confirmations.start(&self.settings, self.setup.network(), &event)
             {
                 self.recorder.note_confirmation(&event.account_rrset_key(), result);
@@ -492,7 +501,7 @@ impl Daemon {
         let mut log_events = Vec::new();
         for (record, mut log_event) in std::mem::take(&mut self.unreported) {
             if let LogEvent::Record(event) | LogEvent::RepeatedProblem(event) = &mut log_event {
-                let next = self.recorder.scheduler.next_try(record);
+                let next = self.recorder.next_try(record);
                 event.next_try = next.map(|moment| now.at.until(moment).as_secs().max(1));
             }
             log_events.push(log_event);

@@ -3,6 +3,7 @@
 use super::detection::DetectionReport;
 use dynflare_core::address::Family;
 use dynflare_core::desired::DesiredRrSet;
+use dynflare_core::dns_finding::{DnsDifference, DnsFinding};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 pub use dynflare_core::plan::Steps;
@@ -50,6 +51,12 @@ pub struct RecordEvent {
     pub had_unclear_write: bool,
     /// Whether a write was dropped, because the configuration was replaced.
     pub is_superseded: bool,
+    /// Whether the provider's refusal also applies to the next checks, which then send nothing.
+    pub is_suspended: bool,
+    /// Whether an address record of this name is proxied after the round, if that is known.
+    pub is_name_proxied: Option<bool>,
+    /// What DNS shows. `None` if this round has not looked.
+    pub dns: Option<DnsFinding>,
 }
 
 impl RecordEvent {
@@ -71,6 +78,9 @@ impl RecordEvent {
             service: None,
             had_unclear_write: false,
             is_superseded: false,
+            is_suspended: false,
+            is_name_proxied: None,
+            dns: None,
         }
     }
 
@@ -79,8 +89,17 @@ impl RecordEvent {
         AccountRrSetKey { account: self.account.clone(), key: self.key.clone() }
     }
 
+    /// What visitors get instead of the record's values, although the provider has had time to publish them.
+    pub fn dns_difference(&self) -> Option<&DnsDifference> {
+        self.dns.as_ref()?.difference()
+    }
+
     /// Whether the provider's proxy answers for the record now. `None` if this is unknown.
     pub fn is_proxied(&self) -> Option<bool> {
+        if self.is_name_proxied.is_some() {
+            return self.is_name_proxied;
+        }
+
         let after_change = |change: &RecordChange| match change {
             RecordChange::Update { record, attributes, .. } => {
                 attributes.proxied.or(record.attributes.proxied)

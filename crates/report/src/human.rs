@@ -127,7 +127,10 @@ fn details(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> Vec<
     let is_unchanged = matches!(record.outcome, RecordOutcome::Unchanged(_));
     // An arrow between two values already shows that a record was replaced, and a difference has its own warning.
     let is_useful = |plan_note: &&PlanNote| {
-        !is_unchanged && !matches!(plan_note, PlanNote::Adopted(_)) && !is_difference(record, plan_note)
+        // The daemon logs a warning about an overwritten record.
+        !is_unchanged
+            && !matches!(plan_note, PlanNote::Adopted(_) | PlanNote::Overwritten { .. })
+            && !is_difference(record, plan_note)
     };
     let notes = record.notes.iter().filter(|plan_note| is_verbose || is_useful(plan_note));
     let notes = notes.filter_map(|plan_note| note(plan_note, cleaner)).map(|note| format!("note: {note}"));

@@ -7,7 +7,7 @@ use super::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome, Steps};
 use super::history_event::RecordIdentity;
 use super::nat::NatReport;
 use super::status::RecordState;
-use super::warning::warnings;
+use super::warning::{dns_problem, warnings};
 use super::words;
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::RecordChange;
@@ -41,7 +41,10 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
         "outcome": event.outcome.as_str(),
         "notes": event.notes.iter().filter_map(|note| words::note(note, cleaner)).collect::<Value>(),
     });
-    let warnings = warnings(event, cleaner);
+    if let Some(finding) = &event.dns {
+        object["dns"] = json!(finding);
+    }
+    let warnings: Vec<_> = dns_problem(event, cleaner).into_iter().chain(warnings(event, cleaner)).collect();
     if !warnings.is_empty() {
         object["warnings"] = json!(warnings);
     }

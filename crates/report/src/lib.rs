@@ -13,6 +13,7 @@ pub mod cause;
 pub mod clean;
 pub mod container;
 pub mod detection_text;
+pub mod dns_text;
 pub mod event;
 pub mod event_group;
 pub mod history;

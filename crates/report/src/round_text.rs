@@ -5,13 +5,14 @@ use super::cause::explain_outcome;
 use super::clean::Cleaner;
 use super::detection::DetectionReport;
 use super::detection_text::{address_text, answer_blocks};
+use super::dns_text::{difference_error, remark};
 use super::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use super::history_event::{HistoryEvent, RecordIdentity};
 use super::human::{DetailLevel, min_detail};
 use super::outcome_text::outcome_text;
 use super::problem::{ListLength, RecordProblem};
 use super::style::Style;
-use super::warning::{has_difference, is_difference, warning_text, warnings};
+use super::warning::{dns_problem, has_difference, is_difference, warning_text, warnings};
 use super::words::{group, note, pluralize};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record_policy::GraceState;
@@ -109,7 +110,7 @@ enum OutcomeKind {
     Updated,
     Pending,
     UpToDate,
-    /// The record has the current address, but differs from the configuration in another way.
+    /// The record has the current address, but DNS or one of its options differs.
     Different,
     /// The machine has no address for the record.
     Skipped,
@@ -218,7 +219,22 @@ impl<'a> RoundWriter<'a> {
         });
 
         let errors = group(errors).into_iter();
-        errors.map(|(problem, records)| Block::Problem(problem.text(&records, self.list_length()))).collect()
+        let errors = errors.map(|(problem, records)| problem.text(&records, self.list_length()));
+        errors.chain(self.dns_errors()).map(Block::Problem).collect()
+    }
+
+    /// The errors about records that have not failed, but that visitors do not get.
+    fn dns_errors(&self) -> Vec<String> {
+        let records =
+            self.report.records.iter().filter(|record| OutcomeKind::of(record) != OutcomeKind::Failed);
+        let problems = records
+            .filter_map(|record| Some((dns_problem(record, self.cleaner)?, RecordIdentity::of(record))));
+
+        let mut errors = Vec::new();
+        for (problem, records) in group(problems) {
+            errors.push(difference_error(&self.names(&records), &problem.cause, problem.hint.as_deref()));
+        }
+        errors
     }
 
     /// Warnings and notes, and with [`DetailLevel::Verbose`] the answers of the services.
@@ -266,11 +282,31 @@ impl<'a> RoundWriter<'a> {
             notes.filter_map(|plan_note| Some((note(plan_note, self.cleaner)?, RecordIdentity::of(record))))
         });
 
+        let remarks = self
+            .report
+            .records
+            .iter()
+            .filter_map(|record| Some((self.dns_remark(record)?, RecordIdentity::of(record))));
+
         let mut blocks = Vec::new();
-        for (text, records) in group(notes) {
+        for (text, records) in group(notes.chain(remarks)) {
             blocks.push(Block::Problem(format!("note: {}: {text}", self.names(&records))));
         }
         blocks
+    }
+
+    /// What DNS adds to "up to date". Runs from cron stay silent.
+    fn dns_remark(&self, record: &RecordEvent) -> Option<String> {
+        let finding = record.dns.as_ref()?;
+        let remark = remark(finding, self.cleaner)?;
+
+        match finding.other_values() {
+            Some(_) if self.is_plan || self.detail >= DetailLevel::All => {
+                Some(format!("not confirmed by DNS: {remark}"))
+            }
+            None if self.is_verbose() => Some(format!("up to date {remark}")),
+            Some(_) | None => None,
+        }
     }
 
     /// Whether a note is shown. An arrow between two values already shows that a record was replaced.

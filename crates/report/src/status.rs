@@ -5,9 +5,11 @@
 
 use super::clean::Cleaner;
 use super::detection::DetectionReport;
+use super::dns_text::explain_difference;
 use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity, StoredBallot, family_number};
 use super::style::Style;
 use super::{time_format, words};
+use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning};
 use dynflare_net::file_versions::FileVersions;
 use serde::{Deserialize, Serialize};
@@ -149,8 +151,8 @@ impl DaemonStatus {
         }
     }
 
-    /// Whether the daemon is healthy at `now` (seconds since 1970-01-01 UTC): its loop is running, and the
-    /// last successful round is recent enough. DNS resolution is not considered. The error is the reason, as
+    /// Whether the daemon is healthy at `now` (seconds since 1970-01-01 UTC): its loop is running, no record is
+    /// wrong in DNS, and the last successful round is recent enough. The error is the reason, as
     /// the end of a sentence.
     pub fn health(&self, now: u64) -> Result<(), String> {
         if self.is_stuck(now) {
@@ -159,6 +161,10 @@ impl DaemonStatus {
         }
         if let Some(problem) = self.failure() {
             return Err(problem.sentence());
+        }
+        if let Some(record) = self.records.iter().find(|record| record.is_wrong_in_dns()) {
+            let (cause, _) = record.problems().next().unwrap_or_default();
+            return Err(format!("visitors do not get {}: {cause}", record.record));
         }
         if now <= self.healthy_until {
             return Ok(());
@@ -185,21 +191,6 @@ impl DaemonStatus {
     /// How many names have one of these conditions.
     pub fn count_names(&self, counted: &[RecordCondition]) -> usize {
         self.name_conditions().iter().filter(|condition| counted.contains(condition)).count()
-    }
-
-    /// How many names have other values at a name server than those that the provider has accepted.
-    pub fn count_unconfirmed_names(&self) -> usize {
-        let is_unconfirmed = |record: &&RecordStatus| {
-            let differs =
-                record.in_dns.is_some() || record.confirmation.as_ref().is_some_and(Confirmation::has_failed);
-            differs && record.condition() == RecordCondition::UpToDate
-        };
-        self.records
-            .iter()
-            .filter(is_unconfirmed)
-            .map(|record| &record.record.name)
-            .collect::<BTreeSet<_>>()
-            .len()
     }
 
     /// The records that lists show. One that needs no value is left out if its name has another one.
@@ -402,6 +393,9 @@ pub struct RecordStatus {
     /// What a name server has returned instead of the values in the last check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_dns: Option<Vec<String>>,
+    /// What DNS has shown since the last change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dns: Option<DnsFinding>,
     /// The result of querying the authoritative name servers, if they were queried.
     pub confirmation: Option<Confirmation>,
     /// The service that requests the name. `None` for a configured record.
@@ -438,7 +432,7 @@ impl RecordStatus {
     pub fn with_details(mut self, details: &RecordDetails) -> Self {
         self.proxied = details.proxied;
         self.source.clone_from(&details.source);
-        if self.condition() == RecordCondition::UpToDate {
+        if self.condition().is_accepted() {
             self.warnings.clone_from(&details.warnings);
             self.right = !self.warnings.iter().any(|warning| warning.differs);
         } else if self.cause.is_some() {
@@ -448,20 +442,34 @@ impl RecordStatus {
         self
     }
 
-    /// The cause and the hint of each problem and warning.
+    /// Adds what DNS has shown, after the details. A difference becomes the first warning, unless the record fails anyway.
+    #[must_use]
+    pub fn with_dns(mut self, finding: Option<&DnsFinding>) -> Self {
+        let is_managed = !matches!(self.state, RecordState::Paused | RecordState::NotConfigured);
+        let (Some(finding), true) = (finding, is_managed) else { return self };
+        self.in_dns = finding.other_values().map(<[String]>::to_vec);
+        self.dns = Some(finding.clone());
+
+        if let (Some(difference), RecordCondition::WrongInDns) = (finding.difference(), self.condition()) {
+            let expected = self.values.as_deref().unwrap_or_default();
+            self.warnings.insert(0, explain_difference(difference, expected, &Cleaner::default()));
+            self.right = false;
+            self.since = difference.since;
+        }
+        self
+    }
+
+    /// Whether DNS has shown that visitors get a wrong value or none, whether the correction fails or not.
+    fn is_wrong_in_dns(&self) -> bool {
+        matches!(self.dns, Some(DnsFinding::Differs(_)))
+    }
+
+    /// The cause and the hint of each problem and warning, the worst first.
     pub fn problems(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
         let has_cause = matches!(self.condition(), RecordCondition::Failing | RecordCondition::Outdated);
         let problem = has_cause.then(|| (self.cause.as_deref().unwrap_or("unknown"), self.hint.as_deref()));
         let warnings = self.warnings.iter().map(|warning| (warning.cause.as_str(), warning.hint.as_deref()));
         problem.into_iter().chain(warnings)
-    }
-
-    /// Whether the update of the record fails. Outdated values that are kept after an address has disappeared are
-    /// the user's choice, like changes at the provider, and pending changes are made by another replica.
-    pub fn is_failing(&self) -> bool {
-        !self.right
-            && self.warnings.is_empty()
-            && !matches!(self.state, RecordState::LeftOver | RecordState::Pending)
     }
 }
 

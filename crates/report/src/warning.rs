@@ -3,10 +3,11 @@
 
 use super::cause::{Explanation, address_warning};
 use super::clean::Cleaner;
+use super::dns_text::explain_difference;
 use super::event::{RecordEvent, RecordOutcome};
 use super::problem::hint_line;
 use super::shell;
-use super::words::{join_and, options_cause, values};
+use super::words::{join_and, options_cause};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::RecordAttributes;
 use dynflare_core::record_notation::split_options;
@@ -14,7 +15,12 @@ use dynflare_core::safety;
 use dynflare_core::saved_state::{PastChange, RecordWarning};
 use itertools::Itertools;
 
-/// All warnings about a record, differences first.
+/// Why visitors do not get the values of a record, if DNS shows that.
+pub fn dns_problem(event: &RecordEvent, cleaner: &Cleaner) -> Option<RecordWarning> {
+    Some(explain_difference(event.dns_difference()?, &event.desired.as_ref()?.values, cleaner))
+}
+
+/// The warnings about a record's options and address, differences first.
 pub fn warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<RecordWarning> {
     let mut warnings: Vec<RecordWarning> =
         event.notes.iter().filter_map(|note| difference(event, note, cleaner)).collect();
@@ -49,7 +55,7 @@ pub fn correction_warning(recent: &[PastChange], now: u64) -> Option<RecordWarni
 
 /// Whether DNS differs from what the user asked for, although nothing has failed.
 pub fn has_difference(event: &RecordEvent) -> bool {
-    event.notes.iter().any(|note| is_difference(event, note))
+    event.dns_difference().is_some() || event.notes.iter().any(|note| is_difference(event, note))
 }
 
 /// Whether a note shows such a difference.
@@ -57,7 +63,7 @@ pub fn is_difference(event: &RecordEvent, note: &PlanNote) -> bool {
     match note {
         PlanNote::Drift { .. } => true,
         // Otherwise, the update was just sent again.
-        PlanNote::Overwritten { .. } => !matches!(event.outcome, RecordOutcome::Changed(..)),
+        PlanNote::Overwritten { .. } => event.dns_difference().is_some(),
         // A record without any desired value is reported as outdated, or its service has ended.
         PlanNote::NotCreated(_) => event.desired.as_ref().is_some_and(|desired| !desired.values.is_empty()),
         PlanNote::Satisfied(_)
@@ -79,17 +85,6 @@ fn difference(event: &RecordEvent, note: &PlanNote, cleaner: &Cleaner) -> Option
         _ if !is_difference(event, note) => return None,
         PlanNote::Drift { wanted, there, .. } => {
             (options_cause(wanted, there, cleaner), options_hint(event, wanted))
-        }
-        PlanNote::Overwritten { in_dns, is_repeated } => {
-            let sent = values(&event.desired.as_ref()?.values, cleaner);
-            let hint = if *is_repeated {
-                "if another client updates this name, stop it; Dynflare sends its update again, at most once an hour"
-            } else {
-                "repeated updates had no effect: if another client updates this name, stop it and run `dynflare \
-                 update --retry-stopped`; if the name belongs to a proxy, set `confirm = false`"
-            };
-            let found = values(in_dns, cleaner);
-            (format!("the name servers return {found}, but the last update was {sent}"), hint.to_owned())
         }
         PlanNote::NotCreated(value) => (
             format!(

@@ -119,10 +119,12 @@ pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
             "the zone delegates {part} to other name servers, so this record has no effect; update the zone {part} itself, \
              or delete its NS records"
         )),
-        PlanNote::Overwritten { in_dns, is_repeated } => Some(format!(
-            "the name servers return {}, so another client may update the same name{}",
+        PlanNote::Overwritten { in_dns, .. } if in_dns.is_empty() => {
+            Some("the name servers return no record, so the provider may have deleted it".to_owned())
+        }
+        PlanNote::Overwritten { in_dns, .. } => Some(format!(
+            "the name servers return {}, so the last update was lost, or another client may update the same name",
             values(in_dns, cleaner),
-            if *is_repeated { "" } else { "; if this continues, the update is not sent again" }
         )),
         PlanNote::Drift { wanted, there, .. } => Some(options_cause(wanted, there, cleaner)),
     }

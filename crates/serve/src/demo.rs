@@ -184,7 +184,8 @@ impl DemoEnvironment {
             now: 0,
             mode,
             interrupt: Interrupt::default(),
-            name_servers: None,
+            dns: None,
+            is_forced: false,
             regular_check: None,
         };
         Ok(round.run().await)

@@ -108,11 +108,12 @@ impl Home {
     fn adapted(&self, shown: &str, more: &str) -> String {
         let ours = self.lab.config(more);
         let (head, tables) =
-            ours.split_once("\n\n[providers.cloudflare]\n").expect("the configuration of the lab");
+            ours.split_once("\n[providers.cloudflare]\n").expect("the configuration of the lab");
         let (cloudflare, sources) = tables.split_once("\n\n").expect("the configuration of the lab");
         let head = head.strip_prefix("version = 1\n").expect("the configuration of the lab");
-        let own_pool = shown.contains("\npool = ");
-        let head = head.lines().filter(|line| !(own_pool && line.starts_with("pool = ")));
+        let is_set = |key: &&str| shown.contains(&format!("\n{key}"));
+        let own_keys: Vec<&str> = ["pool = ", "confirm = "].into_iter().filter(is_set).collect();
+        let head = head.lines().filter(|line| !own_keys.iter().any(|key| line.starts_with(key)));
         let head = head.collect::<Vec<_>>().join("\n") + "\n";
         let body = shown.strip_prefix("version = 1\n").unwrap_or(shown);
         let at_home = format!("{}/etc/dynflare", self.folder.path().display());

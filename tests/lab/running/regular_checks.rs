@@ -111,7 +111,7 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
     assert_eq!((fake.log().len(), fake.writes().len()), (1, 0));
     let status = home.status(&[]);
     assert!(status.starts_with("1 of 2 names not confirmed by DNS"), "{status}");
-    assert!(status.contains("but a name server returns 11.22.33.1"), "{status}");
+    assert!(status.contains("a name server returns 11.22.33.1"), "{status}");
 
     fake.remove_record(&id);
     home.set_in_dns("home", None);

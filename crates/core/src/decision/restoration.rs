@@ -1,11 +1,12 @@
-//! Restores a value that was deleted at the provider.
+//! Restores a value that was deleted at the provider, and gives a new record the proxy of its name.
 //!
 //! For the plan, such a record looks like one that Dynflare has never seen. Only the saved state knows that the remaining
 //! value belongs to others, and that the proxy was on.
 
 use super::{DecisionInput, UpdateDecision};
+use crate::address::Family;
 use crate::plan::{ObservedRecords, PlanNote, PlannedChange, RecordChange, Steps};
-use crate::record::RrSet;
+use crate::record::{Record, RrSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -20,8 +21,7 @@ pub(super) fn decide_and_restore(
     }
 
     // Without the proxy, DNS would show an address that the user wants to hide.
-    let was_proxied = input.state.details(input.key).is_some_and(|details| details.proxied);
-    if was_proxied
+    if is_name_proxied(input)
         && let UpdateDecision::Change(PlannedChange { steps: Steps::Records(steps), .. }) = &mut decision
     {
         for step in steps {
@@ -31,6 +31,31 @@ pub(super) fn decide_and_restore(
         }
     }
     decision
+}
+
+/// Whether the proxy answers for the name, or did so before its records were deleted. One proxied address record is
+/// enough: <https://developers.cloudflare.com/dns/proxy-status/#mix-proxied-and-unproxied>.
+fn is_name_proxied(input: &DecisionInput) -> bool {
+    let ObservedRecords::Records(records) = input.observed else { return false };
+    let was_proxied = |rtype| {
+        let mut key = input.key.clone();
+        key.key.rtype = rtype;
+        input.state.details(&key).is_some_and(|details| details.proxied)
+    };
+
+    let own = &input.key.key;
+    if own.rtype.family().is_none() {
+        return was_proxied(own.rtype);
+    }
+
+    let addresses: Vec<&Record> = records
+        .iter()
+        .filter(|record| record.key.name == own.name && record.key.rtype.family().is_some())
+        .collect();
+    if addresses.is_empty() {
+        return Family::BOTH.into_iter().any(|family| was_proxied(family.into()));
+    }
+    was_proxied(own.rtype) || addresses.iter().any(|record| record.attributes.proxied == Some(true))
 }
 
 fn adopted_value_of_others<'a>(input: &DecisionInput<'a>, decision: &UpdateDecision) -> Option<&'a String> {

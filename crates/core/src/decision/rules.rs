@@ -96,7 +96,8 @@ pub enum RecordDecision {
 /// 3. The limits are adjusted: a detected address may return once, a record may switch between its uplinks, corrections
 ///    do not delay a new address, and a deletion may remove all values of the record.
 /// 4. [`decide`] plans the changes and checks them. Options that the user has changed are applied, unless the values are
-///    requested. A value that was deleted at the provider is created again as it was.
+///    requested. A value that was deleted at the provider is created again as it was, and a new address record gets
+///    the proxy of its name.
 /// 5. A service that is not known to run only replaces the values that the saved state knows.
 /// 6. The new name of a service must not hide a wildcard that leads elsewhere.
 pub fn decide_record(facts: &RecordFacts) -> RecordDecision {

@@ -12,8 +12,11 @@ use alloc::string::String;
 /// often.
 pub const MIN_REPEAT_INTERVAL: u64 = 60 * 60;
 
-/// How often an update is repeated while the name servers return other values. They may always do so, for example if
-/// the provider publishes the address of a proxy.
+/// The longest time between two updates that have no effect, in seconds.
+const MAX_REPEAT_INTERVAL: u64 = 24 * MIN_REPEAT_INTERVAL;
+
+/// Has no effect, because an update is repeated as long as the name servers return other values. It exists so that
+/// programs which use it keep compiling.
 pub const MAX_REPEATS: u32 = 3;
 
 /// The last request for a record set at a provider whose records cannot be read.
@@ -78,13 +81,20 @@ impl PushRepeats {
     /// Why unchanged values are sent again now. `None` if they are not. `is_overwritten` means that the name servers
     /// return other values.
     pub fn cause(&self, is_overwritten: bool, now: u64) -> Option<RepeatCause> {
-        if self.last.is_some_and(|last| now.abs_diff(last) < MIN_REPEAT_INTERVAL) {
-            None
-        } else if self.was_offline {
+        let has_waited = |interval| self.last.is_none_or(|last| now.abs_diff(last) >= interval);
+        if self.was_offline && has_waited(MIN_REPEAT_INTERVAL) {
             Some(RepeatCause::Outage)
+        } else if is_overwritten && has_waited(self.correction_interval()) {
+            Some(RepeatCause::Overwritten)
         } else {
-            (is_overwritten && self.without_effect < MAX_REPEATS).then_some(RepeatCause::Overwritten)
+            None
         }
+    }
+
+    /// The time until the next correction, in seconds. It doubles with each one that has no effect.
+    fn correction_interval(&self) -> u64 {
+        let factor = 2_u64.saturating_pow(self.without_effect.saturating_sub(1));
+        MIN_REPEAT_INTERVAL.saturating_mul(factor).min(MAX_REPEAT_INTERVAL)
     }
 
     fn note_accepted(&mut self, reason: &PushReason, now: u64) {

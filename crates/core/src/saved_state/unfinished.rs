@@ -3,7 +3,7 @@
 //! Before a write, the managed values that exist are saved as published, and those after it as intended. The write is
 //! finished when its result replaces both. Until then, each of its requests may or may not have had an effect.
 
-use super::{MAX_REPEATS, SavedState};
+use super::SavedState;
 use crate::desired::DesiredRrSet;
 use crate::plan::{KnownValues, PlannedChange};
 use crate::record::{AccountRrSetKey, RrSet};
@@ -80,10 +80,10 @@ impl SavedState {
     /// Whether the provider has accepted the creation of a set, but has never listed it.
     #[doc(hidden)]
     pub fn is_unlisted(&self, key: &AccountRrSetKey) -> bool {
-        self.places.get(key).is_some_and(|entry| entry.repeats.without_effect > MAX_REPEATS)
+        self.places.get(key).is_some_and(|entry| entry.repeats.without_effect == u32::MAX)
     }
 
-    /// Notes whether that is the case. It is saved like too many updates without effect, and ends in the same way.
+    /// Notes whether that is the case. It is saved as the highest number of updates without effect.
     #[doc(hidden)]
     pub fn note_unlisted(&mut self, key: &AccountRrSetKey, is_unlisted: bool) {
         self.places.entry(key.clone()).or_default().repeats.without_effect =

@@ -31,8 +31,6 @@ impl OverallStatus {
             Self::Problems(problems)
         } else if status.is_starting() {
             Self::Starting
-        } else if status.count_unconfirmed_names() > 0 {
-            Self::Updating
         } else if is_each(&[UpToDate, Skipped, Paused]) {
             Self::UpToDate
         } else if is_each(&[UpToDate, Skipped, Paused, AddressGone, EndsSoon]) {
@@ -136,8 +134,8 @@ fn summarize(
     active.retain(|condition| !matches!(condition, RecordCondition::Skipped | RecordCondition::Paused));
     let total = active.len();
     let failing = active.iter().filter(|condition| condition.is_problem()).count();
-    let waiting = active.iter().filter(|condition| **condition != RecordCondition::UpToDate).count();
-    let unconfirmed = status.count_unconfirmed_names();
+    let waiting = active.iter().filter(|condition| !condition.is_accepted()).count();
+    let unconfirmed = status.count_names(&[RecordCondition::AwaitsDns]);
     let names = |number: usize, singular: &str, plural: &str| match (number, total) {
         (_, 1) => format!("The name {singular}"),
         _ if number == total => format!("{total} names {plural}"),

@@ -172,6 +172,8 @@ fn describe_state(record: &RecordStatus) -> (StatusIcon, &'static str) {
         RecordCondition::AwaitsWriter => (StatusIcon::Waiting, "Waiting for another replica"),
         RecordCondition::Paused => (StatusIcon::Waiting, "Paused"),
         RecordCondition::NotConfigured => (StatusIcon::Waiting, "Not in this configuration"),
+        RecordCondition::AwaitsDns => (StatusIcon::Waiting, "Waiting for DNS"),
+        RecordCondition::WrongInDns => (StatusIcon::Bad, "Wrong in DNS"),
         RecordCondition::Different => (StatusIcon::Bad, "Not up to date"),
         RecordCondition::Outdated => (StatusIcon::Bad, "Outdated"),
         RecordCondition::Failing => (StatusIcon::Bad, "Failing"),

@@ -1,9 +1,9 @@
 //! Prepares a regular check, which looks at DNS and lets a single source confirm the address.
 
 use super::Daemon;
-use dynflare_config::AccountSettings;
 use dynflare_core::name::DomainName;
-use dynflare_engine::round::{DnsTarget, RegularCheck};
+use dynflare_core::scheduler::RoundCause;
+use dynflare_engine::round::RegularCheck;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ pub(super) const SERVER_REUSE_TIME: Duration = Duration::from_secs(60 * 60);
 impl Daemon {
     /// The input for a round with these records.
     pub(super) fn regular_check(&self, records: &[usize]) -> RegularCheck {
-        let targets =
-            records.iter().enumerate().filter_map(|(index, record)| Some((index, self.dns_target(*record)?)));
+        let zones =
+            records.iter().enumerate().filter_map(|(index, record)| Some((index, self.zone_of(*record)?)));
 
         // Without a majority, the order of the sources matters.
         let agreed = self.recorder.agreed.iter().filter(|_| self.settings.rules.quorum() > 1);
@@ -22,29 +22,22 @@ impl Daemon {
             .filter_map(|(path, address)| Some((path.clone(), (*address, self.sentinel.next_voter(path)?))));
 
         RegularCheck {
-            targets: targets.collect(),
-            name_servers: Arc::clone(&self.name_servers),
+            zones: zones.collect(),
             sightings: Arc::clone(&self.recorder.sightings),
             confirmations: confirmations.collect(),
         }
     }
 
-    /// Where DNS shows a record. `None` if it does not, or if the user does not want that.
-    fn dns_target(&self, record: usize) -> Option<DnsTarget> {
-        let account = self.settings.accounts.get(&self.setup.records[record].account)?;
-        let zone = self.recorder.records[record]
-            .status
-            .zone
-            .as_deref()
-            .and_then(|zone| DomainName::parse(zone).ok());
+    /// Whether the resolver may name other servers than in the last round. The previous servers of a domain that has moved
+    /// still return its records, so they must not end an alarm.
+    pub(super) fn may_have_other_name_servers(&self, cause: RoundCause) -> bool {
+        let state = self.state.lock();
+        let differs = |key| state.dns_finding(key).is_some_and(|finding| finding.difference().is_some());
+        !matches!(cause, RoundCause::Schedule | RoundCause::Retry)
+            || self.recorder.positions.keys().any(differs)
+    }
 
-        match account {
-            _ if !self.settings.general.confirm.value => None,
-            AccountSettings::Fields(account) if !account.provider.has_public_zones() => None,
-            AccountSettings::Rfc2136(_) => zone.map(DnsTarget::Account),
-            _ => {
-                Some(DnsTarget::Zone(zone.filter(|_| self.setup.lists_records(&self.setup.records[record]))))
-            }
-        }
+    fn zone_of(&self, record: usize) -> Option<DomainName> {
+        DomainName::parse(self.recorder.records[record].status.zone.as_deref()?).ok()
     }
 }

@@ -8,6 +8,7 @@
 use Samples::{
     Counts, Health, Labelled, PerAddress, PerRecord, PerSource, PerTrigger, RoundDurations, Single,
 };
+use dynflare_core::dns_finding::DnsFinding;
 use dynflare_net::http_server::metrics::{
     MetricFamily, MetricKind, MetricsFormat, Sample, head, sample, to_sample_value, write,
 };
@@ -137,7 +138,11 @@ pub const METRICS: &[Metric] = &[
         "Record failures by error class.",
         Counts(&["class"], |status| &status.counters.failures),
     ),
-    gauge("dynflare_healthy", "1 if the daemon is running and its last successful check is recent.", Health),
+    gauge(
+        "dynflare_healthy",
+        "1 if the daemon is running, its last successful check is recent, and no record is wrong in DNS.",
+        Health,
+    ),
     gauge(
         "dynflare_last_fine_round_timestamp_seconds",
         "Unix time of the last successful check.",
@@ -175,7 +180,7 @@ pub const METRICS: &[Metric] = &[
     ),
     gauge(
         "dynflare_record_confirmed",
-        "1 if all authoritative servers returned the expected values when last queried.",
+        "1 if all authoritative servers returned the expected values when last queried; missing if DNS cannot tell.",
         PerRecord(confirmed),
     ),
     gauge(
@@ -260,8 +265,14 @@ fn lease_role(status: &DaemonStatus) -> Vec<Sample> {
 }
 
 fn confirmed(record: &RecordStatus) -> Option<u64> {
-    let confirmation = record.confirmation.as_ref().filter(|confirmation| confirmation.servers > 0)?;
-    Some((confirmation.right == confirmation.servers).into())
+    match (&record.dns, &record.confirmation) {
+        (Some(DnsFinding::Agrees), _) => Some(1),
+        (Some(DnsFinding::Publishing { .. } | DnsFinding::Differs(_)), _) => Some(0),
+        (None, Some(confirmation)) if confirmation.servers > 0 => {
+            Some((confirmation.right == confirmation.servers).into())
+        }
+        (Some(DnsFinding::Unknown { .. }) | None, _) => None,
+    }
 }
 
 /// The complete response body. Metrics without samples are omitted. `now` is in seconds since 1970-01-01 UTC.

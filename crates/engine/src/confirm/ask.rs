@@ -1,8 +1,10 @@
 //! Asks one authoritative server whether it returns the new values.
 
+use super::origin::check_origin;
 use domain::base::iana::{Class, Rcode};
 use domain::base::{Message, Rtype};
 use dynflare_core::address::Family;
+use dynflare_core::dns_finding::DnsObstacle;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::dns::exchange::{DnsTimeouts, ask};
@@ -18,7 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Short limits, because an authoritative server answers from memory. Only the network takes time.
-const TIMEOUTS: DnsTimeouts = DnsTimeouts {
+pub(super) const TIMEOUTS: DnsTimeouts = DnsTimeouts {
     first: Duration::from_millis(500),
     udp: Duration::from_millis(1500),
     tcp: Duration::from_secs(3),
@@ -85,6 +87,8 @@ pub(super) enum ConfirmationAnswer {
     Confirmed,
     /// It does not. The reason continues a sentence that begins with the server.
     Unconfirmed(String),
+    /// Its answer is missing, or the local network has made it. The reason has the same form.
+    Unknown(String),
     /// This machine cannot ask it, because there is no route for its address family, or because it only
     /// answers signed queries.
     Unreachable,
@@ -131,7 +135,7 @@ impl ConfirmationProbe {
             Err(NetError::NoRoute { .. }) if for_internet(family, self.binding).is_none() => {
                 return ConfirmationAnswer::Unreachable;
             }
-            Err(error) => return ConfirmationAnswer::Unconfirmed(format!("cannot be queried: {error}")),
+            Err(error) => return ConfirmationAnswer::Unknown(format!("cannot be queried: {error}")),
         };
         match (self.expected.check(&message), delegated_zone(&message, zone, &key.name)) {
             (Ok(()), _) => ConfirmationAnswer::Confirmed,
@@ -141,7 +145,14 @@ impl ConfirmationProbe {
             (Err(_), None) if self.extra && message.header().rcode() == Rcode::REFUSED => {
                 ConfirmationAnswer::Unreachable
             }
-            (Err(reason), None) => ConfirmationAnswer::Unconfirmed(reason),
+            (Err(reason), None) if self.extra => ConfirmationAnswer::Unconfirmed(reason),
+            (Err(reason), None) => match check_origin(self.server, &message) {
+                Ok(()) => ConfirmationAnswer::Unconfirmed(reason),
+                Err(DnsObstacle::LocalAnswer) => ConfirmationAnswer::Unknown(
+                    "cannot be checked, because the local network answers".to_owned(),
+                ),
+                Err(_) => ConfirmationAnswer::Unknown(reason),
+            },
         }
     }
 }

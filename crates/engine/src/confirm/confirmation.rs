@@ -30,7 +30,7 @@ pub enum ConfirmationState {
     Partly,
     /// Only the provider's API can confirm the record.
     ByApi,
-    /// No name server can be asked.
+    /// No name server can be asked, or none has answered.
     NotPossible,
     /// A state from a daemon of another version. Empty if none is set.
     #[serde(untagged)]

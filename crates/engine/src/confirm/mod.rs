@@ -8,15 +8,19 @@
 //! The result is logged and shown, and does not affect the health of the daemon. Records for which the
 //! provider answers with its own addresses (proxied ones) cannot be confirmed this way; see
 //! [`Confirmation::by_api`].
+//!
+//! `lookup` asks the same servers once, for the verdict about a record that has not just changed.
 
 mod ask;
 mod confirmation;
 mod lookup;
+mod origin;
 mod resolution;
 mod resolvers;
 mod servers;
 mod tally;
 
+pub use lookup::{DnsQuestion, NameServers};
 pub use resolution::ResolverAnswer;
 pub use resolvers::Resolvers;
 
@@ -115,6 +119,11 @@ impl Confirmer {
     #[must_use]
     pub fn with_reuse_time(self, reuse_time: Duration) -> Self {
         Self { reuse_time, ..self }
+    }
+
+    /// Makes the next lookups search for the servers of their zones again.
+    pub fn forget_servers(&self) {
+        self.searches.lock().clear();
     }
 
     /// A clone with another network and deadline.

@@ -78,7 +78,9 @@ impl Confirmer {
         for name in &names {
             let (v4, v6) =
                 tokio::join!(self.ask_resolvers(name, Rtype::A), self.ask_resolvers(name, Rtype::AAAA));
-            let server = |address| (SocketAddr::new(address, self.options.port), name.to_string());
+            // Compressed names repeat the random letter case of the query.
+            let label = name.to_string().to_lowercase();
+            let server = |address| (SocketAddr::new(address, self.options.port), label.clone());
             for message in [v4, v6] {
                 match message {
                     Ok(message) => servers.extend(addresses(&message).into_iter().map(server)),

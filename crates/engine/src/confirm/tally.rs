@@ -79,8 +79,12 @@ impl ServerConfirmations {
 
     /// The final state.
     pub(super) fn result(&self) -> Confirmation {
-        if self.relevant_servers().next().is_none() {
-            return self.confirmation(ConfirmationState::NotPossible, self.failure_reason());
+        let has_answered = |server: &CountedServer| {
+            matches!(server.answer, Some(ConfirmationAnswer::Confirmed | ConfirmationAnswer::Unconfirmed(_)))
+        };
+        if !self.servers.iter().any(has_answered) {
+            let why = self.failure_reason();
+            return Confirmation { state: ConfirmationState::NotPossible, why, ..Confirmation::default() };
         }
         if !self.is_complete() {
             return self.confirmation(ConfirmationState::Partly, self.failure_reason());
@@ -123,7 +127,7 @@ impl CountedServer {
         match &self.answer {
             None => "has not answered yet",
             Some(ConfirmationAnswer::Confirmed) => "returns the new values",
-            Some(ConfirmationAnswer::Unconfirmed(reason)) => reason,
+            Some(ConfirmationAnswer::Unconfirmed(reason) | ConfirmationAnswer::Unknown(reason)) => reason,
             Some(ConfirmationAnswer::Unreachable) => "cannot be reached from this machine",
         }
     }

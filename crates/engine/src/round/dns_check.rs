@@ -1,100 +1,114 @@
-//! Checks whether the name servers still return the values that were sent to a write-only provider. Another client may
-//! have updated the same name.
+//! The last step for a group of records: adds what DNS shows to those that are unchanged.
 
-use super::IndexedRecordEvents;
-use super::isolation::run_all;
-use super::reconcile::{RecordTarget, ZoneReconciler};
-use crate::event::{ExistingValues, KnowledgeOrigin, RecordEvent, RecordOutcome};
-use dynflare_core::decision;
-use dynflare_core::fault::Fault;
-use dynflare_provider::Adapter;
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
-use tokio::sync::Semaphore;
-use tokio::time::{Instant, timeout_at};
+use super::dns_look::{DnsView, MAX_RECORDS, TIME_LIMIT, run_lookups};
+use super::{IndexedRecordEvents, RecordGroup, RoundContext};
+use crate::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
+use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+use tokio::time::Instant;
 
-/// The time limit for all answers. If the round took a second longer, the provider would count as slow.
-pub(super) const LIMIT: Duration = Duration::from_millis(900);
+impl RoundContext {
+    pub(super) async fn check_dns(&self, group: &RecordGroup, events: &mut IndexedRecordEvents) {
+        let all_answers = self.collect_answers(events).await;
 
-/// How many records are looked up at the same time, because the resolvers of home routers are slow.
-const MAX_LOOKUPS: usize = 8;
-
-/// Runs lookups at the name servers, and returns their answers. None starts after the deadline.
-pub(super) async fn run_lookups<K: Ord, T>(
-    lookups: Vec<(K, impl Future<Output = Option<T>>)>,
-    deadline: Instant,
-) -> BTreeMap<K, T> {
-    let permits = &Semaphore::new(MAX_LOOKUPS);
-    let limit = |lookup| async move {
-        let _permit = timeout_at(deadline, permits.acquire()).await.ok()?;
-        lookup.await
-    };
-    answers(run_all(lookups.into_iter().map(|(key, lookup)| (key, limit(lookup))).collect()).await)
-}
-
-/// The results of the lookups that have found something.
-pub(super) fn answers<K: Ord, T>(results: Vec<(K, Result<Option<T>, Fault>)>) -> BTreeMap<K, T> {
-    results.into_iter().filter_map(|(key, result)| Some((key, result.ok()??))).collect()
-}
-
-impl ZoneReconciler<'_> {
-    /// Asks the name servers for the unchanged records, and sends the values again if they return others. Without an
-    /// answer, nothing is sent.
-    pub(super) async fn check_dns(&self, mut events: IndexedRecordEvents) -> IndexedRecordEvents {
-        let Some(name_servers) = &self.context.round.name_servers else {
-            // The last update is assumed to be in effect.
-            for event in events.values_mut() {
-                if let (RecordOutcome::Unchanged(values), None) = (&event.outcome, &event.existing) {
-                    event.existing = Some(ExistingValues { values: values.clone(), ..Default::default() });
-                }
+        for (index, event) in events.iter_mut() {
+            if let (Some(values), Some(answers)) = (unchanged_values(event), all_answers.get(index)) {
+                event.dns = Some(self.finding(*index, event, values, answers));
+            } else if event.outcome.fault().is_some() {
+                event.dns = self.unrepaired_difference(*index, event);
             }
-            return events;
-        };
-
-        let deadline = Instant::now() + LIMIT;
-        let unchecked = events.iter().filter(|(index, event)| self.is_unchecked(**index, event));
-        let lookups = unchecked.filter_map(|(index, event)| {
-            let desired = event.desired.as_ref()?;
-            Some((*index, name_servers.look_up(&desired.key, &desired.values, deadline)))
-        });
-
-        let mut in_dns = BTreeMap::new();
-        let mut targets = Vec::new();
-        for (index, rrset) in run_lookups(lookups.collect(), deadline).await {
-            let Some(desired) = events[&index].desired.clone() else { continue };
-            self.context.note(|state| state.note_rrset_in_dns(&self.account_rrset_key(&rrset.key), &rrset));
-            in_dns.insert(rrset.key.clone(), rrset);
-            targets.push(RecordTarget { index, desired, absent: None });
-        }
-        if targets.is_empty() {
-            return events;
         }
 
-        let reconciler = ZoneReconciler { in_dns, ..*self };
-        for (index, mut checked) in reconciler.reconcile_push(targets, &BTreeSet::new()).await {
-            if let RecordOutcome::Unchanged(_) = checked.outcome {
-                // The next check is due after the audit interval.
-                checked.knowledge_origin = KnowledgeOrigin::Provider;
-            }
-            let set = &reconciler.in_dns[&checked.key];
-            let existing =
-                Some(ExistingValues { values: set.values.clone(), is_proxied: false, ttl: set.ttl });
-            let RecordEvent { detections, desired, .. } = events[&index].clone();
-            events.insert(index, RecordEvent { detections, desired, existing, ..checked });
+        if self.is_write_only(group) {
+            self.correct(group, events, &all_answers).await;
         }
-        events
     }
 
-    /// Whether the name servers can show that another client has updated a record.
-    fn is_unchecked(&self, index: usize, event: &RecordEvent) -> bool {
-        let RecordOutcome::Unchanged(values) = &event.outcome else { return false };
-        let round = &self.context.round;
-        let written = self.state().last_written(&self.account_rrset_key(&event.key));
-        matches!(self.adapter, Adapter::Push(adapter) if adapter.is_in_dns(&event.key.name))
-            && (round.records[index].up_to_date_rrset.is_none()
-                || self.context.differs_in_dns.contains(&index))
-            && event.knowledge_origin == KnowledgeOrigin::EarlierRound
-            && !values.is_empty()
-            && decision::is_published(written, 0, round.now)
+    /// The difference that a regular check has seen in DNS before the provider failed.
+    fn unrepaired_difference(&self, index: usize, event: &RecordEvent) -> Option<DnsFinding> {
+        let last_read = self.round.records[index].up_to_date_rrset.as_ref()?;
+        let finding = self.finding(index, event, &last_read.values, self.first_look.answers.get(&index)?);
+        finding.difference().is_some().then_some(finding)
+    }
+
+    /// The answers about the unchanged records: those from the start of the round, or new ones.
+    async fn collect_answers(&self, events: &IndexedRecordEvents) -> BTreeMap<usize, DnsAnswers> {
+        let has_changes = events.values().any(|event| matches!(event.outcome, RecordOutcome::Changed(..)));
+        let deadline = Instant::now() + TIME_LIMIT;
+
+        let mut all_answers = BTreeMap::new();
+        let mut lookups = Vec::new();
+        for (&index, event) in events {
+            let Some(values) = unchanged_values(event) else { continue };
+            if let Some(answers) = self.first_look.answers.get(&index) {
+                all_answers.insert(index, answers.clone());
+            } else if let Err(obstacle) = self.round.dns_view(index) {
+                all_answers.insert(index, Err(obstacle));
+            } else if self.needs_look(index, event, has_changes) {
+                let zone =
+                    event.zone.as_ref().or_else(|| self.round.regular_check.as_ref()?.zones.get(&index));
+                lookups.push((index, async move {
+                    Some(self.round.look_up(index, zone, values, deadline).await)
+                }));
+            }
+        }
+
+        all_answers.extend(self.wait_for_dns(run_lookups(lookups, deadline)).await);
+        all_answers
+    }
+
+    /// Waits for lookups, unless the round is interrupted.
+    pub(super) async fn wait_for_dns(
+        &self,
+        lookups: impl Future<Output = BTreeMap<usize, DnsAnswers>>,
+    ) -> BTreeMap<usize, DnsAnswers> {
+        self.groups_asking_dns.fetch_add(1, Ordering::Relaxed);
+        let answers = tokio::select! {
+            answers = lookups => answers,
+            () = self.round.interrupt.wait() => BTreeMap::new(),
+        };
+        self.groups_asking_dns.fetch_sub(1, Ordering::Relaxed);
+        answers
+    }
+
+    /// Whether an unchanged record is looked up now. `has_changes` is about the other records of its group.
+    fn needs_look(&self, index: usize, event: &RecordEvent, has_changes: bool) -> bool {
+        if self.round.is_write_only(index) {
+            let was_just_sent = event.knowledge_origin == KnowledgeOrigin::Provider;
+            let waits_for_its_turn = self.round.records[index].up_to_date_rrset.is_some();
+            return !was_just_sent && !waits_for_its_turn;
+        }
+
+        match self.state().dns_finding(&event.account_rrset_key()) {
+            Some(DnsFinding::Differs(_) | DnsFinding::Publishing { .. }) => true,
+            Some(_) if self.round.has_turn_in_other_checks(index) => false,
+            Some(_) | None => !has_changes && self.dns_lookups.fetch_add(1, Ordering::Relaxed) < MAX_RECORDS,
+        }
+    }
+
+    fn finding(
+        &self,
+        index: usize,
+        event: &RecordEvent,
+        values: &[String],
+        answers: &DnsAnswers,
+    ) -> DnsFinding {
+        let has_own_server_answered = self.round.dns_view(index) == Ok(DnsView::OwnServer)
+            && !matches!(self.first_look.answers.get(&index), Some(Err(_)));
+
+        match self.round.judge_answers(index, values, event.is_proxied(), answers) {
+            // The provider's answer is that of a name server.
+            DnsFinding::Unknown { .. } if has_own_server_answered => DnsFinding::Agrees,
+            finding => finding,
+        }
+    }
+}
+
+/// The values of a record that has some, and needs no change.
+fn unchanged_values(event: &RecordEvent) -> Option<&[String]> {
+    match &event.outcome {
+        RecordOutcome::Unchanged(values) if !values.is_empty() => Some(values),
+        _ => None,
     }
 }

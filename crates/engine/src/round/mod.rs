@@ -8,11 +8,13 @@
 mod absence;
 mod attempt;
 mod breakers;
+mod corrections;
 mod decisions;
 mod detection_history;
 mod detections;
 mod detours;
 mod dns_check;
+mod dns_look;
 mod evidence;
 mod existing_records;
 mod expected_addresses;
@@ -22,6 +24,7 @@ mod isolation;
 mod managed_record;
 mod named_source;
 mod new_names;
+mod proxied_names;
 mod publication;
 mod push;
 mod read_back;
@@ -39,7 +42,6 @@ mod writes;
 mod zone;
 mod zone_lookup;
 
-use crate::confirm::Confirmer;
 use crate::detection::DetectionReport;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use crate::state::StateHandle;
@@ -47,6 +49,7 @@ pub use breakers::OpenBreaker;
 pub use detection_history::DetectionHistory;
 use detections::RunningDetections;
 pub use detections::{DetectionPath, DetectionSetup, Uplink};
+pub use dns_look::{DnsAccess, DnsView};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RefreshState;
@@ -62,11 +65,13 @@ pub use interrupt::Interrupt;
 use isolation::isolate;
 pub use managed_record::{AddressInput, ManagedRecord};
 use parking_lot::MutexGuard;
-pub use regular_check::{DnsSighting, DnsSightings, DnsTarget, NameServers, RegularCheck};
+use regular_check::FirstLook;
+pub use regular_check::{DnsSighting, DnsSightings, RegularCheck};
 pub use results::RecordResults;
 pub use review::{LocalNetworkReader, ReviewSetup};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
@@ -107,9 +112,11 @@ pub struct Round {
     pub mode: RoundMode,
     /// Interrupts the detections.
     pub interrupt: Interrupt,
-    /// Asks the name servers whether the last updates at write-only providers are still in effect, and whether a zone
-    /// delegates a new name. Without it, those updates count as in effect, and no name counts as delegated.
-    pub name_servers: Option<Confirmer>,
+    /// Shows whether visitors get the records, and whether a zone delegates a new name. Without it, the providers'
+    /// answers count, and no name counts as delegated.
+    pub dns: Option<DnsAccess>,
+    /// Whether write-only providers get unchanged values again, unless DNS has them.
+    pub is_forced: bool,
     /// Only for a regular check of the daemon.
     pub regular_check: Option<RegularCheck>,
 }
@@ -131,8 +138,11 @@ type IndexedRecordEvents = BTreeMap<usize, RecordEvent>;
 struct RoundContext {
     round: Round,
     detections: RunningDetections,
-    /// The records that are read because of what the name servers return.
-    differs_in_dns: BTreeSet<usize>,
+    first_look: FirstLook,
+    /// How many records were looked up in DNS after their provider had listed them.
+    dns_lookups: AtomicUsize,
+    /// How many groups only wait for name servers.
+    groups_asking_dns: AtomicUsize,
     /// The results of earlier rounds for each uplink.
     uplink_history: UplinkHistory,
     /// The index of the first record with each account and name.
@@ -292,10 +302,7 @@ impl Round {
     }
 
     /// Starts the detections, and a task for each group of records.
-    fn spawn_tasks(
-        mut self,
-        differs_in_dns: BTreeSet<usize>,
-    ) -> (Arc<RoundContext>, JoinSet<IndexedRecordEvents>) {
+    fn spawn_tasks(self, first_look: FirstLook) -> (Arc<RoundContext>, JoinSet<IndexedRecordEvents>) {
         let mut first_records = BTreeMap::new();
         for (index, managed) in self.records.iter().enumerate() {
             first_records.entry(managed.account_and_name()).or_insert(index);
@@ -305,11 +312,11 @@ impl Round {
 
         // One source may only confirm the last address if no record can change in this round.
         let reads_nothing =
-            differs_in_dns.is_empty() && (0..self.records.len()).all(|index| self.is_settled(index));
-        if let Some(check) = self.regular_check.take()
+            first_look.doubted.is_empty() && (0..self.records.len()).all(|index| self.is_settled(index));
+        if let Some(check) = &self.regular_check
             && reads_nothing
         {
-            history.confirmations = check.confirmations;
+            history.confirmations.clone_from(&check.confirmations);
         }
 
         let uplink_history = self.state.lock().uplinks.clone();
@@ -319,7 +326,9 @@ impl Round {
             zone_permits: zone_lookup::zone_permits(&self.accounts),
             round: self,
             detections,
-            differs_in_dns,
+            first_look,
+            dns_lookups: AtomicUsize::default(),
+            groups_asking_dns: AtomicUsize::default(),
             uplink_history,
             first_records,
             failed_zone_searches: tokio::sync::Mutex::default(),
@@ -347,15 +356,15 @@ impl Round {
     /// Runs the round until its detections have finished. Returns their outcome, which has no records yet, and the
     /// stream of the records' outcomes.
     pub async fn start(self) -> (RoundOutcome, RecordResults) {
-        let differs_in_dns = match &self.regular_check {
+        let first_look = match &self.regular_check {
             Some(check) => tokio::select! {
-                differs_in_dns = self.compare_with_dns(check) => differs_in_dns,
-                () = self.interrupt.wait() => BTreeSet::new(),
+                first_look = self.look_first(check) => first_look,
+                () = self.interrupt.wait() => FirstLook::default(),
             },
-            None => BTreeSet::new(),
+            None => FirstLook::default(),
         };
 
-        let (context, tasks) = self.spawn_tasks(differs_in_dns);
+        let (context, tasks) = self.spawn_tasks(first_look);
         let detections = context.detections.wait_for_all().await;
         let open_breakers =
             if context.round.mode.writes() { context.note_detections(&detections) } else { Vec::new() };

@@ -4,7 +4,7 @@
 //! the zone delegates the name, its name servers never return the record. They are only asked for a short time, and
 //! those that this machine reaches may not be the public ones, so this is just a note.
 
-use super::dns_check::{LIMIT, answers, run_lookups};
+use super::dns_look::{answers, run_lookups};
 use super::isolation::run_all;
 use super::reconcile::ZoneReconciler;
 use dynflare_core::decision::UpdateDecision;
@@ -13,7 +13,11 @@ use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RrSetReplacement
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::Adapter;
 use std::collections::BTreeMap;
+use std::time::Duration;
 use tokio::time::Instant;
+
+/// The time limit for the name servers, because the update waits for them.
+const LIMIT: Duration = Duration::from_millis(900);
 
 /// What prevents new names from having records, or makes these ineffective.
 #[derive(Default)]
@@ -58,8 +62,8 @@ impl ZoneReconciler<'_> {
         // One query for each name is sufficient.
         let names: BTreeMap<&DomainName, &RrSetKey> =
             decisions.into_iter().filter_map(new_key).map(|key| (&key.name, key)).collect();
-        let name_servers = match &self.context.round.name_servers {
-            Some(name_servers) if adapter.has_public_zones() => Some(name_servers),
+        let name_servers = match &self.context.round.dns {
+            Some(access) if adapter.has_public_zones() => Some(&access.name_servers),
             Some(_) | None => None,
         };
 

@@ -129,7 +129,7 @@ impl ZoneReconciler<'_> {
         };
         let Steps::Push(step) = planned.steps.clone() else { unreachable!("planned as a push") };
         if let Some(fault) = self.suspension_fault(&step.key.name) {
-            return Err(Box::new(from_saved_state(self.failed_event(index, fault))));
+            return Err(Box::new(from_saved_state(self.refused_event(index, fault))));
         }
 
         if let Some((family, other)) = self.replaces_unknown_values(&step)
@@ -145,7 +145,7 @@ impl ZoneReconciler<'_> {
             return Err(Box::new(self.event_without_write(target, UpdateDecision::Change(planned))));
         }
         match self.cooldown_fault(&step.key) {
-            Some(_) if step.reason.can_wait() => {
+            Some(_) if step.reason.can_wait() && !self.context.round.is_forced => {
                 let event = from_saved_state(self.event(index, RecordOutcome::Unchanged(step.values)));
                 Err(Box::new(RecordEvent { notes: planned.notes, ..event }))
             }
@@ -251,7 +251,7 @@ impl ZoneReconciler<'_> {
                 if open {
                     from_saved_state(self.event(index, RecordOutcome::Unconfirmed(fault)))
                 } else {
-                    self.failed_event(index, fault)
+                    self.refused_event(index, fault)
                 }
             }
         };

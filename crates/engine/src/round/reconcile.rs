@@ -82,8 +82,12 @@ impl ZoneReconciler<'_> {
         for index in indices {
             let template = &self.context.round.records[*index].template;
             keys.insert(template.key().clone());
-            // Whether a name belongs to others depends on its records of both types.
-            if template.takeover() == TakeoverPolicy::Forbidden {
+
+            // Whether a name is proxied or belongs to others depends on its records of both types. Cloudflare returns
+            // them in one response.
+            let may_be_proxied =
+                matches!(self.adapter, Adapter::Records(_)) && template.key().rtype.family().is_some();
+            if may_be_proxied || template.takeover() == TakeoverPolicy::Forbidden {
                 for family in Family::BOTH {
                     keys.insert(RrSetKey { name: template.key().name.clone(), rtype: family.into() });
                 }

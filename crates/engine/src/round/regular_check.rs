@@ -3,27 +3,18 @@
 //! Both can only show that nothing has changed. If a name server returns something else, the provider is read, and only
 //! its answer leads to a write. As soon as any record is read, the address gets a complete vote.
 
-use super::dns_check::run_lookups;
+use super::dns_look::{DnsView, MAX_RECORDS, TIME_LIMIT, run_lookups};
 use super::{DetectionPath, Round};
-use crate::confirm::Confirmer;
-use dynflare_core::decision;
 use dynflare_core::desired::DesiredRrSet;
+use dynflare_core::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
-use dynflare_net::BoxFuture;
+use dynflare_core::record::{AccountRrSetKey, RrSet};
 use dynflare_provider::Adapter;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
-
-/// How many records one check looks up. Further ones take turns.
-const MAX_RECORDS: usize = 50;
-
-/// The time limit for all answers.
-const TIME_LIMIT: Duration = Duration::from_secs(2);
 
 /// How often in an hour name servers can make the daemon read a record that then needs no change.
 const MAX_READS: usize = 3;
@@ -31,45 +22,20 @@ const HOUR: u64 = 60 * 60;
 
 /// The additional input of such a check.
 pub struct RegularCheck {
-    /// The records that DNS can show, by their index in the round.
-    pub targets: BTreeMap<usize, DnsTarget>,
-    /// Asks the name servers.
-    pub name_servers: Arc<dyn NameServers>,
-    /// What they have returned in earlier checks. The round updates it.
+    /// The known zones of the records, by their index in the round.
+    pub zones: BTreeMap<usize, DomainName>,
+    /// What the name servers have returned in earlier checks. The round updates it.
     pub sightings: DnsSightings,
     /// For each path, the address of the last vote, and the source whose turn it is to confirm it.
     pub confirmations: BTreeMap<DetectionPath, (IpAddr, String)>,
 }
 
-/// Where a record is looked up.
-#[derive(Clone, Debug)]
-pub enum DnsTarget {
-    /// At the public name servers of its zone, which may be unknown.
-    Zone(Option<DomainName>),
-    /// In this zone of its account, which is a name server itself.
-    Account(DomainName),
-}
-
-/// The public name servers.
-pub trait NameServers: Send + Sync {
-    /// The answer of each server that has answered in time with authority.
-    fn answers<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        key: &'a RrSetKey,
-        deadline: Instant,
-    ) -> BoxFuture<'a, Vec<RrSet>>;
-}
-
-impl NameServers for Confirmer {
-    fn answers<'a>(
-        &'a self,
-        zone: Option<&'a DomainName>,
-        key: &'a RrSetKey,
-        deadline: Instant,
-    ) -> BoxFuture<'a, Vec<RrSet>> {
-        Box::pin(self.sample(zone, key, deadline))
-    }
+/// What DNS shows at the start of such a check, by the index of each record.
+#[derive(Default)]
+pub(super) struct FirstLook {
+    pub(super) answers: BTreeMap<usize, DnsAnswers>,
+    /// The records that may have changed at the provider.
+    pub(super) doubted: BTreeSet<usize>,
 }
 
 /// What the name servers have returned for each record since it was last changed.
@@ -78,10 +44,6 @@ pub type DnsSightings = Arc<Mutex<BTreeMap<AccountRrSetKey, DnsSighting>>>;
 /// The same for one record. Times are in seconds since 1970-01-01 UTC.
 #[derive(Clone, Debug, Default)]
 pub struct DnsSighting {
-    /// When all servers that answered last had the expected values.
-    pub confirmed: Option<u64>,
-    /// The values of a server that had others in the last check.
-    pub other_values: Option<Vec<String>>,
     asked: u64,
     /// The answers of the last check. `None` before the first one.
     answers: Option<Vec<RrSet>>,
@@ -96,17 +58,17 @@ impl DnsSighting {
     }
 
     /// Notes the answers of a check. Returns whether the provider should be read. That happens once for each new answer,
-    /// because a server may lag for hours, or the network may have its own version of the zone.
-    fn note(&mut self, answers: Vec<RrSet>, expected: &ExpectedAnswer, now: u64) -> bool {
+    /// because a server may lag for hours.
+    fn note(&mut self, answers: &DnsAnswers, expected: &ExpectedAnswer, now: u64) -> bool {
         self.asked = now;
-        self.other_values =
-            answers.iter().find(|answer| !expected.has_values(answer)).map(|other| other.values.clone());
-        if answers.is_empty() {
-            return false;
-        }
-        if self.other_values.is_none() && !expected.is_proxied {
-            self.confirmed = Some(now);
-        }
+        let answers = match answers {
+            Ok(answers) => answers.clone(),
+            // An alias may have replaced the record.
+            Err(DnsObstacle::Alias) => {
+                vec![RrSet { key: expected.desired.key.clone(), ttl: None, values: Vec::new() }]
+            }
+            Err(_) => return false,
+        };
 
         // The addresses of the proxy are unknown, but rarely change.
         let may_have_changed = expected.is_proxied && self.answers.is_some();
@@ -163,36 +125,55 @@ impl ExpectedAnswer<'_> {
 }
 
 impl Round {
-    /// Looks up the records that would not be read otherwise. Returns those that must be read after all.
-    pub(super) async fn compare_with_dns(&self, check: &RegularCheck) -> BTreeSet<usize> {
+    /// Looks up the records that would not be read otherwise.
+    pub(super) async fn look_first(&self, check: &RegularCheck) -> FirstLook {
         let deadline = Instant::now() + TIME_LIMIT;
-        let lookup = |index: usize| async move { Some(self.look_up(index, check, deadline).await) };
-        let lookups = self.longest_unseen(check).into_iter().map(|index| (index, lookup(index)));
-        let all_answers = run_lookups(lookups.collect(), deadline).await;
+        let lookup = |index| (index, self.look_up_settled(index, check, deadline));
+        let lookups = self.longest_unseen(check).into_iter().map(lookup).collect();
 
-        let state = self.state.lock();
-        let mut sightings = check.sightings.lock();
-        let mut doubted = BTreeSet::new();
-        for (index, answers) in all_answers {
-            let managed = &self.records[index];
-            let Some(desired) = &managed.up_to_date_rrset else { continue };
-            let key = managed.account_rrset_key();
-            let is_proxied = state.details(&key).is_some_and(|details| details.proxied);
-            let expected = ExpectedAnswer { desired, unmanaged: state.unmanaged_values(&key), is_proxied };
-            let may_be_overwritten = decision::is_published(state.last_written(&key), 0, self.now);
-
-            let sighting = sightings.entry(key).or_default();
-            let needs_read = sighting.note(answers, &expected, self.now);
-            let is_doubted = match self.accounts.get(&managed.adapter_key()) {
-                // There is nothing to read, and updates that are sent again have limits of their own.
-                Some(Adapter::Push(_)) => may_be_overwritten && sighting.other_values.is_some(),
-                _ => needs_read,
-            };
-            if is_doubted {
-                doubted.insert(index);
+        let mut look = FirstLook::default();
+        for (index, answers) in run_lookups(lookups, deadline).await {
+            if self.note_sighting(index, &answers, check) {
+                look.doubted.insert(index);
+            }
+            if answers.is_err() || self.stands_for_public_dns(index) {
+                look.answers.insert(index, answers);
             }
         }
-        doubted
+        look
+    }
+
+    /// Notes the answers about a record. Returns whether it may have changed at the provider.
+    fn note_sighting(&self, index: usize, answers: &DnsAnswers, check: &RegularCheck) -> bool {
+        let managed = &self.records[index];
+        let Some(desired) = &managed.up_to_date_rrset else { return false };
+        let finding = self.judge_answers(index, &desired.values, None, answers);
+
+        let key = managed.account_rrset_key();
+        let is_proxied = self.was_proxied(index);
+        let state = self.state.lock();
+        let expected = ExpectedAnswer { desired, unmanaged: state.unmanaged_values(&key), is_proxied };
+        let needs_read = check.sightings.lock().entry(key).or_default().note(answers, &expected, self.now);
+
+        // There is nothing to read, and updates that are sent again have limits of their own.
+        if self.is_write_only(index) { finding.difference().is_some() } else { needs_read }
+    }
+
+    /// The account's own server only stands for the public ones once they have copied its last change.
+    fn stands_for_public_dns(&self, index: usize) -> bool {
+        let key = self.records[index].account_rrset_key();
+        let is_copied =
+            self.state.lock().dns_finding(&key).is_some_and(|finding| finding.other_values().is_none());
+        is_copied || self.dns_view(index) != Ok(DnsView::OwnServer)
+    }
+
+    /// Whether other regular checks look up a record, so that this one need not. With a long interval, they do not,
+    /// because each of them reads the provider.
+    pub(super) fn has_turn_in_other_checks(&self, index: usize) -> bool {
+        let Some(check) = &self.regular_check else { return false };
+        let managed = &self.records[index];
+        let asked = check.sightings.lock().get(&managed.account_rrset_key()).map(|sighting| sighting.asked);
+        managed.up_to_date_rrset.is_some() || asked.is_some_and(|asked| asked.abs_diff(self.now) < HOUR)
     }
 
     /// The records whose turn it is.
@@ -200,7 +181,9 @@ impl Round {
         let has_values = |index: &usize| {
             self.records[*index].up_to_date_rrset.as_ref().is_some_and(|known| !known.values.is_empty())
         };
-        let mut indices: Vec<usize> = check.targets.keys().copied().filter(has_values).collect();
+        let mut indices: Vec<usize> = (0..self.records.len())
+            .filter(|index| has_values(index) && self.dns_view(*index).is_ok())
+            .collect();
 
         let sightings = check.sightings.lock();
         let asked =
@@ -210,17 +193,23 @@ impl Round {
         indices
     }
 
-    async fn look_up(&self, index: usize, check: &RegularCheck, deadline: Instant) -> Vec<RrSet> {
-        let managed = &self.records[index];
-        let key = managed.template.key();
-        match (&check.targets[&index], self.accounts.get(&managed.adapter_key())) {
-            (DnsTarget::Zone(zone), _) => check.name_servers.answers(zone.as_ref(), key, deadline).await,
-            (DnsTarget::Account(zone), Some(Adapter::RrSets(adapter))) => {
-                let read = async { adapter.get(&adapter.find_zone(Some(zone), &key.name).await?, key).await };
-                timeout_at(deadline, read).await.into_iter().flatten().collect()
-            }
-            (DnsTarget::Account(_), _) => Vec::new(),
+    async fn look_up_settled(
+        &self,
+        index: usize,
+        check: &RegularCheck,
+        deadline: Instant,
+    ) -> Option<DnsAnswers> {
+        let DesiredRrSet { key, values, .. } = self.records[index].up_to_date_rrset.as_ref()?;
+        let zone = check.zones.get(&index);
+
+        if let (Ok(DnsView::OwnServer), Some(Adapter::RrSets(adapter))) =
+            (self.dns_view(index), self.adapter_of(index))
+        {
+            let read = async { adapter.get(&adapter.find_zone(zone, &key.name).await?, key).await };
+            let answer = timeout_at(deadline, read).await.ok().and_then(Result::ok);
+            return Some(answer.map(|answer| vec![answer]).ok_or(DnsObstacle::Silence));
         }
+        Some(self.look_up(index, zone, values, deadline).await)
     }
 }
 
@@ -228,7 +217,7 @@ impl Round {
 mod tests {
     use super::*;
     use dynflare_core::desired::{OwnerMark, RecordTemplate};
-    use dynflare_core::record::RecordType;
+    use dynflare_core::record::{RecordType, RrSetKey};
 
     #[test]
     fn an_answer_above_the_limit_of_reads_causes_one_later() {
@@ -241,7 +230,7 @@ mod tests {
         let mut sighting = DnsSighting::default();
         let reads = [(1, 0), (1, 1), (2, 2), (3, 3), (4, 4), (4, HOUR), (4, 2 * HOUR)].map(|(host, now)| {
             let answer = RrSet { key: key.clone(), values: vec![format!("192.0.2.{host}")], ttl: Some(60) };
-            sighting.note(vec![answer], &expected, now)
+            sighting.note(&Ok(vec![answer]), &expected, now)
         });
         assert_eq!(reads, [true, false, true, true, false, true, false]);
     }

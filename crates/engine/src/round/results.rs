@@ -6,6 +6,7 @@ use crate::event::RecordEvent;
 use dynflare_core::fault::Fault;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use tokio::task::JoinSet;
 
 /// The stream of outcomes of a round whose detections have finished. Dropping it cancels the remaining work.
@@ -34,6 +35,11 @@ impl RecordResults {
         while let Some(group) = self.next().await {
             events.extend(group);
         }
+    }
+
+    /// Whether a group is waiting for name servers, which ends within seconds.
+    pub fn is_asking_dns(&self) -> bool {
+        self.context.groups_asking_dns.load(Ordering::Relaxed) > 0
     }
 
     /// Cancels the remaining work, and returns this fault for each record without an outcome.

@@ -5,11 +5,13 @@
 //!    the provider no longer accepts a saved zone, it is looked up again.
 //! 3. `ListedZone::update` takes each record whose addresses are known (`waiting_records.rs`), derives its values, and
 //!    passes it to `reconcile.rs`.
+//! 4. `dns_check.rs` compares the unchanged records with DNS.
 
 use super::absence::is_absent;
 use super::evidence::KnownAddresses;
 use super::existing_records::ExistingRecords;
 use super::isolation::run_all;
+use super::proxied_names::note_proxied_names;
 use super::reconcile::{RecordTarget, ZoneReconciler};
 use super::restoration::unmanaged_values;
 use super::waiting_records::WaitingRecords;
@@ -50,12 +52,13 @@ impl RoundContext {
             self.read_and_update(group, indices).await
         };
 
+        self.check_dns(group, &mut events).await;
         self.skip_unneeded(&mut events).await;
         self.explain_wrong_zone(group, &mut events).await;
         events
     }
 
-    fn is_write_only(&self, group: &RecordGroup) -> bool {
+    pub(super) fn is_write_only(&self, group: &RecordGroup) -> bool {
         self.round.push_limits(&group.account).is_some()
     }
 
@@ -93,7 +96,7 @@ impl RoundContext {
             }
             DesiredRrSetOutcome::Unknown(_) => false,
         };
-        if needs_other_values || self.differs_in_dns.contains(&index) { None } else { Some(last_read) }
+        if needs_other_values || self.first_look.doubted.contains(&index) { None } else { Some(last_read) }
     }
 
     /// The event of a record that keeps the values with which it was last read.
@@ -226,7 +229,7 @@ struct ListedZone<'a> {
 }
 
 impl ListedZone<'_> {
-    /// Updates each record as soon as its addresses are known, and then compares the results with DNS.
+    /// Updates each record as soon as its addresses are known.
     async fn update(&self, indices: &[usize]) -> IndexedRecordEvents {
         let context = self.reconciler.context;
         let adapter = context.round.records[indices[0]].adapter_key();
@@ -245,7 +248,9 @@ impl ListedZone<'_> {
             }
             events.extend(self.update_ready(ready).await);
         }
-        self.reconciler.check_dns(events).await
+
+        note_proxied_names(&self.listing, &mut events);
+        events
     }
 
     /// Updates records whose detections have ended.

@@ -557,3 +557,21 @@ fn a_state_that_cannot_be_accessed_exists() {
     fs::write(state_path(&directory), "{}").expect("a file");
     assert!(super::exists(directory.path()));
 }
+
+/// Version 0.2 wrote this file after it had given up on a record. Only the addresses are replaced.
+#[test]
+fn corrections_that_version_0_2_has_stopped_continue() {
+    let written = include_str!("../../../../tests/cli/released/memory-stopped-corrections.json");
+    let directory = TempDir::new().expect("a temporary folder");
+    fs::write(state_path(&directory), written).expect("the file can be written");
+    let (_, state) = open(directory.path());
+
+    let mut read = serde_json::to_value(&state).expect("JSON");
+    read["version"] = 1.into();
+    assert_eq!(read, serde_json::from_str::<serde_json::Value>(written).expect("JSON"));
+
+    let (_, entry) = state.entries().next().expect("one record");
+    let last = entry.repeats.last.expect("three corrections");
+    let is_due = |hours: u64| entry.repeats.cause(true, last + hours * 3600).is_some();
+    assert_eq!([is_due(3), is_due(4)], [false, true]);
+}

@@ -1,13 +1,16 @@
 //! What the status of a record means for the user. All reports use it, so that their headlines agree with their details.
 
 use super::{RecordState, RecordStatus};
+use dynflare_core::dns_finding::DnsFinding;
 
 /// The condition of a record, the worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RecordCondition {
     /// The update failed, or the address is unknown.
     Failing,
-    /// Nothing has failed, but DNS differs from what the user asked for.
+    /// The provider has accepted the values and has had time to publish them, but visitors get others or none.
+    WrongInDns,
+    /// Visitors get the address, but the record differs from what the user asked for, for example in its TTL.
     Different,
     /// The address has disappeared, and the record keeps it.
     Outdated,
@@ -21,6 +24,8 @@ pub enum RecordCondition {
     AddressGone,
     /// The address has disappeared, and the record will be deleted.
     EndsSoon,
+    /// The provider has the values, and some name servers do not have them yet.
+    AwaitsDns,
     /// It has the current address and the configured options.
     UpToDate,
     /// The user has paused it.
@@ -37,6 +42,7 @@ impl RecordCondition {
         match record.state {
             RecordState::LeftOver if has_problem => Self::Outdated,
             _ if has_problem => Self::Failing,
+            _ if matches!(record.dns, Some(DnsFinding::Differs(_))) => Self::WrongInDns,
             _ if record.warnings.iter().any(|warning| warning.differs) => Self::Different,
             _ if record.unanswered.is_some() => Self::AwaitsProvider,
             RecordState::New => Self::NotChecked,
@@ -48,6 +54,7 @@ impl RecordCondition {
             RecordState::Grace => Self::EndsSoon,
             RecordState::Paused => Self::Paused,
             RecordState::NotConfigured => Self::NotConfigured,
+            _ if awaits_dns(record) => Self::AwaitsDns,
             RecordState::Unchanged
             | RecordState::Changed
             | RecordState::Pending
@@ -63,6 +70,26 @@ impl RecordCondition {
 
     /// Whether the user should know about it. Outdated values that are kept are the user's choice, but lead nowhere.
     pub fn is_problem(self) -> bool {
-        matches!(self, Self::Failing | Self::Different | Self::Outdated)
+        matches!(self, Self::Failing | Self::WrongInDns | Self::Different | Self::Outdated)
     }
+
+    /// Whether monitoring reports it as a failure. Outdated values that are kept after an address has disappeared are the
+    /// user's choice, like options that were changed at the provider.
+    pub fn is_failure(self) -> bool {
+        matches!(self, Self::Failing | Self::WrongInDns)
+    }
+
+    /// Whether the provider has what the user asked for, and nothing speaks against it.
+    pub fn is_accepted(self) -> bool {
+        matches!(self, Self::UpToDate | Self::AwaitsDns)
+    }
+}
+
+fn awaits_dns(record: &RecordStatus) -> bool {
+    // Between a change and the next check, only its confirmation has asked the name servers.
+    let is_unconfirmed = record
+        .confirmation
+        .as_ref()
+        .is_some_and(|confirmation| confirmation.has_failed() && confirmation.right == 0);
+    record.in_dns.is_some() || (record.dns.is_none() && is_unconfirmed)
 }

@@ -2,6 +2,7 @@
 
 use super::{DaemonStatus, RecordState, RecordStatus, RoundStatus};
 use crate::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
+use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::incident::IncidentEntry;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::{RecordDetails, SavedState};
@@ -41,6 +42,7 @@ struct KnownRecord {
     last: Option<HistoryEvent>,
     incident: Option<IncidentEntry>,
     details: RecordDetails,
+    dns: Option<DnsFinding>,
     usage: RecordUsage,
 }
 
@@ -68,6 +70,7 @@ impl LastRunRecords {
             known.values.clone_from(&entry.published);
             known.is_saved = entry.written.is_some();
             known.written = entry.changes.last().map(|change| change.at);
+            known.dns = saved_state.dns_finding(record_key).cloned();
             known.left_over = entry.left_over.is_some();
         }
         for (record_key, incident) in saved_state.troubles.all() {
@@ -167,19 +170,21 @@ impl KnownRecord {
             changed: self.written,
             ..RecordStatus::default()
         };
-        status.with_details(&self.details)
+        status.with_details(&self.details).with_dns(self.dns.as_ref())
     }
 
     fn to_json(&self, record: &RecordIdentity) -> Value {
         let failing = self.current_incident().map(|IncidentEntry { incident, last, cause }| {
             json!({ "since": incident.since, "times": incident.times, "last": last, "cause": cause })
         });
-        let RecordStatus { state, right, .. } = self.status(record);
+        let RecordStatus { state, right, dns, warnings, .. } = self.status(record);
+        // The status leaves out the warnings of a record that has another problem.
+        let warnings = if warnings.is_empty() { &self.details.warnings } else { &warnings };
         json!({
             "state": state, "right": right,
             "account": record.account, "name": record.name, "type": record.rtype,
             "values": self.values, "written": self.written, "left_over": self.left_over, "failing": failing,
-            "last_news": self.last, "proxied": self.details.proxied, "warnings": self.details.warnings,
+            "last_news": self.last, "proxied": self.details.proxied, "warnings": warnings, "dns": dns,
             "source": self.details.source, "paused": self.usage == RecordUsage::Paused,
         })
     }

@@ -338,7 +338,7 @@ fn a_difference_is_not_up_to_date_but_no_failure() {
     {
         let details = RecordDetails { warnings: vec![warning(differs)], ..RecordDetails::default() };
         let record = status.records[0].clone().with_details(&details);
-        assert_eq!((record.right, record.is_failing()), (!differs, false));
+        assert_eq!((record.right, record.condition().is_failure()), (!differs, false));
         let shown = text(&DaemonStatus { records: vec![record], ..status.clone() }, DetailLevel::All);
         assert!(shown.starts_with(headline), "{shown}");
         assert!(shown.contains("\nwarning: home.example.org A at cloudflare: why\n  hint: how\n"), "{shown}");

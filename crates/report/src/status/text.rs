@@ -1,11 +1,12 @@
 //! The output of `dynflare status`.
 
 use super::{
-    AddressStatus, AddressVerdict, ConfirmationWording, DaemonStatus, RecordCondition, RecordStatus,
-    ServiceStatus, TriggerStatus,
+    AddressStatus, AddressVerdict, ConfirmationState, ConfirmationWording, DaemonStatus, RecordCondition,
+    RecordStatus, ServiceStatus, TriggerStatus,
 };
 use crate::block::Block;
 use crate::clean::Cleaner;
+use crate::dns_text::{difference_error, remark};
 use crate::history_event::RecordIdentity;
 use crate::human::{DetailLevel, error_text};
 use crate::problem::{ListLength, describe_records};
@@ -14,6 +15,7 @@ use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
 use crate::warning::warning_text;
 use crate::words::{group, pluralize};
+use dynflare_core::dns_finding::DnsObstacle;
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::scheduler::RoundCause;
 use itertools::Itertools;
@@ -105,6 +107,11 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
         return Style::Bad.paint(format!("{} failing", names(failing)));
     }
 
+    let wrong = count(&[RecordCondition::WrongInDns]);
+    if wrong > 0 {
+        return Style::Bad.paint(format!("{} wrong in DNS", names(wrong)));
+    }
+
     let different = count(&[RecordCondition::Different, RecordCondition::Outdated]);
     if different > 0 {
         return Style::Warning.paint(format!("{} not up to date", names(different)));
@@ -119,7 +126,7 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
         return Style::Bad.paint(status.last_success(now));
     }
 
-    let unconfirmed = status.count_unconfirmed_names();
+    let unconfirmed = count(&[RecordCondition::AwaitsDns]);
     if unconfirmed > 0 {
         return Style::Warning.paint(format!("{} not confirmed by DNS", names(unconfirmed)));
     }
@@ -158,25 +165,36 @@ pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> 
     let length = if detail >= DetailLevel::Verbose { ListLength::Complete } else { ListLength::Short };
     let mut problems = Vec::new();
     for record in &status.records {
-        for (cause, hint) in record.problems() {
-            let problem =
-                SharedProblem { is_error: is_failing(record), cause: clean(cause), hint: hint.map(clean) };
+        for (position, (cause, hint)) in record.problems().enumerate() {
+            let kind = match record.condition() {
+                RecordCondition::Failing => ProblemKind::FailedUpdate,
+                RecordCondition::WrongInDns if position == 0 => ProblemKind::WrongInDns,
+                _ => ProblemKind::Warning,
+            };
+            let problem = SharedProblem { kind, cause: clean(cause), hint: hint.map(clean) };
             problems.push((problem, record));
         }
     }
 
     let mut problems = group(problems);
-    // Errors come before warnings.
-    problems.sort_by_key(|(problem, _)| !problem.is_error);
+    problems.sort_by_key(|(problem, _)| problem.kind);
     problems.iter().map(|(problem, records)| problem.text(records, length, now)).collect()
 }
 
 /// An error or a warning that several records can have.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct SharedProblem {
-    is_error: bool,
+    kind: ProblemKind,
     cause: String,
     hint: Option<String>,
+}
+
+/// The worst first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum ProblemKind {
+    FailedUpdate,
+    WrongInDns,
+    Warning,
 }
 
 impl SharedProblem {
@@ -184,8 +202,10 @@ impl SharedProblem {
     fn text(&self, records: &[&RecordStatus], length: ListLength, now: u64) -> String {
         let names: Vec<RecordIdentity> = records.iter().map(|record| record.record.clone()).collect();
         let names = clean(describe_records(&names, length));
-        if !self.is_error {
-            return warning_text(&names, &self.cause, self.hint.as_deref());
+        match self.kind {
+            ProblemKind::Warning => return warning_text(&names, &self.cause, self.hint.as_deref()),
+            ProblemKind::WrongInDns => return difference_error(&names, &self.cause, self.hint.as_deref()),
+            ProblemKind::FailedUpdate => {}
         }
 
         let since = records.iter().map(|record| record.since).min().unwrap_or(now);
@@ -207,8 +227,13 @@ fn record_list(status: &DaemonStatus, now: u64) -> Option<Block> {
     let has_several_accounts = !records.iter().map(|record| &record.record.account).all_equal();
     let row = |record: &RecordStatus| {
         let unconfirmed = record.confirmation.as_ref().filter(|confirmation| confirmation.has_failed());
-        let state = state_text(record, now)
-            .or_else(|| unconfirmed.map(|confirmation| clean(confirmation_text(confirmation))))
+        let state = match unconfirmed {
+            Some(confirmation) if record.condition().is_accepted() => {
+                Some(clean(confirmation_text(confirmation)))
+            }
+            _ => state_text(record, now),
+        };
+        let state = state
             .or_else(|| record.changed.map(|at| format!("changed {}", format_ago(at, now))))
             .into_iter()
             .chain(evidence_text(status, record, now))
@@ -252,6 +277,8 @@ pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
         RecordCondition::AddressGone => "address is gone",
         RecordCondition::EndsSoon => "no address, will be deleted",
         RecordCondition::NotChecked => "not checked yet",
+        RecordCondition::WrongInDns => "wrong in DNS",
+        RecordCondition::AwaitsDns => "not confirmed by DNS",
         RecordCondition::Different => "not up to date",
         RecordCondition::Outdated => "outdated",
         RecordCondition::AwaitsWriter => "waiting for the replica that writes",
@@ -263,27 +290,36 @@ pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
     Some(text.to_owned())
 }
 
-/// How old the knowledge is that a record is up to date, as a clause. `None` if the last check has seen the record.
+/// How it is known that a record is up to date, as a clause. `None` if the last check has seen it in DNS.
 pub fn evidence_text(status: &DaemonStatus, record: &RecordStatus, now: u64) -> Option<String> {
-    if record.condition() != RecordCondition::UpToDate {
+    if !record.condition().is_accepted() {
         return None;
     }
-    let read = record.read?;
 
-    // A provider can accept a change without making it.
-    let last_read = if record.changed >= Some(read) {
-        "not read since the change".to_owned()
-    } else {
-        format!("last read {}", format_ago(read, now))
+    let about_dns = match (&record.dns, &record.confirmation) {
+        (Some(finding), _) => remark(finding, &Cleaner::default()),
+        (None, Some(confirmation)) if confirmation.state == ConfirmationState::NotPossible => {
+            remark(&DnsObstacle::Silence.into(), &Cleaner::default())
+        }
+        (None, _) => None,
     };
-    if let Some(values) = &record.in_dns {
-        let values = if values.is_empty() { "no record".to_owned() } else { clean(values.join(" ")) };
-        return Some(format!("{last_read}, but a name server returns {values}"));
-    }
+    age_text(status, record, now).into_iter().chain(about_dns).reduce(|age, dns| format!("{age} · {dns}"))
+}
 
+/// When a record was last read, unless the last check has done that.
+fn age_text(status: &DaemonStatus, record: &RecordStatus, now: u64) -> Option<String> {
+    let read = record.read?;
     let round = status.round.as_ref().filter(|round| round.cause != RoundCause::Retry.as_str())?;
     let round_start = round.at.saturating_sub(round.took_ms.div_ceil(1000) + 1);
-    (read < round_start).then_some(last_read)
+
+    if read >= round_start {
+        None
+    } else if record.changed >= Some(read) {
+        // A provider can accept a change without making it.
+        Some("not read since the change".to_owned())
+    } else {
+        Some(format!("last read {}", format_ago(read, now)))
+    }
 }
 
 /// All records with their details.

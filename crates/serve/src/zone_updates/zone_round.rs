@@ -97,7 +97,8 @@ impl ZoneRound<'_> {
             now: self.now,
             mode,
             interrupt: Interrupt::default(),
-            name_servers: None,
+            dns: None,
+            is_forced: false,
             regular_check: None,
         }
     }

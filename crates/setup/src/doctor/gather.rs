@@ -19,6 +19,7 @@ use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_daemon::discovery;
+use dynflare_daemon::trigger::sentinel;
 use dynflare_engine::round::{DetectionPath, DetectionSetup};
 use dynflare_engine::state_file::LoadedState;
 use dynflare_net::server_clocks::ServerClocks;
@@ -83,10 +84,9 @@ async fn check_with_accounts(
             (history::HistoryContents::default(), Some(format!("cannot read the history: {error}")))
         }
     };
-    let incidents = saved_state.troubles.clone();
     let ((mut findings, is_offline), (events, plan_error), (permissions, permissions_error)) = tokio::join!(
         check_detection(settings, arguments, network, cleaner),
-        spawn_check(Record, providers::plan_changes(settings, saved_state, network)),
+        spawn_check(Record, providers::plan_changes(settings, saved_state.clone(), network)),
         spawn_check(Credential, providers::query_permissions(settings, network)),
     );
     findings.extend(plan_error.into_iter().chain(permissions_error));
@@ -97,7 +97,8 @@ async fn check_with_accounts(
         ..Finding::error(Configuration, cleaner.clean(&failure.sentence()))
     }));
     findings.extend(providers::check_credentials(settings, &events, &permissions, cleaner));
-    findings.extend(last_run::judge(&events, &incidents, now, cleaner));
+    findings.extend(last_run::judge(&events, &saved_state.troubles, now, cleaner));
+    findings.extend(last_run::judge_outdated(&events, &saved_state));
     findings.extend(record::judge(&events, cleaner));
     findings.extend(other_clients::judge(&events, &history.events, now, cleaner));
     let read_errors = warning.iter().map(ToString::to_string).chain(history_error);
@@ -231,8 +232,8 @@ async fn check_plain_dns(
     network: &Network,
     agreed: [(Family, Option<IpAddr>); 2],
 ) -> Finding {
-    let pool = &settings.pool.value;
-    if !PROBED_OPERATORS.iter().all(|operator| pool.iter().any(|source| source.operator == *operator)) {
+    let asked = sentinel::sources(&settings.pool, settings.general.privacy.value);
+    if !PROBED_OPERATORS.iter().all(|operator| asked.iter().any(|source| source.operator == *operator)) {
         return resolver::judge_interception(None);
     }
     let [first, second] = agreed;
@@ -248,7 +249,11 @@ async fn check_plain_dns(
         details: &addresses_seen,
     };
     let observed = interception::observe(&InterceptionProbes::built_in(), agreed, question).await;
-    resolver::judge_interception(Some((family, &interception::judge(&observed))))
+    let finding = resolver::judge_interception(Some((family, &interception::judge(&observed))));
+
+    let has_plain_source =
+        settings.pool.value.iter().any(|source| matches!(source.kind(), "dns-udp" | "dns-tcp"));
+    if has_plain_source { finding } else { resolver::without_plain_sources(finding) }
 }
 
 /// Runs one check in its own task. If it panics, that is a finding, and the other checks continue.

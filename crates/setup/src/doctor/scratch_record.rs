@@ -173,7 +173,7 @@ impl<'a> ScratchRecord<'a> {
         let allow = vec!["192.0.2.0/24".parse().expect("invariant: it is a prefix")];
         let round = Round {
             limits: SafetyLimits { allow, deletions: ADDRESSES.len(), ..SafetyLimits::default() },
-            name_servers: None,
+            dns: None,
             regular_check: None,
             ..self.setup.round(self.settings, records, self.state.clone(), mode)
         };

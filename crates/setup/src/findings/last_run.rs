@@ -3,6 +3,7 @@
 
 use super::{Finding, FindingSubject};
 use dynflare_core::incident::{IncidentEntry, Incidents};
+use dynflare_core::saved_state::SavedState;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::time_format::format_ago;
@@ -25,6 +26,25 @@ pub fn judge(events: &[RecordEvent], incidents: &Incidents, now: u64, cleaner: &
         findings.push(Finding::error(FindingSubject::LastRun, message).hint(hint));
     }
     findings
+}
+
+/// The warning about records that have worked, but now lack the current address although no update has failed.
+pub fn judge_outdated(events: &[RecordEvent], state: &SavedState) -> Option<Finding> {
+    let is_outdated = |event: &&RecordEvent| {
+        let key = event.account_rrset_key();
+        let needs_values =
+            matches!(&event.outcome, RecordOutcome::Pending(_, effect) if !effect.added.is_empty());
+        let has_worked = state.published(&key).is_some_and(|values| !values.is_empty());
+        needs_values && has_worked && state.troubles.of(&key).is_none()
+    };
+    let keys: Vec<_> = events.iter().filter(is_outdated).map(|event| &event.key).collect();
+    if keys.is_empty() {
+        return None;
+    }
+
+    let message =
+        format!("visitors do not get the current address of {} until the next update", join_some(&keys));
+    Some(Finding::warning(FindingSubject::LastRun, message).hint("run `dynflare update`"))
 }
 
 #[cfg(test)]

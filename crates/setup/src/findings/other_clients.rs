@@ -151,6 +151,7 @@ mod tests {
     use super::super::tests::level_and_message as of_findings;
     use super::*;
     use dynflare_core::desired::{OwnerMark, RecordTemplate};
+    use dynflare_core::dns_finding::{DnsDifference, DnsFinding};
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::name::DomainName;
     use dynflare_core::plan::ObservedValue;
@@ -247,21 +248,23 @@ mod tests {
 
     #[test]
     fn reports_that_the_name_servers_do_not_return_the_last_update() {
-        for (is_repeated, words) in [(true, "again, at most once an hour"), (false, "--retry-stopped")] {
-            let note = PlanNote::Overwritten { in_dns: vec!["198.51.100.4".to_owned()], is_repeated };
-            let template = RecordTemplate::new(event(vec![]).key, OwnerMark::unnamed(), vec![]);
-            let mut desired = template.expect("a template").empty_rrset();
-            desired.values = vec!["203.0.113.7".to_owned()];
-            let event = RecordEvent { desired: Some(desired), ..event(vec![note]) };
-            assert_eq!(judge(std::slice::from_ref(&event), &[], NOW, &Cleaner::default()), []);
-            let found = crate::findings::record::judge(std::slice::from_ref(&event), &Cleaner::default());
-            assert_eq!(found[0].subject, FindingSubject::OtherClients);
-            let hint = found.first().and_then(|finding| finding.hint.clone()).unwrap_or_default();
-            assert!(hint.contains(words), "{hint}");
-            let message = "home.example.org A at cf: the name servers return 198.51.100.4, but the last update was \
-                           203.0.113.7";
-            assert_eq!(of_findings(found), [(FindingLevel::Warning, message.to_owned())]);
-        }
+        let difference =
+            DnsDifference { values: vec!["198.51.100.4".to_owned()], since: NOW, is_sent_again: true };
+        let template = RecordTemplate::new(event(vec![]).key, OwnerMark::unnamed(), vec![]);
+        let mut desired = template.expect("a template").empty_rrset();
+        desired.values = vec!["203.0.113.7".to_owned()];
+        let event = RecordEvent {
+            desired: Some(desired),
+            dns: Some(DnsFinding::Differs(difference)),
+            ..event(vec![])
+        };
+        assert_eq!(judge(std::slice::from_ref(&event), &[], NOW, &Cleaner::default()), []);
+
+        let found = crate::findings::record::judge(std::slice::from_ref(&event), &Cleaner::default());
+        assert_eq!(found[0].subject, FindingSubject::OtherClients);
+        assert!(found[0].hint.as_ref().is_some_and(|hint| hint.contains("update --force")), "{found:?}");
+        let message = "home.example.org A at cf: the name servers return 198.51.100.4, but the last update was 203.0.113.7";
+        assert_eq!(of_findings(found), [(FindingLevel::Error, message.to_owned())]);
     }
 
     #[test]

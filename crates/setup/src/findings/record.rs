@@ -9,9 +9,10 @@ use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::record_policy::GraceState;
 use dynflare_report::cause::{guard_cause, left_over_reason};
 use dynflare_report::clean::Cleaner;
+use dynflare_report::dns_text::remark;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::outcome_text::{outcome_text, step_lines};
-use dynflare_report::warning::{has_difference, is_difference, warnings};
+use dynflare_report::warning::{dns_problem, has_difference, is_difference, warnings};
 use dynflare_report::words::{group, join_some, refusal_cause, refusal_hint};
 
 /// The longest TTL that needs no note, in seconds.
@@ -39,17 +40,35 @@ pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
         });
     }
     let warned = events.iter().flat_map(|event| {
-        let subject = if is_overwritten(event) { OtherClients } else { Record };
-        let warnings = warnings(event, cleaner).into_iter();
-        warnings.map(move |warning| ((&event.account, subject, warning), &event.key))
+        warnings(event, cleaner).into_iter().map(move |warning| ((&event.account, warning), &event.key))
     });
-    findings.extend(group(warned).into_iter().map(|((account, subject, warning), keys)| {
+    findings.extend(group(warned).into_iter().map(|((account, warning), keys)| {
         let message = format!("{} at {account}: {}", join_some(&keys), warning.cause);
-        Finding { hint: warning.hint, ..Finding::warning(subject, message) }
+        Finding { hint: warning.hint, ..Finding::warning(Record, message) }
     }));
+    findings.extend(events.iter().filter_map(|event| dns_finding(event, cleaner)));
     findings.extend(events.iter().flat_map(|event| note_findings(event, cleaner)));
     findings.extend(ttl_findings(events));
     findings
+}
+
+/// The finding about a record whose values a name server does not return.
+fn dns_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
+    let record = format!("{} at {}", event.key, event.account);
+    if let Some(problem) = dns_problem(event, cleaner) {
+        let subject = if is_overwritten(event) { OtherClients } else { Record };
+        return Some(Finding {
+            hint: problem.hint,
+            ..Finding::error(subject, format!("{record}: {}", problem.cause))
+        });
+    }
+
+    let publishing = event.dns.as_ref().filter(|finding| finding.other_values().is_some())?;
+    let message = format!("{record}: not confirmed by DNS: {}", remark(publishing, cleaner)?);
+    Some(
+        Finding::note(Record, message)
+            .hint("wait until the provider has published the update on all its servers"),
+    )
 }
 
 /// One note for each name whose old address stays in the caches of resolvers for long.
@@ -78,7 +97,15 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
     Some(match &event.outcome {
         // The warning is the finding.
         RecordOutcome::Unchanged(_) if has_difference(event) => return None,
-        RecordOutcome::Unchanged(_) => finding(FindingLevel::Ok, outcome_text(event, cleaner)?),
+        // So is what DNS shows.
+        _ if event.dns.as_ref().is_some_and(|dns| dns.other_values().is_some()) => return None,
+        RecordOutcome::Unchanged(_) => {
+            let text = outcome_text(event, cleaner)?;
+            match event.dns.as_ref().and_then(|dns| remark(dns, cleaner)) {
+                Some(remark) => finding(FindingLevel::Ok, format!("{text} {remark}")),
+                None => finding(FindingLevel::Ok, text),
+            }
+        }
         RecordOutcome::Changed(steps, _) | RecordOutcome::Pending(steps, _) => {
             finding(FindingLevel::Note, format!("pending change: {}", step_lines(steps, cleaner).join("; ")))
                 .hint("run `dynflare update`, or `dynflare run` to keep it up to date")
@@ -113,7 +140,7 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
 
 /// Whether the name servers return other values than the last update contained.
 pub(super) fn is_overwritten(event: &RecordEvent) -> bool {
-    event.notes.iter().any(|note| matches!(note, PlanNote::Overwritten { .. }))
+    event.dns_difference().is_some_and(|difference| difference.is_sent_again && !difference.values.is_empty())
 }
 
 /// The findings from the notes about a record.

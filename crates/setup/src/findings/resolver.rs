@@ -1,7 +1,7 @@
 //! Judges unencrypted DNS: whether something on the way answers instead of the intended servers.
 
-use super::Finding;
 use super::FindingSubject::Resolver;
+use super::{Finding, FindingLevel};
 use dynflare_core::address::Family;
 use dynflare_source::interception::InterceptionFinding;
 
@@ -24,10 +24,18 @@ pub fn judge_interception(found: Option<(Family, &InterceptionFinding)>) -> Find
     }
 }
 
+/// The same finding for a pool whose answers cannot be intercepted.
+pub fn without_plain_sources(finding: Finding) -> Finding {
+    if finding.level != FindingLevel::Warning {
+        return finding;
+    }
+    Finding { level: FindingLevel::Note, ..finding }
+        .hint("no action needed: updates work, but Dynflare cannot compare your records with public DNS")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::findings::FindingLevel;
     use dynflare_source::interception::ProbeAnswer;
 
     #[test]

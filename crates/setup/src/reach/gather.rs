@@ -84,8 +84,12 @@ impl VisitorFacts {
 
     /// The address in the home network that the resolver returns instead of the published one.
     pub(super) fn home_address(&self) -> Option<IpAddr> {
-        let is_own_entry =
-            |address: &IpAddr| is_in_local_network(*address) && !self.addresses().contains(address);
+        // Without an answer of the name servers, the published addresses are probably the expected ones.
+        let published = match &self.expected.addresses {
+            Some(expected) if self.published.is_empty() => expected.clone(),
+            _ => self.addresses(),
+        };
+        let is_own_entry = |address: &IpAddr| is_in_local_network(*address) && !published.contains(address);
         self.resolved_addresses().iter().copied().find(is_own_entry)
     }
 

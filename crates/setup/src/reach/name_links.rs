@@ -32,7 +32,8 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
     let fix = match &facts.record {
         Some(record) if record.is_paused => format!("run `dynflare set {} paused=false`", record.key().name),
         Some(_) => {
-            "run `dynflare update`; if that changes nothing, check the record at your provider".to_owned()
+            "run `dynflare update --force`; if that changes nothing, check the record at your provider"
+                .to_owned()
         }
         None => {
             let question = facts.similar_name.as_ref().map(|similar| format!("did you mean `{similar}`? "));

@@ -13,7 +13,7 @@ use dynflare_daemon::page::{StatusIcon, capitalize, prose, text};
 use dynflare_net::encoding::percent;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
-use dynflare_report::status::{RecordCondition, RecordState, RecordStatus};
+use dynflare_report::status::{RecordState, RecordStatus};
 use dynflare_report::words::join_some;
 use itertools::Itertools as _;
 use maud::{Markup, html};
@@ -63,7 +63,7 @@ fn render_state(records: &[&RecordStatus]) -> Markup {
     let has_failed =
         |record: &&&RecordStatus| matches!(record.state, RecordState::Failed | RecordState::Unconfirmed);
     let failure = records.iter().find(has_failed);
-    let is_working = records.iter().any(|record| record.condition() == RecordCondition::UpToDate);
+    let is_working = records.iter().any(|record| record.condition().is_accepted());
 
     let (icon, state) = match (failure, is_working) {
         (Some(_), true) => (StatusIcon::Bad, "Fails for some names"),

@@ -2,7 +2,7 @@
 
 use crate::decision::{DecisionInput, UpdateDecision, decide};
 use crate::plan::tests::{desired, key, rrset};
-use crate::plan::{ObservedRecords, PlanNote, PushReason, RepeatCause, Steps};
+use crate::plan::{ObservedRecords, PushReason, RepeatCause, Steps};
 use crate::record::{AccountRrSetKey, RecordType, RrSet};
 use crate::record_policy::RecordPolicy;
 use crate::safety::SafetyLimits;
@@ -124,39 +124,34 @@ fn sends_the_address_again_if_the_name_servers_must_have_published_it_and_return
     assert_eq!(name.check(NOW + 10 * MINUTE, Some(&other())), Some(RepeatCause::Overwritten));
     assert_eq!(name.check(NOW + HOUR, Some(&other())), None, "at most once an hour");
     let both = rrset(300, &["192.0.2.7", "198.51.100.4"]);
-    for in_dns in [None, Some(&both), Some(&rrset(300, &[]))] {
+    for in_dns in [None, Some(&both)] {
         assert_eq!(name.check(NOW + 2 * HOUR, in_dns), None, "{in_dns:?}");
     }
-    assert_eq!(name.check(NOW + 2 * HOUR, Some(&other())), Some(RepeatCause::Overwritten));
+    assert_eq!(
+        name.check(NOW + 2 * HOUR, Some(&rrset(300, &[]))),
+        Some(RepeatCause::Overwritten),
+        "no record"
+    );
 }
 
 #[test]
-fn gives_up_after_three_updates_without_effect_and_announces_it_with_the_last_one() {
+fn repeats_an_update_without_effect_at_growing_intervals_up_to_a_day() {
     let mut name = Name::new();
-    let mut seen = Vec::new();
-    for hour in 1..=5 {
-        let now = NOW + hour * HOUR;
-        let (notes, is_sent) = match name.decide(&["192.0.2.7"], now, Some(&other())) {
-            UpdateDecision::Keep(kept) => (kept.notes, false),
-            UpdateDecision::Change(change) => (change.notes, true),
-            decision => panic!("{decision:?}"),
-        };
-        let [PlanNote::Overwritten { in_dns, is_repeated }] = notes.as_slice() else { panic!("{notes:?}") };
-        assert_eq!(*in_dns, ["198.51.100.4"]);
-        seen.push((is_sent, *is_repeated));
-        assert_eq!(name.check(now, Some(&other())).is_some(), is_sent);
-    }
-    assert_eq!(seen, [(true, true), (true, true), (true, false), (false, false), (false, false)]);
+    let hours: Vec<u64> =
+        (1..=80).filter(|hour| name.check(NOW + hour * HOUR, Some(&other())).is_some()).collect();
+    assert_eq!(hours, [1, 2, 4, 8, 16, 32, 56, 80]);
+    assert!(!name.state.is_unlisted(&Name::key()));
+
     let mut corrected = Name { state: name.state.clone() };
-    assert_eq!(corrected.check(NOW + 6 * HOUR, Some(&rrset(300, &["192.0.2.7"]))), None);
+    assert_eq!(corrected.check(NOW + 81 * HOUR, Some(&rrset(300, &["192.0.2.7"]))), None);
     assert_eq!(
-        corrected.check(NOW + 7 * HOUR, Some(&other())),
+        corrected.check(NOW + 82 * HOUR, Some(&other())),
         Some(RepeatCause::Overwritten),
         "the last update had an effect after all"
     );
     name.state.lift_suspensions();
     assert_eq!(
-        name.check(NOW + 6 * HOUR, Some(&other())),
+        name.check(NOW + 81 * HOUR, Some(&other())),
         Some(RepeatCause::Overwritten),
         "the user has stopped the other client"
     );

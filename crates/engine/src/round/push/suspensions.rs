@@ -4,6 +4,7 @@
 //! unless the provider forbids that, or has explained the refusal of credentials that have never worked.
 
 use super::PendingPush;
+use crate::event::RecordEvent;
 use crate::round::reconcile::ZoneReconciler;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -53,6 +54,17 @@ impl ZoneReconciler<'_> {
         // The fault has no waiting time, because the daemon would apply it to the other names of the account, too.
         let is_due = now.abs_diff(last_attempt) >= interval.as_secs();
         (!is_due).then(|| fault(last_attempt).with_hint(hint(scope, Some(retries))))
+    }
+
+    /// The event of a record whose update the provider has refused, now or earlier.
+    pub(super) fn refused_event(&self, index: usize, fault: Fault) -> RecordEvent {
+        let event = self.failed_event(index, fault);
+        let state = self.state();
+        let suspension = state.stops.of(self.account, &event.key.name, self.context.round.now);
+        RecordEvent {
+            is_suspended: suspension.is_some_and(|(_, suspension)| suspension.until.is_none()),
+            ..event
+        }
     }
 
     /// Ends the suspensions of updates that are about to be tried again. The response decides about a new one.

@@ -75,6 +75,12 @@ impl Transaction<'_> {
         let mut after = before.clone();
         let mut events =
             evaluate_single_run(&settings, &setup, &self.events, &mut after, now, cleaner).events;
+
+        // A task sends no notifications, so a difference in DNS must still be news for the next check.
+        for event in self.events.iter().filter(|event| event.dns_difference().is_some()) {
+            let key = event.account_rrset_key();
+            after.note_dns_finding(&key, before.dns_finding(&key).cloned());
+        }
         self.state.lock().merge_details(&before, &after);
 
         events.retain(|event| {

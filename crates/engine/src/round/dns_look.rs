@@ -1,0 +1,161 @@
+//! The look at DNS. Each round asks the public name servers once for a record, and both the decision and the
+//! status use that answer. Only a correction is followed by a second look (`corrections.rs`).
+//!
+//! A regular check of the daemon looks first, to spare the provider (`regular_check.rs`). Every other round looks last,
+//! and only at unchanged records, so that no update waits for DNS (`dns_check.rs`).
+
+use super::Round;
+use super::isolation::run_all;
+use crate::confirm::{DnsQuestion, NameServers};
+use dynflare_core::decision::PUBLICATION_TIME;
+use dynflare_core::dns_finding::{DnsAnswers, DnsExpectation, DnsFinding, DnsObstacle};
+use dynflare_core::fault::Fault;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_provider::Adapter;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, timeout_at};
+
+/// How many records a round looks up without a special reason.
+pub(super) const MAX_RECORDS: usize = 50;
+
+/// The time limit for finding the name servers and for their answers.
+pub(super) const TIME_LIMIT: Duration = Duration::from_secs(4);
+
+/// How many records are looked up at the same time, because the resolvers of home routers are slow.
+const MAX_LOOKUPS: usize = 8;
+
+/// How many seconds providers may need that publish whole zones. Some only do that every 15 minutes.
+const ZONE_PUBLICATION_TIME: u64 = 30 * 60;
+
+/// What a round needs to look at DNS.
+#[derive(Clone)]
+pub struct DnsAccess {
+    /// Asks the public name servers.
+    pub name_servers: Arc<dyn NameServers>,
+    /// Where the records of each account appear. The default is [`DnsView::Public`].
+    pub views: BTreeMap<String, DnsView>,
+}
+
+/// Where the records of an account appear.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum DnsView {
+    /// At the public name servers of their zone.
+    #[default]
+    Public,
+    /// There, and at the account's server, which is a name server itself.
+    OwnServer,
+    /// Not in public DNS.
+    Hidden,
+}
+
+impl Round {
+    /// Where a record appears, or why it is not looked up.
+    pub(super) fn dns_view(&self, index: usize) -> Result<DnsView, DnsObstacle> {
+        let managed = &self.records[index];
+        let access = self.dns.as_ref().ok_or(DnsObstacle::NotAsked)?;
+
+        match (access.views.get(&managed.account).copied().unwrap_or_default(), self.adapter_of(index)) {
+            (DnsView::Hidden, _) => Err(DnsObstacle::NotPublic),
+            (_, Some(Adapter::Push(adapter))) if !adapter.is_in_dns(&managed.template.key().name) => {
+                Err(DnsObstacle::NotPublic)
+            }
+            (view, _) => Ok(view),
+        }
+    }
+
+    pub(super) fn adapter_of(&self, index: usize) -> Option<&Adapter> {
+        self.accounts.get(&self.records[index].adapter_key())
+    }
+
+    /// Whether the provider of a record does not return records.
+    pub(super) fn is_write_only(&self, index: usize) -> bool {
+        matches!(self.adapter_of(index), Some(Adapter::Push(_)))
+    }
+
+    /// Asks the public name servers for a record.
+    pub(super) async fn look_up(
+        &self,
+        index: usize,
+        zone: Option<&DomainName>,
+        expected: &[String],
+        deadline: Instant,
+    ) -> DnsAnswers {
+        let access = self.dns.as_ref().ok_or(DnsObstacle::NotAsked)?;
+        let key = self.records[index].template.key();
+        // A write-only provider does not confirm the configured zone.
+        let zone = if self.is_write_only(index) { None } else { zone };
+
+        let question = DnsQuestion { zone, key, expected, deadline };
+        let answers = access.name_servers.look_up(question).await?;
+
+        // The proxy hides aliases, and its IPv6 can be turned off. But it has IPv4 addresses for each of its names.
+        let is_missing = answers.iter().all(|answer| answer.values.is_empty());
+        if is_missing && key.rtype != RecordType::A && self.was_proxied(index) {
+            let key = &RrSetKey { name: key.name.clone(), rtype: RecordType::A };
+            return access.name_servers.look_up(DnsQuestion { key, ..question }).await;
+        }
+        Ok(answers)
+    }
+
+    /// Whether the provider's proxy answered for a record when it was last read.
+    pub(super) fn was_proxied(&self, index: usize) -> bool {
+        self.state
+            .lock()
+            .details(&self.records[index].account_rrset_key())
+            .is_some_and(|details| details.proxied)
+    }
+
+    /// What these answers show about a record with these values. `is_proxied` is `None` if it was not read.
+    pub(super) fn judge_answers(
+        &self,
+        index: usize,
+        values: &[String],
+        is_proxied: Option<bool>,
+        answers: &DnsAnswers,
+    ) -> DnsFinding {
+        let key = self.records[index].account_rrset_key();
+        let was_proxied = self.was_proxied(index);
+        let state = self.state.lock();
+
+        // Only the first correction gets time to appear. Otherwise, each further one would end the alarm for a while.
+        let has_failed_correction = state.push_repeats(&key).without_effect > 1;
+        let written = if has_failed_correction { None } else { state.last_written(&key) };
+        let publication_time = match self.adapter_of(index) {
+            Some(Adapter::RrSets(_)) => ZONE_PUBLICATION_TIME,
+            Some(Adapter::Records(_) | Adapter::Push(_)) | None => PUBLICATION_TIME,
+        };
+
+        let expectation = DnsExpectation {
+            values,
+            is_proxied: is_proxied.unwrap_or(was_proxied),
+            is_write_only: self.is_write_only(index),
+            written,
+            publication_time,
+            earlier: state.dns_finding(&key),
+            now: self.now,
+        };
+        expectation.compare(answers)
+    }
+}
+
+/// Runs lookups at the name servers, and returns their answers. None starts after the deadline.
+pub(super) async fn run_lookups<K: Ord, T>(
+    lookups: Vec<(K, impl Future<Output = Option<T>>)>,
+    deadline: Instant,
+) -> BTreeMap<K, T> {
+    let permits = &Semaphore::new(MAX_LOOKUPS);
+    let limit = |lookup| async move {
+        let _permit = timeout_at(deadline, permits.acquire()).await.ok()?;
+        lookup.await
+    };
+    answers(run_all(lookups.into_iter().map(|(key, lookup)| (key, limit(lookup))).collect()).await)
+}
+
+/// The results of the lookups that have found something.
+pub(super) fn answers<K: Ord, T>(results: Vec<(K, Result<Option<T>, Fault>)>) -> BTreeMap<K, T> {
+    results.into_iter().filter_map(|(key, result)| Some((key, result.ok()??))).collect()
+}
