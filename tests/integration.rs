@@ -8,6 +8,7 @@ mod custom_providers;
 mod demo_nameserver;
 mod dyndns2;
 mod fuzz_inputs;
+mod homes;
 mod import;
 mod install;
 #[cfg(target_os = "linux")]

@@ -132,6 +132,20 @@ impl Lab {
         self.ip(one.0, &line);
     }
 
+    /// Gives the home machine the interface and the routes of Tailscale without an exit node.
+    pub fn add_tailscale(&self) {
+        self.cable((LabHost::HOME, "tailscale0"), (LabHost::INTERNET, "tailnet0"));
+        self.link(LabHost::INTERNET, "tailnet0", "up");
+        self.ip(
+            LabHost::HOME,
+            "addr add 100.101.102.103/32 dev tailscale0
+             addr add fd7a:115c:a1e0::1/128 dev tailscale0 nodad
+             link set tailscale0 up
+             route add 100.100.100.100/32 dev tailscale0
+             route add fd7a:115c:a1e0::/48 dev tailscale0",
+        );
+    }
+
     /// Enables forwarding of IPv4 and IPv6 packets on a host.
     pub fn forward(&self, host: LabHost) {
         for file in ["net/ipv4/ip_forward", "net/ipv6/conf/all/forwarding"] {

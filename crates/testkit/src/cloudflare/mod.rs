@@ -88,6 +88,11 @@ impl FakeCloudflare {
         self.state().access.tokens.insert(token.to_owned(), grant);
     }
 
+    /// Deletes a token, like its owner in the dashboard.
+    pub fn remove_token(&self, token: &str) {
+        self.state().access.tokens.remove(token);
+    }
+
     /// Accepts this pair of `X-Auth-Email` and `X-Auth-Key` with these permissions.
     pub fn global_key(&self, email: &str, key: &str, grant: FakePermissions) {
         self.state().access.keys.insert((email.to_owned(), key.to_owned()), grant);

@@ -2,7 +2,8 @@
 
 use super::{Lab, LabHost, LabProcess};
 use crate::folder::Folder;
-use crate::nameserver::{KEYS, ZONE, bind, client};
+use crate::nameserver::{KEYS, TestTsigKey, ZONE, bind, client};
+use crate::process::{command, run};
 use crate::requirements::installed;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -68,6 +69,20 @@ impl LabBind {
         let commands = format!("zone {ZONE}\n{commands}");
         let output = client::nsupdate_by(nsupdate, address(), Some(KEYS[0]), &commands);
         assert!(output.is_empty(), "nsupdate: {output}{}", self.process.log());
+    }
+
+    /// Gives a key another secret, so that its users are refused.
+    pub fn revoke(&self, key: TestTsigKey) {
+        let settings =
+            std::fs::read_to_string(self.directory.path().join("named.conf")).expect("the file exists");
+        let revoke = |line: &str| {
+            let is_of_key = line.starts_with(&format!("key \"{}.\"", key.name));
+            if is_of_key { line.replace(key.secret, "cmV2b2tlZA==") } else { line.to_owned() }
+        };
+        self.directory.file("named.conf", &settings.lines().map(revoke).collect::<Vec<_>>().join("\n"));
+
+        run(command("kill").args(["-HUP", &self.process.id().to_string()])).expect("the server runs");
+        self.process.wait_for("reloading zones succeeded");
     }
 
     /// The log of the server so far.

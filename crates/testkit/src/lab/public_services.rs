@@ -8,45 +8,58 @@ use crate::requirements::installed;
 use crate::tls::TestCertificate;
 use hyper::Request;
 use hyper::body::Bytes;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-/// The address of every service that has a name.
-const NAMED: &str = "198.51.100.80";
+/// The addresses of every service that has a name.
+const NAMED: [&str; 2] = ["198.51.100.80", "2001:db8:cafe::80"];
 
-/// The name servers that the built-in sources reach by their addresses. The last one also has DNS over TLS.
-const NAME_SERVERS: [&str; 3] = ["1.1.1.1", "216.239.32.10", "208.67.222.222"];
+/// The name servers that the built-in sources reach by their addresses.
+const NAME_SERVERS: [&str; 6] = [
+    "1.1.1.1",
+    "216.239.32.10",
+    "208.67.222.222",
+    "2606:4700:4700::1111",
+    "2001:4860:4802:32::a",
+    "2620:119:35::35",
+];
 
-/// The services over IPv4. They end when the value is dropped.
+/// The services. They end when the value is dropped.
 pub struct PublicServices {
-    _web: [TestHttpServer; 2],
+    _tcp: Vec<TestHttpServer>,
     _udp: JoinSet<()>,
 }
 
 impl PublicServices {
     /// Starts them with a certificate for all of their names. Must be called inside a tokio runtime.
     pub fn start(lab: &Lab, identity: &TestCertificate) -> Self {
-        for address in NAME_SERVERS {
-            lab.ip(LabHost::INTERNET, &format!("addr add {address}/32 dev lo"));
-        }
+        lab.ip(
+            LabHost::INTERNET,
+            &NAME_SERVERS.map(|address| format!("addr add {address} dev lo")).join("\n"),
+        );
+        let at =
+            |address: &str, port| SocketAddr::new(address.parse().expect("an address"), port).to_string();
 
+        let mut tcp = Vec::new();
         let mut udp = JoinSet::new();
-        for address in NAME_SERVERS.into_iter().chain([NAMED]) {
-            udp.spawn(answer_datagrams(lab.udp(LabHost::INTERNET, &format!("{address}:53")), dns_response));
+        for address in NAME_SERVERS.into_iter().chain(NAMED) {
+            udp.spawn(answer_datagrams(lab.udp(LabHost::INTERNET, &at(address, 53)), dns_response));
+            tcp.push(dns_over_tls(lab.listen(LabHost::INTERNET, &at(address, 853)), identity));
         }
-        for port in [3478, 19302] {
-            udp.spawn(answer_datagrams(
-                lab.udp(LabHost::INTERNET, &format!("{NAMED}:{port}")),
-                stun_response,
-            ));
+        for address in NAMED {
+            tcp.push(web_server(lab.listen(LabHost::INTERNET, &at(address, 443)), identity));
+            for port in [3478, 19302] {
+                udp.spawn(answer_datagrams(lab.udp(LabHost::INTERNET, &at(address, port)), stun_response));
+            }
         }
-        Self { _web: [web_server(lab, identity), dns_over_tls(lab, identity)], _udp: udp }
+        Self { _tcp: tcp, _udp: udp }
     }
 }
 
-/// Unbound with its default caching, at [`LabBind::RESOLVER`]. It asks [`LabBind`] for its zone, and leads all other
+/// Unbound at [`LabBind::RESOLVER`]. It asks [`LabBind`] for its zone, and leads all other
 /// names to the [`PublicServices`].
 pub struct LabUnbound {
     _process: LabProcess,
@@ -54,8 +67,26 @@ pub struct LabUnbound {
 }
 
 impl LabUnbound {
-    /// Starts it with an empty cache. Returns `None` if it is not installed.
+    /// Its IPv6 address, if it has one.
+    pub const V6: &str = "2001:db8:cafe::70";
+
+    /// Starts it for IPv4, with its default caching. Returns `None` if it is not installed.
     pub fn start(lab: &Lab) -> Option<Self> {
+        Self::with_settings(lab, "do-ip6: no")
+    }
+
+    /// Starts it for both families, so that it always returns what a new visitor gets.
+    pub fn without_cache(lab: &Lab) -> Option<Self> {
+        let settings = format!(
+            "cache-max-ttl: 0\n cache-max-negative-ttl: 0\n interface: {}\n access-control: ::/0 allow\n\
+             local-data: \". 300 AAAA {}\"",
+            Self::V6,
+            NAMED[1]
+        );
+        Self::with_settings(lab, &settings)
+    }
+
+    fn with_settings(lab: &Lab, more: &str) -> Option<Self> {
         if !installed(&["unbound"]) {
             return None;
         }
@@ -63,10 +94,11 @@ impl LabUnbound {
         let directory = Folder::new();
         let settings = format!(
             "server:\n interface: {}\n access-control: 0.0.0.0/0 allow\n username: \"\"\n chroot: \"\"\n\
-             pidfile: \"\"\n use-syslog: no\n do-ip6: no\n module-config: \"iterator\"\n\
-             local-zone: \".\" redirect\n local-data: \". 300 A {NAMED}\"\n local-zone: \"{ZONE}\" transparent\n\
+             pidfile: \"\"\n use-syslog: no\n {more}\n module-config: \"iterator\"\n\
+             local-zone: \".\" redirect\n local-data: \". 300 A {}\"\n local-zone: \"{ZONE}\" transparent\n\
              stub-zone:\n name: \"{ZONE}\"\n stub-addr: {}\n",
             LabBind::RESOLVER,
+            NAMED[0],
             LabBind::V4
         );
         let file = directory.file("unbound.conf", &settings).display().to_string();
@@ -76,27 +108,28 @@ impl LabUnbound {
     }
 }
 
-fn ipv4(peer: SocketAddr) -> Ipv4Addr {
-    match peer.ip().to_canonical() {
-        IpAddr::V4(address) => address,
-        IpAddr::V6(_) => unreachable!("the services only listen for IPv4"),
+fn octets(address: IpAddr) -> Vec<u8> {
+    match address {
+        IpAddr::V4(address) => address.octets().to_vec(),
+        IpAddr::V6(address) => address.octets().to_vec(),
     }
 }
 
 /// Answers in the format of the service that the request names.
-fn web_server(lab: &Lab, identity: &TestCertificate) -> TestHttpServer {
+fn web_server(listener: TcpListener, identity: &TestCertificate) -> TestHttpServer {
     let acceptor = TlsAcceptor::from(identity.server_config());
-    let listener = lab.listen(LabHost::INTERNET, &format!("{NAMED}:443"));
     TestHttpServer::with_connection_handler("https", listener, move |tcp| {
         let acceptor = acceptor.clone();
         async move {
-            let (Ok(peer), Ok(stream)) = (tcp.peer_addr().map(ipv4), acceptor.accept(tcp).await) else {
+            let (Ok(peer), Ok(stream)) = (tcp.peer_addr().map(|peer| peer.ip()), acceptor.accept(tcp).await)
+            else {
                 return;
             };
             let respond = move |request: Request<Bytes>| {
                 let target = format!("{} {:?}", request.uri(), request.headers().get("host"));
+                let host = request.uri().host().or_else(|| request.headers().get("host")?.to_str().ok());
                 let text = if target.contains("/cdn-cgi/trace") {
-                    format!("ip={peer}\nwarp=off\n")
+                    format!("h={}\nip={peer}\nwarp=off\n", host.unwrap_or_default())
                 } else if target.contains("dynu.com") {
                     format!("Current IP Address: {peer}")
                 } else if target.contains("mullvad.net") || target.contains("api.myip.com") {
@@ -111,9 +144,8 @@ fn web_server(lab: &Lab, identity: &TestCertificate) -> TestHttpServer {
     })
 }
 
-fn dns_over_tls(lab: &Lab, identity: &TestCertificate) -> TestHttpServer {
+fn dns_over_tls(listener: TcpListener, identity: &TestCertificate) -> TestHttpServer {
     let acceptor = TlsAcceptor::from(identity.clone().without_alpn().server_config());
-    let listener = lab.listen(LabHost::INTERNET, &format!("{}:853", NAME_SERVERS[2]));
     TestHttpServer::with_connection_handler("tls", listener, move |tcp| {
         let acceptor = acceptor.clone();
         async move {
@@ -143,16 +175,16 @@ async fn answer_datagrams(socket: std::net::UdpSocket, respond: fn(&[u8], Socket
     }
 }
 
-/// The sender's address as an A or TXT record for any name (RFC 1035 §4.1).
+/// The sender's address as an A, AAAA or TXT record for any name (RFC 1035 §4.1).
 fn dns_response(query: &[u8], peer: SocketAddr) -> Option<Vec<u8>> {
     const TXT: u8 = 16;
     let name_end = 12 + query.get(12..)?.iter().position(|byte| *byte == 0)? + 1;
     let type_and_class = query.get(name_end..name_end + 4)?;
 
-    let text = ipv4(peer).to_string();
+    let text = peer.ip().to_string();
     let data = match type_and_class[1] {
         TXT => [&[u8::try_from(text.len()).ok()?], text.as_bytes()].concat(),
-        _ => ipv4(peer).octets().to_vec(),
+        _ => octets(peer.ip()),
     };
 
     let header = [query[0], query[1], 0x84 | query[2] & 1, 0x80, 0, 1, 0, 1, 0, 0, 0, 0];
@@ -162,8 +194,12 @@ fn dns_response(query: &[u8], peer: SocketAddr) -> Option<Vec<u8>> {
 
 /// A binding response with XOR-MAPPED-ADDRESS (RFC 8489 §14.2).
 fn stun_response(request: &[u8], peer: SocketAddr) -> Option<Vec<u8>> {
-    const COOKIE: u32 = 0x2112_a442;
-    let (port, address) = (peer.port() ^ 0x2112, ipv4(peer).to_bits() ^ COOKIE);
-    let attribute = [&[0, 0x20, 0, 8, 0, 1][..], &port.to_be_bytes(), &address.to_be_bytes()].concat();
-    Some([&[1, 1, 0, 12], request.get(4..20)?, &attribute].concat())
+    let cookie_and_id = request.get(4..20)?;
+    let address: Vec<u8> =
+        octets(peer.ip()).iter().zip(cookie_and_id).map(|(octet, mask)| octet ^ mask).collect();
+    let (family, length) = if peer.is_ipv4() { (1, 8) } else { (2, 20) };
+
+    let attribute =
+        [&[0, 0x20, 0, length, 0, family][..], &(peer.port() ^ 0x2112).to_be_bytes(), &address].concat();
+    Some([&[1, 1, 0, length + 4], cookie_and_id, &attribute].concat())
 }

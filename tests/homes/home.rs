@@ -1,0 +1,231 @@
+//! One home. The program keeps its default intervals, so the test moves its clocks.
+
+use super::clock::FakeClock;
+use super::network::HomeNetwork;
+use super::provider::{NAME, PROXY, Provider, ProviderKind};
+use dynflare_source::SOURCES;
+use dynflare_testkit::folder::Folder;
+use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabProcess, LabUnbound, PublicServices};
+use dynflare_testkit::requirements::installed;
+use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
+use serde_json::Value;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt as _;
+use std::time::{Duration, Instant};
+
+/// The seconds from one check to the next: more than the default interval with its jitter, and than the time that a
+/// provider gets to publish a record with a TTL of one minute.
+const INTERVAL: u32 = 370;
+
+/// A generous time limit for busy machines.
+const PATIENCE: Duration = Duration::from_secs(90);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Operation {
+    Daemon,
+    Cron,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct CommandOutput {
+    pub(super) code: i32,
+    /// Standard output, followed by standard error.
+    pub(super) text: String,
+}
+
+pub(super) struct Home {
+    pub(super) network: HomeNetwork,
+    pub(super) operation: Operation,
+    pub(super) cron_runs: Vec<CommandOutput>,
+    daemon: Option<LabProcess>,
+    pub(super) provider: Provider,
+    _servers: (PublicServices, LabUnbound, LabProcess, CertificateAuthority),
+    pub(super) lab: Lab,
+    clock: FakeClock,
+    folder: Folder,
+}
+
+impl Home {
+    pub(super) fn new(network: HomeNetwork, kind: ProviderKind, operation: Operation) -> Option<Self> {
+        let lab = Lab::new(network.topology())?;
+        if !installed(&["curl", "dnsmasq"]) {
+            return None;
+        }
+
+        let folder = Folder::new();
+        // BIND refuses signatures with another time.
+        let clock = FakeClock::new(kind != ProviderKind::NameServer)?;
+        let authority = CertificateAuthority::new();
+        let provider = Provider::start(kind, &lab, &authority)?;
+
+        let urls = SOURCES.iter().flat_map(|source| [source.v4, source.v6]).flatten();
+        let hosts: Vec<&str> = urls.filter_map(|url| url.split('/').nth(2)?.rsplit('#').next()).collect();
+        let services = PublicServices::start(&lab, &authority.issue(&hosts, CertificateValidity::Current));
+
+        // The further settings only connect the program with the test.
+        let config = format!(
+            "version = 1\nrecords = [\"{NAME}\"]\nca_file = {:?}\nlisten = \"127.0.0.1:9153\"\n{}",
+            authority.file().display().to_string(),
+            provider.settings()
+        );
+        fs::set_permissions(folder.file("dynflare.toml", &config), Permissions::from_mode(0o600))
+            .expect("a new file");
+
+        let servers = (services, LabUnbound::without_cache(&lab)?, network.build(&lab), authority);
+        let cron_runs = Vec::new();
+        Some(Self {
+            network,
+            operation,
+            cron_runs,
+            daemon: None,
+            provider,
+            _servers: servers,
+            lab,
+            clock,
+            folder,
+        })
+    }
+
+    /// Runs the first update, and starts the daemon if the home has one.
+    pub(super) fn add_name(&mut self) {
+        if self.provider.kind == ProviderKind::Proxied {
+            self.provider.add_proxied_record(&self.network.addresses(&self.lab)[0].to_string());
+        }
+
+        let added = self.run(&["update"]);
+        assert_eq!(added.code, 0, "{}", added.text);
+        self.provider.publish(&self.lab);
+
+        if self.operation == Operation::Daemon {
+            let command = self.command(&["run"]);
+            self.daemon = Some(
+                self.lab.spawn_in(LabHost::HOME, &command.iter().map(String::as_str).collect::<Vec<_>>()),
+            );
+            self.wait_for_daemon(1);
+        }
+    }
+
+    /// Lets the time until the next check pass, and waits for the end of that check.
+    pub(super) fn check(&mut self) {
+        self.check_after(INTERVAL);
+    }
+
+    pub(super) fn check_after(&mut self, seconds: u32) {
+        // A jump of the clocks would make running requests time out.
+        let rounds = self.wait_for_daemon(0);
+        self.clock.advance(seconds);
+
+        match self.operation {
+            Operation::Daemon => drop(self.wait_for_daemon(rounds + 1)),
+            Operation::Cron => self.cron_runs.push(self.run(&[])),
+        }
+    }
+
+    /// Gives the home other addresses. The daemon notices a new IPv6 address by itself.
+    pub(super) fn reconnect(&mut self, number: u8) {
+        let rounds = self.wait_for_daemon(0);
+        self.network.reconnect(&self.lab, number);
+        if self.network != HomeNetwork::OnlyIpv4 {
+            self.wait_for_daemon(rounds + 1);
+            self.provider.publish(&self.lab);
+        }
+    }
+
+    /// Makes a check without waiting for its time.
+    pub(super) fn check_now(&mut self) {
+        if self.operation == Operation::Cron {
+            return self.check_after(0);
+        }
+
+        let rounds = self.wait_for_daemon(0);
+        assert_eq!(self.run(&["kick"]).code, 0);
+        self.wait_for_daemon(rounds + 1);
+    }
+
+    pub(super) fn check_and_publish(&mut self) {
+        self.check();
+        self.provider.publish(&self.lab);
+    }
+
+    /// Waits until the daemon has made this many checks and is idle, and returns their number.
+    pub(super) fn wait_for_daemon(&self, rounds: u64) -> u64 {
+        if self.daemon.is_none() {
+            return 0;
+        }
+
+        let end = Instant::now() + PATIENCE;
+        let mut earlier = Value::Null;
+        loop {
+            let report: Value = serde_json::from_str(&self.get("/status").text).unwrap_or_default();
+            let status = report.get("status").unwrap_or(&report).clone();
+            let done = status["counters"]["rounds"].as_u64().unwrap_or_default();
+            let mut records = status["records"].as_array().into_iter().flatten();
+            let is_idle = status["in_round"] == false && records.all(|record| record["unanswered"].is_null());
+            if done >= rounds && is_idle && status["counters"] == earlier["counters"] {
+                return done;
+            }
+
+            assert!(Instant::now() < end, "there is no check {rounds}: {status}\n{}", self.log());
+            earlier = status;
+            std::thread::sleep(Duration::from_millis(700));
+        }
+    }
+
+    /// Whether visitors get the current addresses, according to a resolver outside the home.
+    pub(super) fn is_reachable(&self) -> bool {
+        let resolve =
+            |rtype| self.lab.dig(LabHost::INTERNET, LabBind::RESOLVER, &["+recurse", "+short", NAME, rtype]);
+        let answers = resolve("A") + &resolve("AAAA");
+        let answers: Vec<&str> = answers.lines().collect();
+        let current: Vec<String> =
+            self.network.addresses(&self.lab).iter().map(ToString::to_string).collect();
+        if self.provider.kind != ProviderKind::Proxied {
+            return answers == current;
+        }
+
+        let records = self.provider.records();
+        assert!(records.iter().all(|record| record.proxied), "an address is not hidden: {records:?}");
+        answers == PROXY && records.iter().map(|record| &record.content).eq(&current)
+    }
+
+    /// Whether the home can learn from a name server that the name is gone.
+    pub(super) fn can_see_loss_in_dns(&self) -> bool {
+        self.provider.kind == ProviderKind::NameServer || !self.network.filters_dns()
+    }
+
+    /// What the daemon or the runs from cron have printed.
+    pub(super) fn log(&self) -> String {
+        match &self.daemon {
+            Some(daemon) => daemon.log(),
+            None => self.cron_runs.iter().map(|run| run.text.as_str()).collect(),
+        }
+    }
+
+    pub(super) fn run(&self, arguments: &[&str]) -> CommandOutput {
+        self.run_program(&self.command(arguments).iter().map(String::as_str).collect::<Vec<_>>())
+    }
+
+    /// Requests a page of the daemon. The exit code is 0 for a successful status.
+    pub(super) fn get(&self, path: &str) -> CommandOutput {
+        self.run_program(&["curl", "--silent", "--fail-with-body", &format!("http://127.0.0.1:9153{path}")])
+    }
+
+    fn run_program(&self, command: &[&str]) -> CommandOutput {
+        let output = self.lab.run_in(LabHost::HOME, command);
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        CommandOutput { code: output.status.code().expect("an exit code, not a signal"), text }
+    }
+
+    fn command(&self, arguments: &[&str]) -> Vec<String> {
+        let folder = self.folder.path().display();
+        let mut command = vec!["env".to_owned(), "-i".to_owned()];
+        command.extend(self.clock.variables());
+        command.extend([
+            format!("DYNFLARE_CONFIG={folder}/dynflare.toml"),
+            format!("STATE_DIRECTORY={folder}/state"),
+        ]);
+        command.push(env!("CARGO_BIN_EXE_dynflare").to_owned());
+        command.extend(arguments.iter().map(ToString::to_string));
+        command
+    }
+}

@@ -1,0 +1,220 @@
+//! The provider of a home, with BIND as its name server, and the services that monitor the home.
+
+use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::http_server::{Handler, TestHttpServer, reply};
+use dynflare_testkit::lab::{Lab, LabBind, LabHost};
+use dynflare_testkit::nameserver::{KEYS, ZONE};
+use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
+use hyper::Response;
+use hyper::body::Bytes;
+use std::future::ready;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+pub(super) const NAME: &str = "home.example.org";
+pub(super) const PROXY: [&str; 2] = ["104.16.0.1", "2606:4700::1"];
+
+const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
+const API: &str = "api.example.org";
+const API_V4: &str = "198.51.100.40";
+const API_V6: &str = "2001:db8:cafe::40";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ProviderKind {
+    /// Cloudflare without its proxy.
+    Direct,
+    /// Cloudflare, with one record that was proxied in the dashboard.
+    Proxied,
+    /// dynv6.
+    WriteOnly,
+    /// BIND with RFC 2136.
+    NameServer,
+}
+
+/// What the simulated services know.
+#[derive(Default)]
+struct State {
+    is_revoked: bool,
+    is_down: bool,
+    updates: usize,
+    alarms: usize,
+    /// Whether each ping has reported a success.
+    pings: Vec<bool>,
+}
+
+pub(super) struct Provider {
+    pub(super) kind: ProviderKind,
+    /// Also stores the records of the write-only provider.
+    cloudflare: FakeCloudflare,
+    state: Arc<Mutex<State>>,
+    bind: LabBind,
+    _servers: [TestHttpServer; 2],
+}
+
+impl Provider {
+    pub(super) fn start(kind: ProviderKind, lab: &Lab, authority: &CertificateAuthority) -> Option<Self> {
+        let bind = LabBind::start(lab)?;
+        let server = replacement(&format!("ns1.{ZONE}"), &[LabBind::V4, LabBind::V6]);
+        bind.change(lab, &format!("{server}\n{}", replacement(API, &[API_V4, API_V6])));
+
+        // Some homes can only send updates to another port than 53.
+        let rule = "meta l4proto { tcp, udp } th dport 5300 dnat";
+        let rules = format!("{rule} ip to {}:53; {rule} ip6 to [{}]:53;", LabBind::V4, LabBind::V6);
+        lab.nft(
+            LabHost::INTERNET,
+            &format!(
+                "table inet updates {{ chain port {{ type nat hook prerouting priority -100; {rules} }}; }}"
+            ),
+        );
+
+        let cloudflare = FakeCloudflare::new();
+        cloudflare.add_token(TOKEN, FakePermissions::all());
+        cloudflare.add_zone(FakeZone::new(ZONE));
+
+        let state = Arc::default();
+        let identity = authority.issue(&[API], CertificateValidity::Current);
+        let servers = [format!("{API_V4}:443"), format!("[{API_V6}]:443")].map(|address| {
+            let services = services(cloudflare.clone(), Arc::clone(&state));
+            TestHttpServer::https_on(lab.listen(LabHost::INTERNET, &address), &identity, services)
+        });
+        Some(Self { kind, cloudflare, state, bind, _servers: servers })
+    }
+
+    /// The tables of the account and of the monitoring.
+    pub(super) fn settings(&self) -> String {
+        let key = KEYS[1];
+        let account = match self.kind {
+            ProviderKind::Direct | ProviderKind::Proxied => {
+                format!("[providers.cloudflare]\nbase_url = \"https://{API}/client/v4\"\ntoken = \"{TOKEN}\"")
+            }
+            ProviderKind::WriteOnly => {
+                format!("[providers.dynv6]\nbase_url = \"https://{API}\"\ntoken = \"{TOKEN}\"")
+            }
+            ProviderKind::NameServer => format!(
+                "[providers.rfc2136]\nserver = \"ns1.{ZONE}:5300\"\nkey = \"{}:{}:{}\"",
+                key.algorithm, key.name, key.secret
+            ),
+        };
+        format!(
+            "{account}\n[notify.healthchecks]\nping_url = \"https://{API}/ping\"\n\
+             [notify.webhook]\nwebhook_url = \"https://{API}/alarm\"\non = [\"failing\", \"refused\"]\n"
+        )
+    }
+
+    pub(super) fn add_proxied_record(&self, address: &str) {
+        self.add_record(FakeRecord::new(record_type(address), NAME, address).proxied());
+    }
+
+    pub(super) fn add_record(&self, record: FakeRecord) {
+        self.cloudflare.add_record(ZONE, record);
+    }
+
+    /// The records that the API has, IPv4 first.
+    pub(super) fn records(&self) -> Vec<FakeRecord> {
+        let mut records = self.cloudflare.records(ZONE);
+        records.sort_by_key(|record| record.rtype.clone());
+        records
+    }
+
+    /// Copies these records to the name server. One proxied record hides all.
+    pub(super) fn publish(&self, lab: &Lab) {
+        if self.kind == ProviderKind::NameServer {
+            return;
+        }
+
+        let records = self.records();
+        let own: Vec<&str> = records.iter().map(|record| record.content.as_str()).collect();
+        let is_proxied = records.iter().any(|record| record.proxied);
+        self.bind.change(lab, &replacement(NAME, if is_proxied { &PROXY } else { &own }));
+    }
+
+    pub(super) fn unpublish(&self, lab: &Lab) {
+        self.bind.change(lab, &replacement(NAME, &[]));
+    }
+
+    pub(super) fn delete_records(&self, lab: &Lab) {
+        for record in self.records() {
+            self.cloudflare.remove_record(&record.id);
+        }
+        self.unpublish(lab);
+    }
+
+    /// Makes the API fail.
+    pub(super) fn go_down(&self) {
+        self.state().is_down = true;
+    }
+
+    pub(super) fn revoke_token(&self) {
+        self.state().is_revoked = true;
+        self.cloudflare.remove_token(TOKEN);
+        self.bind.revoke(KEYS[1]);
+    }
+
+    /// A number that grows with each update from the home.
+    pub(super) fn writes(&self) -> usize {
+        let at_name_server = self.bind.log().matches(&format!("key {}: updating zone", KEYS[1].name)).count();
+        self.cloudflare.writes().len() + self.state().updates + at_name_server
+    }
+
+    /// The number of notifications about problems.
+    pub(super) fn alarms(&self) -> usize {
+        self.state().alarms
+    }
+
+    pub(super) fn pings(&self) -> Vec<bool> {
+        self.state().pings.clone()
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().expect("the mutex is not poisoned")
+    }
+}
+
+fn record_type(address: &str) -> &'static str {
+    if address.contains(':') { "AAAA" } else { "A" }
+}
+
+/// The lines for `nsupdate` that give a name these addresses.
+fn replacement(name: &str, addresses: &[&str]) -> String {
+    let mut lines = vec![format!("update delete {name}")];
+    lines.extend(
+        addresses.iter().map(|address| format!("update add {name} 60 {} {address}", record_type(address))),
+    );
+    lines.join("\n")
+}
+
+/// All HTTP services, by their paths.
+fn services(cloudflare: FakeCloudflare, state: Arc<Mutex<State>>) -> Handler {
+    Arc::new(move |request| {
+        let mut state = state.lock().expect("the mutex is not poisoned");
+        let mut response = reply(200, "OK");
+        match request.uri().path() {
+            "/api/update" => {
+                response = update(request.uri().query().unwrap_or_default(), &cloudflare, &mut state);
+            }
+            "/alarm" => state.alarms += 1,
+            "/ping" => state.pings.push(true),
+            "/ping/fail" => state.pings.push(false),
+            "/ping/start" => {}
+            _ if state.is_down => response = reply(503, ""),
+            _ => return cloudflare.handler()(request),
+        }
+        Box::pin(ready(response))
+    })
+}
+
+/// <https://dynv6.com/docs/apis>
+fn update(query: &str, store: &FakeCloudflare, state: &mut State) -> Response<Bytes> {
+    state.updates += 1;
+    if state.is_revoked {
+        return reply(401, "invalid authentication token");
+    }
+
+    for (_, address) in form_urlencoded::parse(query.as_bytes()).filter(|(key, _)| key.starts_with("ipv")) {
+        let rtype = record_type(&address);
+        for old in store.records(ZONE).iter().filter(|record| record.rtype == rtype) {
+            store.remove_record(&old.id);
+        }
+        store.add_record(ZONE, FakeRecord::new(rtype, NAME, &address));
+    }
+    reply(200, "addresses updated")
+}

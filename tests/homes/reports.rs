@@ -1,0 +1,107 @@
+//! Collects everything that tells a user or a monitor whether the name works, and compares it with the truth.
+
+use super::home::{CommandOutput, Home, Operation};
+use super::provider::ProviderKind;
+use serde_json::Value;
+
+#[derive(Debug)]
+struct Report {
+    name: &'static str,
+    is_green: bool,
+    text: String,
+}
+
+impl Report {
+    fn by_exit_code(name: &'static str, output: CommandOutput) -> Self {
+        Self { name, is_green: output.code == 0, text: output.text }
+    }
+
+    fn by_text(name: &'static str, output: CommandOutput, is_green: impl Fn(&str) -> bool) -> Self {
+        assert_eq!(output.code, 0, "{name}: {}", output.text);
+        Self { name, is_green: is_green(&output.text), text: output.text }
+    }
+}
+
+/// The reports that have room to say that they cannot tell.
+const FOR_PEOPLE: [&str; 4] = ["status", "plan", "doctor", "page"];
+
+impl Home {
+    /// All reports agree with the resolver outside, or rely on the provider and say so.
+    #[track_caller]
+    pub(super) fn assert_reports_are_true(&self) {
+        if self.can_see_loss_in_dns() && !self.is_reachable() {
+            return self.assert_no_report_is_green();
+        }
+
+        let cannot_tell = !self.can_see_loss_in_dns() || self.provider.kind == ProviderKind::Proxied;
+        for Report { name, is_green, text } in self.reports() {
+            assert!(is_green, "{name} is not green: {text}\n{}", self.log());
+            if FOR_PEOPLE.contains(&name) {
+                assert_eq!(text.contains("DNS cannot tell"), cannot_tell, "{name}: {text}");
+            }
+        }
+    }
+
+    #[track_caller]
+    pub(super) fn assert_no_report_is_green(&self) {
+        for Report { name, is_green, text } in self.reports() {
+            assert!(!is_green, "{name} is green: {text}\n{}", self.log());
+        }
+        if self.operation == Operation::Daemon {
+            assert_eq!(self.run(&["status", "--alive"]).code, 0);
+        }
+    }
+
+    /// Runs `doctor`. Its warning about the moved clock does not count.
+    pub(super) fn doctor(&self) -> CommandOutput {
+        let output = self.run(&["doctor", "-v"]);
+        let only_warns_of_clock = output.code == 5
+            && output.text.starts_with("1 warning\n")
+            && output.text.contains("warning: clock:");
+        if only_warns_of_clock { CommandOutput { code: 0, ..output } } else { output }
+    }
+
+    fn reports(&self) -> Vec<Report> {
+        let mut reports = vec![
+            Report::by_text("status", self.run(&["status"]), |text| text.starts_with("up to date")),
+            Report::by_text("JSON", self.run(&["status", "--json"]), are_records_right),
+            Report::by_exit_code("plan", self.run(&["plan", "-v"])),
+            Report::by_exit_code("doctor", self.doctor()),
+        ];
+
+        match self.cron_runs.last() {
+            Some(run) => reports.push(Report::by_exit_code("update", run.clone())),
+            None => reports.extend([
+                Report::by_exit_code("status --check", self.run(&["status", "--check"])),
+                Report::by_exit_code("/healthz", self.get("/healthz")),
+                Report::by_text("page", self.get("/"), |text| text.contains("The name is up to date")),
+                Report::by_text("health metric", self.get("/metrics"), |text| {
+                    is_one(text, "dynflare_healthy ")
+                }),
+                Report::by_text("record metric", self.get("/metrics"), |text| {
+                    is_one(text, "dynflare_record_right{")
+                }),
+            ]),
+        }
+
+        let pings = self.provider.pings();
+        reports.push(Report {
+            name: "ping",
+            is_green: *pings.last().expect("a ping"),
+            text: format!("{pings:?}"),
+        });
+        reports
+    }
+}
+
+fn are_records_right(json: &str) -> bool {
+    let report: Value = serde_json::from_str(json).expect("JSON");
+    let records = report.get("status").unwrap_or(&report)["records"].as_array().expect("a list");
+    !records.is_empty() && records.iter().all(|record| record["right"] == true)
+}
+
+/// Whether a metric exists, and all its values are 1.
+fn is_one(metrics: &str, start: &str) -> bool {
+    let lines: Vec<&str> = metrics.lines().filter(|line| line.starts_with(start)).collect();
+    !lines.is_empty() && lines.iter().all(|line| line.ends_with(" 1"))
+}
