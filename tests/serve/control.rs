@@ -224,11 +224,11 @@ async fn a_stopping_daemon_does_not_remove_the_socket_of_the_next_one() {
 #[tokio::test]
 async fn does_not_remove_a_file_that_is_not_a_socket() {
     let folder = Folder::new();
-    fs::write(socket_path(&folder), "somebody's").expect("a file");
+    fs::write(socket_path(&folder), "other data").expect("a file");
     // The kernel reports a refused connection for such a file too.
     let started = daemon(folder.path());
     assert!(matches!(started, Err(ControlSocketError::System { .. })), "{:?}", started.map(|_| ()));
-    assert_eq!(fs::read_to_string(socket_path(&folder)).expect("the file still exists"), "somebody's");
+    assert_eq!(fs::read_to_string(socket_path(&folder)).expect("the file still exists"), "other data");
 }
 
 #[tokio::test]
