@@ -16,7 +16,8 @@ fn prints_a_single_file_with_the_path_of_the_program() {
     let expected = file("cron/dynflare").replace("/usr/bin/dynflare", "/opt/bin/dynflare");
     assert_eq!((ran.status.code(), text(&ran.stdout), text(&ran.stderr)), (Some(0), expected, String::new()));
     let own = text(&dynflare(&["generate", "cron"]).stdout);
-    assert!(own.contains(&format!(" {}\n", env!("CARGO_BIN_EXE_dynflare"))), "{own}");
+    let program = dynflare_report::shell::quote(env!("CARGO_BIN_EXE_dynflare"));
+    assert!(own.contains(&format!(" {program}\n")), "{own}");
 }
 
 #[test]
@@ -113,7 +114,7 @@ fn other_users_cannot_read_the_files_that_can_contain_secrets() {
 #[test]
 fn the_files_use_the_selected_configuration() {
     for (kind, expected) in [
-        ("cron", "/dynflare --config /x/home.toml\n"),
+        ("cron", " --config /x/home.toml\n"),
         ("launchd", "<string>/x/home.toml</string>"),
         ("windows", "run --config \"/x/home.toml\" --state-dir"),
     ] {

@@ -41,7 +41,7 @@ fn the_own_server_confirms_the_port_forwarding_and_the_ipv6_firewall_rule() {
 
     let adapt = |text: &str| {
         let text = text.replace("/etc/dynflare/echo.key", &site.file("echo.key", KEY));
-        text.replace("dynflare serve", concat!("exec env -i ", env!("CARGO_BIN_EXE_dynflare"), " serve"))
+        text.replace("dynflare serve", concat!("exec env -i '", env!("CARGO_BIN_EXE_dynflare"), "' serve"))
     };
     let [commands, config] = recipes("Test from outside")[..] else { panic!("two blocks") };
     let server =

@@ -4,7 +4,6 @@ use super::{Lab, LabHost, LabProcess};
 use crate::proxy::{localtunnel, ssh};
 use crate::requirements::installed;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 
 /// An OpenSSH server on the Internet that only allows port forwarding.
 pub struct LabSshServer {
@@ -35,7 +34,7 @@ impl LabSshServer {
 
 /// A localtunnel server on the Internet. It assigns names below `tun.test`.
 pub struct LabLocaltunnelServer {
-    folder: PathBuf,
+    client: localtunnel::LocaltunnelClient,
     base: String,
     _process: LabProcess,
 }
@@ -52,11 +51,12 @@ impl LabLocaltunnelServer {
         command.args(["-r", "esm", "bin/server", "--domain", "tun.test", "--address", &ip, "--port", &port]);
         let process = LabProcess::start(&mut command);
         lab.wait_until_listening(LabHost::INTERNET, listen, &process);
-        Some(Self { folder, base: format!("http://{listen}"), _process: process })
+        let client = localtunnel::LocaltunnelClient::new(&folder);
+        Some(Self { client, base: format!("http://{listen}"), _process: process })
     }
 
     /// The command that opens the tunnel with this name to the local `{port}`.
     pub fn command(&self, name: &str) -> String {
-        localtunnel::client(&self.folder, &self.base, name)
+        self.client.command(&self.base, name)
     }
 }

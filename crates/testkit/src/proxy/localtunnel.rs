@@ -4,6 +4,7 @@
 //! records, because a proxy in front sets the `Host` header.
 
 use super::wait;
+use crate::folder::Folder;
 use crate::port;
 use crate::process::{capture_output, command};
 use crate::requirements::{downloaded, installed};
@@ -15,7 +16,7 @@ use std::process::{Child, Stdio};
 pub struct LocaltunnelServer {
     child: Child,
     port: u16,
-    folder: PathBuf,
+    client: LocaltunnelClient,
 }
 
 impl LocaltunnelServer {
@@ -34,7 +35,7 @@ impl LocaltunnelServer {
         let mut child = program.spawn().expect("a program that is installed can be started");
         let (_, log) = capture_output(&mut child);
         wait(&mut child, port, &log);
-        Some(Self { child, port, folder })
+        Some(Self { child, port, client: LocaltunnelClient::new(&folder) })
     }
 
     /// The port of the server.
@@ -44,17 +45,28 @@ impl LocaltunnelServer {
 
     /// The command that opens the tunnel with this name to `{port}`.
     pub fn command(&self, name: &str) -> String {
-        client(&self.folder, &format!("http://127.0.0.1:{}", self.port), name)
+        self.client.command(&format!("http://127.0.0.1:{}", self.port), name)
     }
 }
 
-/// The command of a client for the server at `base`.
-pub(crate) fn client(folder: &Path, base: &str, name: &str) -> String {
-    let program = folder.join("node_modules/localtunnel/bin/lt.js");
-    format!(
-        "node {} --host {base} --subdomain {name} --local-host 127.0.0.1 --port {{port}}",
-        program.display()
-    )
+/// A script that starts the client. The command of a tunnel is split at spaces, which the path of the clone may contain.
+#[derive(Debug)]
+pub(crate) struct LocaltunnelClient(Folder);
+
+impl LocaltunnelClient {
+    pub(crate) fn new(installation: &Path) -> Self {
+        let folder = Folder::new();
+        let program = installation.join("node_modules/localtunnel/bin/lt.js");
+        let script = format!("require({});", serde_json::json!(program));
+        std::fs::write(folder.path().join("lt.js"), script).expect("the folder is new");
+        Self(folder)
+    }
+
+    /// The command that opens a tunnel at the server `base`.
+    pub(crate) fn command(&self, base: &str, name: &str) -> String {
+        let folder = self.0.path().display();
+        format!("node {folder}/lt.js --host {base} --subdomain {name} --local-host 127.0.0.1 --port {{port}}")
+    }
 }
 
 impl Drop for LocaltunnelServer {

@@ -32,8 +32,9 @@ const DOWNLOADS: &[(&str, Source, &[&str])] = &[
     ("pip", Source::Pip, &[]),
     ("api-server", Source::Conda(&["kubernetes-server=1.34.3", "etcd=3.4.16"]), &[]),
     (
+        // Later versions of Playwright do not run on Node.js 18 of Debian 12.
         "browser",
-        Source::Npm(r#"{"private":true,"dependencies":{"playwright-core":"1.65.1","axe-core":"4.14.1"}}"#),
+        Source::Npm(r#"{"private":true,"dependencies":{"playwright-core":"1.61.1","axe-core":"4.14.1"}}"#),
         &[],
     ),
     // Building it from source takes minutes.
@@ -71,7 +72,15 @@ const DOWNLOADS: &[(&str, Source, &[&str])] = &[
     ),
     // With OpenSSL 4.1, which supports post-quantum key exchange.
     ("openssl", Source::Pypi(&["pyOpenSSL==26.5.1", "cryptography==51.0.1"]), &[]),
-    ("prism", Source::Npm(r#"{"private":true,"dependencies":{"@stoplight/prism-cli":"5.14.2"}}"#), &[]),
+    (
+        // Later versions of its libraries do not run on Node.js 18 of Debian 12.
+        "prism",
+        Source::Npm(
+            r#"{"private":true,"dependencies":{"@stoplight/prism-cli":"5.14.2"},"overrides":{"@stoplight/prism-core":"5.8.0",
+            "@stoplight/prism-http":"5.12.0","@stoplight/prism-http-server":"5.12.2"}}"#,
+        ),
+        &[],
+    ),
     ("web-servers", Source::Conda(&["caddy=2.11.2", "traefik=3.7.1"]), &[]),
     // The first brings the JSON Schemas of schemastore.org.
     ("workflow", Source::Pypi(&["check-jsonschema==0.40.0", "zizmor==1.33.1"]), &[]),
