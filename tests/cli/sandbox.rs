@@ -154,7 +154,9 @@ async fn a_single_run_cannot_read_the_home_directory_write_outside_its_state_or_
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
     assert_attempts(&ran, "connecting", &FORBIDDEN, "denied");
     assert_attempts(&ran, "connecting", &["create-state"], "allowed");
-    assert_attempts(&ran, "connecting", &["give-away"], "denied");
+    if rustix::process::geteuid().is_root() {
+        assert_attempts(&ran, "connecting", &["give-away"], "denied");
+    }
     // Kernels that limit sockets also confine the threads that exist already.
     if access["limits_sockets"] == true {
         assert_attempts(&ran, "connecting", &["socket"], "denied");

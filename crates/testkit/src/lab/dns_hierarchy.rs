@@ -70,10 +70,10 @@ impl DnsHierarchy {
                 common("resolver", resolver)
             ),
         );
-        let servers = [(served, "all zones loaded"), (resolving, "running")].map(|(file, ready)| {
+        let servers = [served, resolving].map(|file| {
             let named = ["named", "-4", "-g", "-n", "1", "-c", &file];
             let process = lab.spawn_in(LabHost::INTERNET, &named);
-            process.wait_for(ready);
+            process.wait_for("all zones loaded");
             process
         });
         Some(Self { _servers: servers, _directory: directory })

@@ -36,7 +36,7 @@ pub struct ForwardProxy {
     /// The port for encrypted connections to the proxy.
     tls_port: Option<u16>,
     /// Dropped after the process has ended.
-    _directory: Folder,
+    directory: Folder,
 }
 
 impl ForwardProxy {
@@ -72,7 +72,9 @@ impl ForwardProxy {
             port
         });
         let mut program = command("squid");
-        program.args(["-N", "-d", "1", "-f"]).arg(directory.file("conf", &text));
+        program
+            .args(["-n", &instance_name(&directory), "-N", "-d", "1", "-f"])
+            .arg(directory.file("conf", &text));
         let mut squid = Self::start(program, port, directory);
         squid.tls_port = tls_port;
         Some(squid)
@@ -115,7 +117,7 @@ impl ForwardProxy {
         let program = program.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = program.spawn().expect("a program that is installed can be started");
         let (_, log) = capture_output(&mut child);
-        let mut proxy = Self { child, port, tls_port: None, _directory: directory };
+        let mut proxy = Self { child, port, tls_port: None, directory };
         wait(&mut proxy.child, port, &log);
         proxy
     }
@@ -137,10 +139,22 @@ impl ForwardProxy {
     }
 }
 
+/// The name of squid's shared memory. With the default, it would collide with that of another user or an installed squid.
+fn instance_name(directory: &Folder) -> String {
+    directory.path().file_name().unwrap_or_default().to_string_lossy().replace('-', "")
+}
+
 impl Drop for ForwardProxy {
     fn drop(&mut self) {
         // An error means that the process has already ended.
         let _ = self.child.kill();
         let _ = self.child.wait();
+
+        let name = instance_name(&self.directory);
+        for segment in std::fs::read_dir("/dev/shm").into_iter().flatten().flatten() {
+            if segment.file_name().to_string_lossy().starts_with(&name) {
+                std::fs::remove_file(segment.path()).ok();
+            }
+        }
     }
 }
