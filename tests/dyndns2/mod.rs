@@ -66,7 +66,7 @@ struct Stage {
     shelf: Arc<Shelf>,
     counters: Arc<UpdateCounters>,
     endpoint: Option<Arc<UpdateEndpoint>>,
-    folder: Folder,
+    folder: Arc<Folder>,
 }
 
 fn account(own: &str, password: Option<&str>, token: Option<&str>, name: &str) -> UpdateAccount {
@@ -82,9 +82,13 @@ fn account(own: &str, password: Option<&str>, token: Option<&str>, name: &str) -
 
 impl Stage {
     async fn new() -> Self {
-        let folder = Folder::new();
+        let folder = Arc::new(Folder::new());
         let counters = Arc::new(UpdateCounters::default());
-        let audit = AuditLog::open(folder.path(), counters.clone(), |_| {}).expect("a thread");
+        // The log can outlive the stage, and would create a deleted folder again.
+        let kept = Arc::clone(&folder);
+        let audit =
+            AuditLog::open(folder.path(), counters.clone(), move |warning| panic!("{kept:?}: {warning}"))
+                .expect("a thread");
         let settings = UpdateEndpointSettings {
             accounts: vec![
                 account("router", Some("right"), None, "home.example.org"),
