@@ -63,3 +63,23 @@ async fn updates_a_record_with_the_configuration_of_another_client() {
     let ran = run(&lab, &["generate", "systemd", "--config", &config], &[]).await.exits(2);
     assert!(ran.stderr.contains("`dynflare import "), "{}", ran.stderr);
 }
+
+#[tokio::test]
+async fn an_address_that_can_differ_from_that_of_the_other_client_gets_a_remark() {
+    let folder = dynflare_testkit::folder::Folder::new();
+    let openwrt = "config service 'home6'\noption enabled '1'\noption service_name 'dynv6.com'\noption domain 'home.example.org'\n\
+                   option password 'made-up'\noption use_ipv6 '1'\noption ip_network 'wan6'\n";
+    let ddns_go = "dnsconf:\n  - ipv4: { enable: true, gettype: netInterface, netinterface: tun0, domains: [vpn.example.org] }\n    \
+                   dns: { name: cloudflare, secret: made-up }\n";
+
+    for (command, text, expected) in [
+        ("check --config", openwrt, "instead of the router"),
+        ("import", openwrt, "instead of the router"),
+        ("import", ddns_go, "add its network to `allow`"),
+    ] {
+        let path = folder.file("other", text).display().to_string();
+        let ran =
+            program(command.split(' ').map(str::to_owned).chain([path]).collect(), Vec::new()).await.exits(0);
+        assert!(ran.stderr.contains(expected), "{ran:?}");
+    }
+}

@@ -169,6 +169,9 @@ pub(crate) struct ImportDraft {
     pub(crate) tool: Tool,
     /// The sources on this machine from which the other program only accepts public addresses.
     pub(crate) public_only: BTreeSet<AddressSource>,
+    /// The variables of the containers, to which a file with settings can refer. `None` if the value is unknown, or differs
+    /// between them.
+    pub(crate) container_variables: BTreeMap<String, Option<String>>,
     /// Zones that the user specified.
     pub(crate) zones: Vec<String>,
     pub(crate) files: InputFiles,

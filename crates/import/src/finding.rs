@@ -18,6 +18,8 @@ pub struct ImportFinding {
     /// Whether Dynflare could update other records without the setting, or use another address. This is assumed
     /// of unknown settings as well.
     pub affects_records: bool,
+    /// Whether a name leads elsewhere if Dynflare runs on another machine than the other program.
+    pub depends_on_machine: bool,
 }
 
 impl ImportFinding {
@@ -41,6 +43,8 @@ pub(crate) enum ImportRemark {
     Needless,
     /// It was imported, but behaves slightly differently.
     Changed,
+    /// It was imported, but only has the same effect on the same machine.
+    DependsOnMachine,
     /// It was imported, but the records or their addresses may not be those of the other program.
     Uncertain,
     /// It was not imported, and affects neither records nor addresses.
@@ -62,7 +66,7 @@ impl ImportRemark {
         let (kind, affects_records) = match self {
             Self::None => return None,
             Self::Needless => (ImportFindingKind::Needless, false),
-            Self::Changed => (ImportFindingKind::Changed, false),
+            Self::Changed | Self::DependsOnMachine => (ImportFindingKind::Changed, false),
             Self::Uncertain => (ImportFindingKind::Changed, true),
             Self::Ignored => (ImportFindingKind::Lost, false),
             Self::Lost => (ImportFindingKind::Lost, true),
@@ -71,7 +75,14 @@ impl ImportRemark {
             Self::Unknown => (ImportFindingKind::Unknown, true),
         };
         let (setting, reason) = (single_line(setting), single_line(reason));
-        Some(ImportFinding { place, setting, kind, reason, affects_records })
+        Some(ImportFinding {
+            place,
+            setting,
+            kind,
+            reason,
+            affects_records,
+            depends_on_machine: self == Self::DependsOnMachine,
+        })
     }
 }
 

@@ -49,6 +49,7 @@ pub use notification_urls::{NotificationTable, notification_tables};
 pub use place::ImportPlace;
 pub use render::{ExtractedSecret, ImportedConfig, SecretPlacement};
 pub use tool::Tool;
+pub use zone::guess as guess_zone;
 
 /// Options of the user.
 #[derive(Clone, Debug, Default)]

@@ -174,8 +174,19 @@ impl ImportDraft {
         let reason = format!(
             "{subject} is used, as before; to ask several independent services instead, remove `pool` and `quorum`"
         );
-        if let Some(source) = self.sources_of(&self.records).first() {
+        let used = self.sources_of(&self.records);
+        if let Some(source) = used.first() {
             self.report_changed(&source.scalar, reason);
+        }
+
+        for ImportedSource { source, scalar, .. } in &used {
+            let is_interface =
+                matches!(source, AddressSource::Custom(spec) if spec.starts_with("interface:"));
+            if is_interface && !self.public_only.contains(source) {
+                let reason =
+                    "if this interface has a private address, as in a VPN, add its network to `allow`";
+                self.report_changed(scalar, reason);
+            }
         }
     }
 

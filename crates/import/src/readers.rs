@@ -77,6 +77,9 @@ pub(crate) fn read_files(draft: &mut ImportDraft, from: Option<Tool>) -> Result<
             | ImportFileKind::Included => {}
         }
         tools.extend(clients.iter().map(|client| client.tool).unique());
+        for client in &clients {
+            note_variables(draft, client);
+        }
         draft.tools.push(tools);
         containers.push(clients);
     }
@@ -113,6 +116,17 @@ pub(crate) fn read_files(draft: &mut ImportDraft, from: Option<Tool>) -> Result<
         }
     }
     Ok(())
+}
+
+fn note_variables(draft: &mut ImportDraft, client: &ClientContainer) {
+    // Within a container, the last value applies.
+    for variable in client.variables.iter().flatten().rev().unique_by(|variable| &variable.key) {
+        let value = variable.node.scalar();
+        let known = draft.container_variables.entry(variable.key.clone()).or_insert_with(|| value.clone());
+        if *known != value {
+            *known = None;
+        }
+    }
 }
 
 /// Reads the containers of a file. A global setting is only kept if all of them have it.

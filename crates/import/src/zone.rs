@@ -56,7 +56,7 @@ fn check(name: &str, noun: &str, single_label: &str) -> Result<(), String> {
 }
 
 /// The most likely zone of a name.
-pub(crate) fn guess(name: &str) -> String {
+pub fn guess(name: &str) -> String {
     let labels: Vec<&str> = name.split('.').collect();
     let sold_below = |at: usize| labels.get(at).is_some_and(|label| SECOND_LEVEL_LABELS.contains(label));
     let count = labels.len();

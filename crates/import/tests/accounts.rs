@@ -157,3 +157,15 @@ fn recognizes_the_provider_names_of_the_other_program() {
         }
     }
 }
+
+#[test]
+fn ordinary_files_for_namecheap_have_no_problems() {
+    let inadyn = "allow-ipv6 = true\nprovider namecheap.com {\n username = example.org\n password = made-up\n hostname = home\n \
+                  checkip-server = dynamicdns.park-your-domain.com\n}\n";
+    let ddclient = "server=dynamicdns.park-your-domain.com\nprotocol=namecheap\nlogin=example.org, password=made-up\nhome\n";
+    for text in [inadyn, ddclient] {
+        let imported = read(text, &[]);
+        assert!(configuration(&imported).contains("\"namecheap-dynamic:example.org:A:home\""), "{text}");
+        assert_eq!(found(&imported, ImportFindingKind::Lost), [""; 0], "{text}");
+    }
+}

@@ -302,3 +302,23 @@ fn names_a_word_after_a_stray_space_unless_it_could_be_a_secret() {
         assert!(report.contains("a word belongs to no variable") && !report.contains("hush"), "{report}");
     }
 }
+
+#[test]
+fn a_file_with_settings_gets_the_variables_of_its_container() {
+    let compose = "services:\n  ddns:\n    image: timothyjmiller/cloudflare-ddns\n    env_file: .env\n";
+    let variables =
+        "CF_DDNS_TOKEN=made-up\nCF_DDNS_ZONE=0123456789abcdef0123456789abcdef\nCF_DDNS_NAME=home\n";
+    let settings = r#"{"cloudflare": [{"authentication": {"api_token": "${CF_DDNS_TOKEN}"}, "zone_id": "${CF_DDNS_ZONE}",
+        "subdomains": ["${CF_DDNS_NAME}"]}], "aaaa": false}"#;
+    let texts = [("config.json", settings), ("compose.yml", compose), (".env", variables)];
+
+    let imported =
+        common::try_files(&texts.map(|(name, text)| (name, text.as_bytes())), &["CF_DDNS_ZONE=example.org"]);
+    let imported = imported.expect("the files are valid");
+    let text = configuration(&imported);
+    assert!(
+        text.contains("token = \"made-up\"") && text.contains("cloudflare:example.org:A:home?zone_id=0123"),
+        "{text}"
+    );
+    assert_eq!(problems(&imported), [""; 0]);
+}

@@ -184,7 +184,10 @@ impl DocumentReader<'_> {
     fn version(&mut self, value: &Spanned<DeValue<'_>>) {
         let value = self.value(value, true);
         if !matches!(value.value, ConfigValue::Integer(1)) {
-            let message = "`version`: only version 1 is supported";
+            let message = match value.value {
+                ConfigValue::Integer(_) => "`version`: only version 1 is supported",
+                _ => "`version`: expected a whole number without quotes",
+            };
             self.diagnostics.push(value.error(message).with_hint("set `version = 1`"));
         }
     }

@@ -35,6 +35,7 @@ pub(crate) fn parse_file(name: &str, text: &str, layers: &mut Layers) -> Option<
         Ok(imported) => match file.errors(&imported) {
             found if found.is_empty() => {
                 layers.diagnostics.push(file.notice(&imported));
+                layers.diagnostics.extend(machine_notes(&imported));
                 return file.parse_imported(&imported, layers);
             }
             found => found,
@@ -49,6 +50,13 @@ pub(crate) fn parse_file(name: &str, text: &str, layers: &mut Layers) -> Option<
     // The values without the rejected settings must not be used.
     layers.has_syntax_error = true;
     None
+}
+
+/// The notes about names that lead elsewhere if the other client ran on another machine.
+fn machine_notes(imported: &ImportedConfig) -> impl Iterator<Item = ConfigNotice> {
+    let findings = imported.findings.iter().filter(|finding| finding.depends_on_machine);
+    let messages = findings.map(|finding| format!("`{}`: {}", finding.key(), finding.reason)).unique();
+    messages.map(|message| ConfigNotice::new_note(message, None))
 }
 
 /// Whether the file exists and is recognized as the configuration of another client.

@@ -111,6 +111,11 @@ impl SettingTable {
         }
     }
 
+    /// The text of a setting, which does not count as read.
+    pub(crate) fn peek(&self, key: &str) -> Option<String> {
+        self.find(key)?.entry.node.scalar()
+    }
+
     fn find(&self, key: &str) -> Option<&Setting> {
         debug_assert!(self.is_case_sensitive || key == key.to_lowercase(), "{key}");
         let setting = self.layers.iter().find_map(|layer| layer.get(key))?;

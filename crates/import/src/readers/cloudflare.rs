@@ -3,7 +3,7 @@
 use super::expression;
 use super::reasons::{FAMILY_OF_REQUESTS, LOG};
 use crate::draft::{AddressSource, DraftEntry, Families, ImportDraft};
-use crate::finding::ImportRemark::{Changed, Ignored, Lost, Needless};
+use crate::finding::ImportRemark::{Ignored, Lost, Needless};
 use crate::ledger::{KnownSettings, SettingTable};
 use crate::mapping;
 use crate::record::{ImportedRecord, ImportedZone};
@@ -16,7 +16,7 @@ use crate::tree::NamedScalar;
 const KNOWN: KnownSettings = &[
     ("CACHE_EXPIRATION", Needless, "Dynflare reads records every `audit_interval` and after every change"),
     ("CF_ACCOUNT_ID CLOUDFLARE_ACCOUNT_ID", Needless, "Dynflare finds the zones by their names"),
-    ("CF_DDNS_*", Changed, "if `config.json` uses this variable, set it for Dynflare as well"),
+    ("CF_DDNS_*", Needless, "the import fills in its value where `config.json` uses it"),
     ("EMOJI", Needless, "messages contain no emoji"),
     (
         "IP4_DEFAULT_PREFIX_LEN IP6_DEFAULT_PREFIX_LEN",

@@ -241,19 +241,26 @@ fn account(
                 mapping::rename_credential(credentials, ("password", "token"));
                 credentials.remove("login");
             }
-            // A server above the protocol belongs to earlier hosts.
-            let server =
-                (settings.label("server").place >= protocol.place).then(|| settings.scalar("server"));
-            if let Some(server) = server.flatten() {
-                let host = url::host(&server.text);
-                if mapping::find_server_row(&host).is_none() && !host.contains(word.get(..4).unwrap_or(word))
-                {
-                    let reason =
-                        format!("Dynflare uses the provider's own server instead of `{}`", shown(&host));
-                    draft.report(ImportRemark::Uncertain, &server, reason);
-                }
-            }
+            check_server(draft, protocol, settings);
         }
     }
     mapping::account(draft, protocol, credentials)
+}
+
+/// Reports a `server` other than that of the provider.
+fn check_server(draft: &mut ImportDraft, protocol: &NamedScalar, settings: &SettingTable) {
+    let word = protocol.text.to_lowercase();
+    let host = url::host(&settings.peek("server").unwrap_or_default());
+    let is_usual = mapping::find_server_row(&host).is_some() || host.contains(word.get(..4).unwrap_or(&word));
+
+    // Another server above the protocol belongs to earlier hosts.
+    if !is_usual && settings.label("server").place < protocol.place {
+        return;
+    }
+    if let Some(server) = settings.scalar("server")
+        && !is_usual
+    {
+        let reason = format!("Dynflare uses the provider's own server instead of `{}`", shown(&host));
+        draft.report(ImportRemark::Uncertain, &server, reason);
+    }
 }

@@ -9,6 +9,7 @@ use crate::draft::{Families, ImportDraft};
 use crate::error::ImportError;
 use crate::finding::ImportRemark::{self, Changed, Ignored, Lost, Needless};
 use crate::ledger::{KnownSettings, SettingTable};
+use crate::provider::address_types;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
@@ -104,6 +105,8 @@ fn read_section(draft: &mut ImportDraft, title: &NamedScalar, keys: &SettingTabl
     for host in [keys.list("hostname"), keys.list("alias")].concat() {
         let Some(account) = account(draft, keys, &title.with_text(&word), &host) else { continue };
         let name = host.with_text(host.text.trim_start_matches("@."));
+        let families =
+            if families == Families::Both { usable_families(draft, account, globals) } else { families };
         let record = ImportedRecord { name, zone: zone.clone(), families, options: options.clone() };
         match &wildcard {
             None => {}
@@ -189,15 +192,23 @@ fn families(
     if word == "custom" && keys.scalar("ddns-server").is_some_and(is_ipv6_server) {
         return Families::V6;
     }
-    let families = match (keys.scalar("checkip-server").map(|scalar| scalar.text).as_deref(), word) {
+    match (keys.scalar("checkip-server").map(|scalar| scalar.text).as_deref(), word) {
         (None, "duckdns.org" | "freemyip.com") => Families::Both,
         (None | Some("default"), _) => Families::V4,
         (Some(server), _) => source::families_of(&url::host(server)),
-    };
-    if families == Families::Both {
-        draft.report_changed(&allowed, "inadyn updates either A or AAAA; Dynflare updates both");
     }
-    families
+}
+
+/// The families of a section that can use either. `allow-ipv6` only permits IPv6, so nothing is lost if a provider lacks it.
+fn usable_families(draft: &mut ImportDraft, account: usize, globals: &SettingTable) -> Families {
+    let [has_v4, has_v6] = address_types(draft.accounts[account].provider);
+    if has_v4 && has_v6 {
+        draft.report_changed(
+            &globals.label("allow-ipv6"),
+            "inadyn updates either A or AAAA; Dynflare updates both",
+        );
+    }
+    Families::from_switches(has_v4, has_v6).unwrap_or(Families::Both)
 }
 
 /// Adds the source of a section. `interfaces` is the table whose `iface` applies.

@@ -127,6 +127,11 @@ fn read_service(
     let host = options.scalar("domain").or_else(|| lookup_host.clone());
     let host = draft.require(host, &label, "it has no `domain`, so there is no record for it")?;
     add_source(draft, options, families, has_several_networks)?;
+    if families == Families::V6 {
+        let reason =
+            "unless Dynflare runs on the router, the AAAA record leads to this machine instead of the router";
+        draft.report(ImportRemark::DependsOnMachine, &options.label("use_ipv6"), reason);
+    }
     if let Some(option) = options.scalar("proxy") {
         crate::proxy::set_proxy(draft, &option, "http");
     }

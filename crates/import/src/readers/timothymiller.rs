@@ -1,8 +1,8 @@
 //! Reads `config.json` of timothymiller's cloudflare-ddns, its older format
 //! (<https://github.com/timothymiller/cloudflare-ddns>).
 //!
-//! A value can refer to a variable, `${CF_DDNS_…}`. References are kept for credentials. For other settings,
-//! the user must fill in the value.
+//! A value can refer to a variable, `${CF_DDNS_…}`. Unless an imported container sets it, the reference is kept for
+//! credentials, and the user must fill in other settings.
 
 use super::cloudflare;
 use crate::draft::{DraftValue, Families, ImportDraft};
@@ -10,6 +10,7 @@ use crate::error::ImportError;
 use crate::finding::ImportRemark::{self, Lost};
 use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
 use crate::mapping;
+use crate::place::ImportPlace;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::tree::{NamedScalar, Node, NodeEntry, NodeValue, Syntax};
 use itertools::Itertools as _;
@@ -30,11 +31,8 @@ const PREFIX: &str = "CF_DDNS_";
 /// Reads the file.
 pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings, ImportError> {
     let mut node = Syntax::Json.read(text, draft.start())?;
-    node.convert(&|text| match text.split_once(PREFIX).map(|(before, _)| before) {
-        Some(before) if before.ends_with("${") => DraftValue::of_template(text, ("${", "}")),
-        Some(before) if before.ends_with('$') => DraftValue::of_template(text, ("$", "")),
-        Some(_) | None => DraftValue::Literal(text.to_owned()),
-    });
+    let place = node.place;
+    node.convert(&|text| value_of(text, place, draft));
     let keys = draft.ledger.table_of(&node, "");
     // A family has a switch, and an address source that can be `none`.
     let [a, aaaa] = [("a", "ip4_provider", Families::V4), ("aaaa", "ip6_provider", Families::V6)].map(
@@ -53,6 +51,28 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
         read_zone(draft, zone, Families::from_switches(a, aaaa), (ttl.as_ref(), only_name.as_ref()));
     }
     Ok(KNOWN)
+}
+
+/// The meaning of a text, which can refer to a variable.
+fn value_of(text: &str, place: ImportPlace, draft: &ImportDraft) -> DraftValue {
+    let value = match text.split_once(PREFIX).map(|(before, _)| before) {
+        Some(before) if before.ends_with("${") => DraftValue::of_template(text, ("${", "}")),
+        Some(before) if before.ends_with('$') => DraftValue::of_template(text, ("$", "")),
+        Some(_) | None => DraftValue::Literal(text.to_owned()),
+    };
+
+    if let DraftValue::Reference(reference) = &value
+        && let Some(known) = variable(draft, reference.trim_start_matches("env:"))
+        && draft.ledger.count_copy(place, known.len())
+    {
+        return DraftValue::Literal(known.to_owned());
+    }
+    value
+}
+
+/// An empty value counts as unknown, because an empty name would be the zone itself.
+fn variable<'d>(draft: &'d ImportDraft, name: &str) -> Option<&'d str> {
+    draft.container_variables.get(name)?.as_deref().filter(|value| !value.is_empty())
 }
 
 /// The token, or else the key with its email address.
@@ -82,7 +102,6 @@ fn read_zone(
         Some(DraftValue::Reference(reference)) => reference.trim_start_matches("env:").to_owned(),
         Some(DraftValue::Absent(_)) | None => String::new(),
     };
-    let is_valid = id.len() == 32 && id.bytes().all(|b| b.is_ascii_hexdigit());
     if id.starts_with(PREFIX) {
         let reason = format!(
             "its value comes from the variable `{id}`, which is not in this file; if the token cannot read zones, add \
@@ -91,7 +110,9 @@ fn read_zone(
         draft.report(ImportRemark::Missing, &keys.label("zone_id"), reason);
     }
     let mut hints = draft.zones.iter().filter_map(|hint| hint.split_once('='));
-    let zone = hints.find(|(hint, _)| hint.eq_ignore_ascii_case(&id)).map(|(_, zone)| zone.to_owned());
+    let zone = hints
+        .find(|(hint, _)| hint.eq_ignore_ascii_case(&id) || variable(draft, hint) == Some(&id))
+        .map(|(_, zone)| zone.to_owned());
     let zone = zone.or(only_name.cloned());
     let zone_id = (!id.is_empty() && !id.starts_with(PREFIX)).then(|| keys.label("zone_id").with_text(&id));
     let default = keys.scalar("proxied");
@@ -107,10 +128,8 @@ fn read_zone(
         };
         let name = NamedScalar::new(&label.key, item.place, &name);
         let Some(zone) = &zone else {
-            let id = if is_valid || id.starts_with(PREFIX) { &id } else { "ID" };
-            let reason = format!(
-                "the file contains only the ID of the zone; import again with `--zone {id}=example.org`"
-            );
+            let reason = "the file contains only the ID of the zone; import again with `--zone example.org`, or for several \
+                          zones with `--zone ID=example.org`, where ID is the value or the variable in `zone_id`";
             draft.report_lost(&name, reason);
             continue;
         };
