@@ -92,9 +92,13 @@ mod silent_provider;
 mod state_files;
 #[cfg(unix)]
 mod status;
+#[cfg(target_os = "linux")]
+mod task_accounts;
 #[cfg(unix)]
 mod terminal;
 mod update;
 #[cfg(unix)]
 mod visitor;
+#[cfg(target_os = "linux")]
+mod whole_name;
 mod zones;

@@ -19,27 +19,27 @@ const HOME: &str = "home.example.org";
 
 impl Home {
     /// Runs a command line without quotes.
-    async fn type_in(&self, line: &str) -> Ran {
+    pub(super) async fn type_in(&self, line: &str) -> Ran {
         self.run(&line.split(' ').collect::<Vec<_>>()).await
     }
 
-    fn edit(&self, old: &str, new: &str) {
+    pub(super) fn edit(&self, old: &str, new: &str) {
         let text = self.read("dynflare.toml");
         assert!(text.contains(old), "{text}");
         self.lab.folder.file("dynflare.toml", &text.replacen(old, new, 1));
     }
 
-    fn append(&self, text: &str) {
+    pub(super) fn append(&self, text: &str) {
         self.lab.folder.file("dynflare.toml", &format!("{}\n{text}", self.read("dynflare.toml")));
     }
 
     /// The option that gives a command this token.
-    fn token_option(&self, token: &str) -> String {
+    pub(super) fn token_option(&self, token: &str) -> String {
         format!("--token-file={}", self.lab.folder.file("given", token).display())
     }
 
     /// Starts a command behind another one, such as `unshare`.
-    fn spawn(&self, behind: &[&str], line: &str, variables: &[(&str, &str)]) -> Child {
+    pub(super) fn spawn(&self, behind: &[&str], line: &str, variables: &[(&str, &str)]) -> Child {
         let argv = [behind, &[env!("CARGO_BIN_EXE_dynflare")]].concat();
         let mut command = Command::new(argv[0]);
         command.args(&argv[1..]).args(self.words(&line.split(' ').collect::<Vec<_>>()));
@@ -64,14 +64,14 @@ impl Home {
 }
 
 #[track_caller]
-fn assert_says(ran: &Ran, expected: &str) {
+pub(super) fn assert_says(ran: &Ran, expected: &str) {
     assert!(
         ran.stdout.contains(expected) || ran.stderr.contains(expected),
         "{expected:?} is missing in {ran:#?}"
     );
 }
 
-fn key_text(TestTsigKey { name, algorithm, secret }: TestTsigKey) -> String {
+pub(super) fn key_text(TestTsigKey { name, algorithm, secret }: TestTsigKey) -> String {
     format!("{algorithm}:{name}:{secret}")
 }
 

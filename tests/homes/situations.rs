@@ -127,3 +127,25 @@ async fn the_daemon_is_unhealthy_at_once_if_it_cannot_restore_a_lost_record() {
     home.check();
     assert_eq!(home.run(&["status", "--check"]).code, 1, "{}", home.log());
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn add_and_doctor_name_the_ipv6_address_of_a_web_host() {
+    for kind in [Direct, WriteOnly] {
+        let Some(home) = Home::new(HomeNetwork::OnlyIpv4, kind, Cron) else { return };
+        home.provider.add_record(FakeRecord::new("A", NAME, "198.51.100.80"));
+        home.provider.add_record(FakeRecord::new("AAAA", NAME, "2001:db8::80"));
+        home.provider.publish(&home.lab);
+
+        let warning = "also has the AAAA record 2001:db8::80";
+        let added = home.run(&["add", NAME, "--yes"]);
+        assert!(
+            added.code == 0 && added.text.contains(warning) && added.text.contains("198.51.100.80"),
+            "{}",
+            added.text
+        );
+
+        home.provider.publish(&home.lab);
+        let doctor = home.run(&["doctor"]);
+        assert!(doctor.code == 5 && doctor.text.contains(warning), "{}", doctor.text);
+    }
+}

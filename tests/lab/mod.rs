@@ -21,6 +21,7 @@ mod triggers;
 mod uplinks;
 mod vpn;
 mod whoami;
+mod zone_search;
 
 use dynflare_testkit::lab::{Lab, LabHost};
 use std::process::Output;

@@ -1,4 +1,5 @@
-//! What the commands share: their [`options`], [`output`], errors and [`exit`] codes.
+//! What the commands share: their [`options`], [`output`], errors and [`exit`] codes, and the way to save files
+//! ([`output_file`]).
 //!
 //! [`check`], [`detection`] and [`status`] are here because the setup commands show their results, too.
 //!
@@ -15,9 +16,9 @@ pub mod detection;
 pub mod event_logger;
 pub mod exit;
 pub mod failure;
-pub mod file_mode;
 pub mod options;
 pub mod output;
+pub mod output_file;
 pub mod progress;
 pub mod runtime;
 pub mod sandbox;

@@ -3,6 +3,7 @@
 use super::diagnostic::Diagnostic;
 use super::record::RecordSettings;
 use dynflare_core::record::RecordType;
+use dynflare_provider::name_servers;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_provider::update_url;
 
@@ -31,10 +32,18 @@ fn unsupported_features(record: &RecordSettings, info: &ProviderInfo) -> Vec<Dia
         ),
         (unsupported_name.is_some(), unsupported_name.unwrap_or_default()),
     ];
+    let hint = match name_servers::wildcard_adapter(info) {
+        Some(other) if key.name.is_wildcard() => {
+            Some(format!("use the provider `{}` for this record", other.id))
+        }
+        _ if is_apex && !info.capabilities.apex => info.apex_hint(),
+        _ => None,
+    };
+
     let missing = features.into_iter().filter(|(is_missing, _)| *is_missing);
     let missing = missing.map(|(_, feature)| {
         Diagnostic::error(format!("{} does not support {feature}", info.name), &record.location)
-            .with_optional_hint(info.apex_hint().filter(|_| is_apex && !info.capabilities.apex))
+            .with_optional_hint(hint.clone())
     });
     missing.chain(missing_zone(record, info)).collect()
 }

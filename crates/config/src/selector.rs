@@ -44,6 +44,17 @@ impl RecordSelector {
         Self { account, name, types: types.unwrap_or_default() }
     }
 
+    /// Selects the A and AAAA records of a name.
+    pub fn for_addresses(account: Option<&str>, name: &str) -> Self {
+        let types = vec![RecordType::A, RecordType::Aaaa];
+        Self { account: account.map(str::to_owned), name: name.to_owned(), types }
+    }
+
+    /// The name, with the account if there is one.
+    pub fn label(&self) -> String {
+        self.account.as_ref().map_or_else(|| self.name.clone(), |account| format!("{account}:{}", self.name))
+    }
+
     /// Whether it selects a record of the status or the history.
     pub fn matches(&self, record: &RecordIdentity) -> bool {
         self.has_parts(&record.account, &record.name, &record.rtype)

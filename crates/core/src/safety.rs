@@ -115,7 +115,7 @@ pub fn check(
         return Err(SafetyRefusal::Deletions { count: effect.deletions, limit: limits.deletions });
     }
     flapping(effect, recent, now, limits)?;
-    rate(recent, now, limits)
+    rate(effect, recent, now, limits)
 }
 
 /// Whether the last replacement of a value was a return: it restored a value that had been replaced less than `window`
@@ -177,9 +177,16 @@ fn flapping(
     Ok(())
 }
 
-fn rate(recent: &[PastChange], now: u64, limits: &SafetyLimits) -> Result<(), SafetyRefusal> {
+/// Writes that have kept the values, such as those of options, do not hold back a new value.
+fn rate(
+    effect: &PlanEffect,
+    recent: &[PastChange],
+    now: u64,
+    limits: &SafetyLimits,
+) -> Result<(), SafetyRefusal> {
+    let counted = recent.iter().filter(|change| effect.added.is_empty() || change.from != change.to);
     let mut ages: Vec<u64> =
-        recent.iter().map(|change| change.at.abs_diff(now)).filter(|age| *age < HOUR).collect();
+        counted.map(|change| change.at.abs_diff(now)).filter(|age| *age < HOUR).collect();
     ages.sort_unstable();
     let Some(last_allowed) = limits.changes_per_hour.checked_sub(1) else {
         return Err(SafetyRefusal::Rate { limit: 0, wait: HOUR });

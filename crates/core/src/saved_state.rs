@@ -376,6 +376,15 @@ impl SavedState {
         self.places.values_mut().for_each(|entry| entry.repeats.lift_limits());
     }
 
+    /// The same for one account.
+    #[doc(hidden)]
+    pub fn lift_suspensions_of(&mut self, account: &str) {
+        self.stops.retain(|scope, suspension| scope.account != account || suspension.until.is_some());
+        for (_, entry) in self.places.iter_mut().filter(|(key, _)| key.account == account) {
+            entry.repeats.lift_limits();
+        }
+    }
+
     /// Forgets the services that have ended, if their names have no managed records. This is the case after they were
     /// deleted, and if they were never created.
     pub fn forget_ended_services(&mut self, grace: u64) {

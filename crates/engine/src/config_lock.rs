@@ -36,10 +36,20 @@ pub struct ConfigLock {
 #[error("another Dynflare process has locked the configuration for {} s", TIMEOUT.as_secs())]
 pub struct LockTimeoutError;
 
+impl LockTimeoutError {
+    /// What the user can do.
+    pub const HINT: &str = "if a Dynflare command is suspended, continue it with `fg`, or end it";
+}
+
 impl ConfigLock {
     /// Waits until no check writes and no other task runs.
     pub async fn for_task(state_dir: Option<&Path>) -> Result<Self, LockTimeoutError> {
         Self::wait(state_dir, File::try_lock).await
+    }
+
+    /// The same for a command that must not create a state directory. If the lock does not exist, no process holds it.
+    pub async fn if_used(state_dir: Option<&Path>) -> Result<Self, LockTimeoutError> {
+        Self::for_task(state_dir.filter(|directory| directory.join(FILE_NAME).exists())).await
     }
 
     async fn wait(
@@ -95,7 +105,7 @@ impl ConfigGuard {
     pub(crate) async fn permit_write(&self) -> Result<ConfigLock, Fault> {
         let fault = |description: String| Fault::new(FaultClass::Unavailable, description);
         let lock = ConfigLock::wait(self.state_dir.as_deref(), File::try_lock_shared).await;
-        let lock = lock.map_err(|error| fault(error.to_string()))?;
+        let lock = lock.map_err(|error| fault(error.to_string()).with_hint(LockTimeoutError::HINT))?;
 
         if self.is_outdated() {
             let description = "the configuration was changed during this check".to_owned();

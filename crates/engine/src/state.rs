@@ -37,6 +37,7 @@ pub struct StateHandle {
     store: Option<Arc<dyn StateStore>>,
     pub(crate) guard: ConfigGuard,
     is_single_run: bool,
+    pub(crate) is_for_task: bool,
 }
 
 #[derive(Default)]
@@ -76,6 +77,13 @@ impl StateHandle {
     #[must_use]
     pub fn for_single_run(self) -> Self {
         Self { is_single_run: true, ..self }
+    }
+
+    /// Notes no refusals of providers. A task tries names and credentials that the configuration may never get, and their
+    /// refusal must not stop those that it has.
+    #[must_use]
+    pub fn for_task(self) -> Self {
+        Self { is_for_task: true, ..self }
     }
 
     /// Continues with a copy of the state, which takes over the file. Rounds that are still running change neither.

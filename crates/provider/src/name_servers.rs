@@ -50,24 +50,35 @@ const ENDINGS: &[(&str, &str)] = &[
 
 /// The domains of Dynu's free names, from the Public Suffix List.
 const DYNU_DOMAINS: &[&str] = &[
+    "1cooldns.com",
     "accesscam.org",
     "blogsite.xyz",
+    "bumbleshrimp.com",
     "camdvr.org",
     "casacam.net",
     "ddnsfree.com",
     "ddnsgeek.com",
+    "ddnsguru.com",
     "dynu.net",
+    "dynuddns.com",
     "dynuddns.net",
+    "dynuhosting.com",
     "freeddns.org",
     "giize.com",
     "gleeze.com",
     "kozow.com",
     "loseyourip.com",
     "myddns.rocks",
+    "mysynology.net",
     "mywire.org",
     "ooguy.com",
+    "opik.net",
+    "pivohosting.com",
+    "roxa.org",
+    "spryt.net",
     "theworkpc.com",
     "webredirect.org",
+    "wiredbladehosting.com",
 ];
 
 /// The providers that most users have, for lists that cannot show all.
@@ -89,21 +100,28 @@ pub fn operator(server: &str) -> Option<&'static ProviderInfo> {
     })
 }
 
-/// The adapter of a provider that can update the addresses of this name with the shortest TTL.
+/// The adapter of a provider that can update the addresses of all these names with the shortest TTL.
 pub fn suitable_adapter(
     operator: &'static ProviderInfo,
-    name: &DomainName,
+    names: &[DomainName],
     zone: &DomainName,
 ) -> &'static ProviderInfo {
-    let is_free_name = name.parent().is_some_and(|parent| DYNU_DOMAINS.contains(&parent.as_str()));
+    let is_domain = |name: &DomainName| {
+        name == zone || name.parent().is_some_and(|parent| DYNU_DOMAINS.contains(&parent.as_str()))
+    };
     let other = match operator.id {
-        // The REST API usually has a minimum of an hour.
-        "desec" => "desec-dyndns",
+        // The REST API usually has a minimum of an hour, but only it has documented wildcards.
+        "desec" if !names.iter().any(DomainName::is_wildcard) => "desec-dyndns",
         // The REST API cannot change the addresses of a domain itself, and each free name is a domain.
-        "dynu" if name == zone || is_free_name => "dynu-dyndns",
+        "dynu" if names.iter().any(is_domain) => "dynu-dyndns",
         own => own,
     };
     registry::find(other).unwrap_or(operator)
+}
+
+/// The other adapter of a provider that can update wildcards with the same credentials.
+pub fn wildcard_adapter(info: &ProviderInfo) -> Option<&'static ProviderInfo> {
+    if info.id == "desec-dyndns" { registry::find("desec") } else { None }
 }
 
 #[cfg(test)]
@@ -160,12 +178,16 @@ mod tests {
         for (server, name, zone, expected) in [
             ("ns1.desec.io", "myhome.dedyn.io", "dedyn.io", "desec-dyndns"),
             ("ns1.dynu.com", "myhome.freeddns.org", "freeddns.org", "dynu-dyndns"),
+            ("ns1.desec.io", "example.org *.example.org", "example.org", "desec"),
+            ("ns1.dynu.com", "myhome.dynuddns.com", "dynuddns.com", "dynu-dyndns"),
+            ("ns1.dynu.com", "nas.example.org example.org", "example.org", "dynu-dyndns"),
             ("ns1.dynu.com", "example.org", "example.org", "dynu-dyndns"),
             ("ns1.dynu.com", "nas.example.org", "example.org", "dynu"),
             ("ada.ns.cloudflare.com", "example.org", "example.org", "cloudflare"),
         ] {
             let operator = operator(server).expect(server);
-            assert_eq!(suitable_adapter(operator, &parse(name), &parse(zone)).id, expected, "{name}");
+            let names: Vec<_> = name.split(' ').map(parse).collect();
+            assert_eq!(suitable_adapter(operator, &names, &parse(zone)).id, expected, "{name}");
         }
     }
 

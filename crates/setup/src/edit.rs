@@ -4,31 +4,36 @@
 //!
 //! 1. A function of [`add`], [`options`], [`removal`], [`login`] or [`notifications`] changes a [`ConfigDraft`], and returns
 //!    a [`PreparedEdit`]. It acts on the records that the configuration resolves to, and not on their texts ([`entries`]).
-//! 2. [`PreparedEdit::plan`] asks the providers what the change does to DNS.
+//! 2. [`PreparedEdit::plan`] asks the providers what the change does to DNS, and finds the [`concerns`] about each whole name.
 //! 3. [`transaction`] changes DNS, the files and the daemon, or none of them.
 
 pub(crate) mod accounts;
 pub(crate) mod add;
+pub(crate) mod concerns;
 mod deletion;
 mod dns_change;
 pub(crate) mod draft;
 pub(crate) mod entries;
+pub(crate) mod entry_parts;
 pub(crate) mod file_edit;
 pub(crate) mod login;
 pub(crate) mod lookup;
+pub(crate) mod name_answer;
+mod name_change;
 mod nat_warning;
 pub(crate) mod notifications;
 mod option_notes;
 pub(crate) mod options;
+pub(crate) mod plan;
 pub(crate) mod prepared;
 pub(crate) mod removal;
 pub(crate) mod transaction;
 mod write_test;
 
-use crate::output_file::FileError;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
 use dynflare_command::output::Output;
+use dynflare_command::output_file::FileError;
 use dynflare_config::{ColourMode, Diagnostic, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::error::os_error_text;

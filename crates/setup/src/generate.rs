@@ -1,16 +1,14 @@
 //! `dynflare generate KIND`: the files in `etc/` that run Dynflare as a service on various systems.
 
 use dynflare_command::exit::Exit;
-use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
+use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
 use dynflare_config::{Environment, belongs_to_other_client, default_config_paths};
 use dynflare_net::suggest;
 use dynflare_report::human::error_text;
 use dynflare_report::shell;
 use serde_json::{Map, json};
-use std::fs::OpenOptions;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 mod kind;
@@ -133,20 +131,17 @@ fn write(folder: &Path, files: &[(&str, String)], next_steps: &str, output: &Out
         );
         return output.fail(&text, Exit::Usage);
     }
-    let mut written = Vec::new();
-    for (name, text) in files {
-        let path = folder.join(name);
-        let mut options = OpenOptions::new();
-        if FILES_FOR_SECRETS.contains(name) {
-            FileMode::Secret.apply(&mut options);
-        }
 
-        let file = options.write(true).create_new(true).open(&path);
-        if let Err(error) = file.and_then(|mut file| file.write_all(text.as_bytes())) {
-            return write_error(&path, error);
-        }
-        written.push(path.display().to_string());
+    let to_write = |(name, text): &(&str, String)| {
+        let mode = if FILES_FOR_SECRETS.contains(name) { FileMode::Secret } else { FileMode::Usual };
+        FileToWrite::new(folder.join(name), text.as_str(), mode)
+    };
+    let files: Vec<FileToWrite> = files.iter().map(to_write).collect();
+    if let Err(FileError { path, error }) = output_file::write(&files) {
+        return write_error(&path, error);
     }
+
+    let written: Vec<String> = files.iter().map(|file| file.path.display().to_string()).collect();
     match output.format {
         OutputFormat::Json => output.json(&json!({ "written": written, "next": next_steps, "exit": 0 })),
         OutputFormat::Text => output.line(&format!("wrote {}\n\n{next_steps}", written.join(", "))),

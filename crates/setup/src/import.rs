@@ -6,15 +6,18 @@
 mod check;
 mod service;
 
-use crate::output_file::{self, FileToWrite};
+use crate::argument_settings::arguments_for;
+use crate::terminal::lock_for_saving;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
-use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
+use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
+use dynflare_command::runtime::try_block_on;
 use dynflare_config::{Diagnostic, Environment};
+use dynflare_engine::config_lock::ConfigLock;
 use dynflare_import::{
     ExtractedSecret, ImportError, ImportFile, ImportFinding, ImportFindingKind, ImportOptions,
     ImportedConfig, LIMIT, SecretPlacement, Tool,
@@ -104,6 +107,10 @@ fn import_files(arguments: &ImportArgs, environment: &Environment, output: &Outp
     };
     let configuration = imported.configuration(&placement);
     let outcome = if is_valid {
+        let _lock = match lock_output(arguments, environment, output) {
+            Ok(lock) => lock,
+            Err(exit) => return Ok(exit),
+        };
         save(&configuration, &imported, arguments)?;
         let errors = match &arguments.output {
             Some(path) => check::errors_of_file(path, &configuration, environment),
@@ -132,6 +139,19 @@ fn import_files(arguments: &ImportArgs, environment: &Environment, output: &Outp
         (OutputFormat::Text, Outcome::Failed) => print_failure(&imported, &configuration, arguments, output),
     }
     Ok(outcome.exit())
+}
+
+/// A daemon may use the file that is replaced. The error is the exit code after a reported failure.
+fn lock_output(
+    arguments: &ImportArgs,
+    environment: &Environment,
+    output: &Output,
+) -> Result<ConfigLock, Exit> {
+    let Some(path) = arguments.output.as_deref().filter(|path| path.is_file()) else {
+        return Ok(ConfigLock::default());
+    };
+    let locked = try_block_on(output.format, lock_for_saving(environment, &arguments_for(path)))?;
+    locked.map_err(|error| error.report("nothing was written", output))
 }
 
 fn read(path: &Path) -> Result<ImportFile, Error> {
@@ -189,10 +209,13 @@ fn output_files(
     arguments: &ImportArgs,
 ) -> Vec<FileToWrite> {
     // The configuration is private, too, because it contains user names and identifiers.
-    let mut files = vec![FileToWrite::new(path.to_owned(), configuration, FileMode::Secret)];
+    let mut files = vec![FileToWrite::new(path.to_owned(), configuration, FileMode::Private)];
     let folder = secrets_folder(path);
     for secret in imported.secrets.iter().filter(|_| !arguments.include_secrets) {
-        files.extend(secret.expose().map(|text| FileToWrite::secret(folder.join(&secret.file), text)));
+        files.extend(secret.expose().map(|text| FileToWrite {
+            mode: FileMode::Private,
+            ..FileToWrite::secret(folder.join(&secret.file), text)
+        }));
     }
     if arguments.generate.is_some() {
         files.extend(service::files(path, imported));
@@ -200,7 +223,7 @@ fn output_files(
     files
 }
 
-/// Writes the requested files, after checking that none of them exists. After an error, the new ones are removed.
+/// Writes all requested files or none, after checking that none of them exists.
 fn save(configuration: &str, imported: &ImportedConfig, arguments: &ImportArgs) -> Result<(), Error> {
     let (mut files, mut folders) = (Vec::new(), Vec::new());
     if let Some(path) = &arguments.output {
@@ -215,6 +238,7 @@ fn save(configuration: &str, imported: &ImportedConfig, arguments: &ImportArgs) 
             path.clone(),
             format!("{}{}", heading(imported, &arguments.files), imported.report()),
         )
+        .without_backup()
     });
 
     let inputs: Vec<PathBuf> = arguments.files.iter().filter_map(|path| path.canonicalize().ok()).collect();
@@ -242,11 +266,10 @@ fn save(configuration: &str, imported: &ImportedConfig, arguments: &ImportArgs) 
         return Err(Diagnostic::without_location(message).with_hint("use `--force` to overwrite it").into());
     }
 
-    let paths = files.iter().chain(&report).map(|file| &file.path).chain(&folders);
-    let new_paths: Vec<&PathBuf> = paths.filter(|path| path.symlink_metadata().is_err()).collect();
-    write_all(&folders, report.as_ref(), &files).inspect_err(|_| {
-        for path in new_paths {
-            let _never_written = fs::remove_file(path).or_else(|_| fs::remove_dir(path));
+    let new_folders: Vec<&PathBuf> = folders.iter().filter(|path| path.symlink_metadata().is_err()).collect();
+    write_all(&folders, report, &files).inspect_err(|_| {
+        for folder in new_folders {
+            fs::remove_dir(folder).ok();
         }
     })
 }
@@ -276,20 +299,17 @@ fn is_earlier_report(path: &Path) -> bool {
         && REPORT_TITLE.as_bytes().starts_with(&start)
 }
 
-/// Writes the files. Existing ones are replaced atomically.
-fn write_all(folders: &[PathBuf], report: Option<&FileToWrite>, files: &[FileToWrite]) -> Result<(), Error> {
-    let write = |file| output_file::replace(file).map_err(|cause| io_error("write", &file.path, &cause));
-    report.map(write).transpose()?;
+fn write_all(folders: &[PathBuf], report: Option<FileToWrite>, files: &[FileToWrite]) -> Result<(), Error> {
     for folder in folders {
         create_private_directory(folder)?;
     }
 
     // The configuration is written last, so that its secrets always exist.
-    for file in files.iter().skip(1).chain(files.first()) {
-        write(file)?;
-        #[cfg(unix)]
-        crate::service::share_files(std::slice::from_ref(&file.path));
-    }
+    let ordered: Vec<FileToWrite> = report.into_iter().chain(files.iter().rev().cloned()).collect();
+    output_file::write(&ordered).map_err(|FileError { path, error }| io_error("write", &path, &error))?;
+
+    #[cfg(unix)]
+    crate::service::share_files(&files.iter().map(|file| file.path.clone()).collect::<Vec<_>>());
     Ok(())
 }
 

@@ -20,11 +20,11 @@ use crate::edit::prepared::PreparedEdit;
 use crate::manage::credentials::{self, CredentialArgs};
 use crate::manage::{self, AddArgs, EditCommand, page};
 use crate::terminal::{TerminalSession, until_interrupted};
-use crate::{output_file, prompt, service};
+use crate::{prompt, service};
 use browser::LastPage;
 use choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
 use dynflare_command::exit::Exit;
-use dynflare_command::options::Invocation;
+use dynflare_command::options::{Invocation, StepMode};
 use dynflare_command::output::Output;
 use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::record::full_name;
@@ -108,7 +108,7 @@ async fn add_to_service(arguments: &Args, terminal: &TerminalSession<'_>) -> Res
         "{SERVICE_CONFIG} exists, so the names are added to it. To start again, use `--force`."
     ));
     let names = until_interrupted(ask_names(&arguments.names, terminal)).await?;
-    if !output_file::is_root() && !terminal.environment.is_for_service() {
+    if !dynflare_command::sandbox::is_root() && !terminal.environment.is_for_service() {
         return Ok(service::add_names(&names, terminal.output));
     }
     let Args { provider, credentials, base_url, types, yes, .. } = arguments.clone();
@@ -129,6 +129,7 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
     }
 
     let mut options = add_options(arguments)?;
+    options.tests_writing = terminal.invocation.steps == StepMode::Apply;
     let given_start = arguments.generate.as_deref().map(StartMethod::parse_files).transpose();
     let given_start = given_start.map_err(|reason| EditError::in_argument("--generate", &reason))?;
     // The service is already installed, and loads the new file by itself.
@@ -176,9 +177,9 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
             choices.overwrites = true;
         }
     }
-    let result = finish::write(&choices, arguments.starts_daemon, terminal)?;
+    let result = finish::write(&choices, arguments.starts_daemon, terminal).await?;
     Ok(match result.service {
-        Some(config) => service::install_new_config(&config, terminal.output),
+        Some(config) => service::install_new_config(config, terminal.output),
         None => Exit::Success,
     })
 }
@@ -284,7 +285,7 @@ async fn ask_extras(
 
 async fn ask_start(terminal: &TerminalSession<'_>) -> Result<StartMethod, EditError> {
     let offered = StartMethod::offered();
-    terminal.say("");
+    terminal.output.error("");
     for method in &offered {
         terminal.say(&format!("  {:10}  {}", method.to_string(), method.description()));
     }

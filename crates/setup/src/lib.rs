@@ -14,7 +14,6 @@ pub mod import;
 pub mod init;
 pub mod manage;
 mod other_instances;
-mod output_file;
 mod prompt;
 mod providers;
 pub mod reach;

@@ -11,8 +11,10 @@ pub mod page;
 mod removal;
 
 use crate::edit::add::AddOptions;
+use crate::edit::concerns::NameConcern;
 use crate::edit::draft::ConfigDraft;
-use crate::edit::prepared::{DnsEffect, PreparedEdit};
+use crate::edit::plan::DnsEffect;
+use crate::edit::prepared::PreparedEdit;
 use crate::edit::removal::RemovalKind;
 use crate::edit::transaction::{self, TaskContext, TaskResult};
 use crate::edit::{EditError, notifications, options};
@@ -84,7 +86,7 @@ async fn change(
         && let Some(invalid) = invalid_config::InvalidConfig::find(terminal)
     {
         let (edit, result) = until_set(interrupt, Box::pin(invalid.change_password(page, terminal))).await?;
-        print_result(&edit, &result, &edit.summary, terminal);
+        print_result(&edit, &result, &[], &edit.summary, terminal);
         return Ok(());
     }
 
@@ -93,13 +95,17 @@ async fn change(
         until_set(interrupt, Box::pin(prepare(command, accounts, terminal))).await?;
     if terminal.invocation.steps == StepMode::Show {
         let end = format!("{}\nnothing was changed", edit.draft.differences());
-        print_result(&edit, &TaskResult { lines: planned.lines, ..TaskResult::default() }, &end, terminal);
+        print_result(
+            &edit,
+            &TaskResult { lines: planned.lines, ..TaskResult::default() },
+            &planned.concerns,
+            &end,
+            terminal,
+        );
         return Ok(());
     }
 
-    let lock =
-        until_set(interrupt, terminal.wait("waiting for another change", transaction::lock(&edit.draft)))
-            .await?;
+    let lock = until_set(interrupt, terminal.lock(&edit.draft)).await?;
     if edit.draft.check_unchanged().is_err() && prompt::questions_asked() == questions {
         // Another task was faster. The user must not be asked while checks wait for the lock.
         let terminal = TerminalSession { is_interactive: false, ..terminal.clone() };
@@ -119,7 +125,7 @@ async fn change(
     } else {
         NOT_CHANGED.to_owned()
     };
-    print_result(&edit, &result, &end, terminal);
+    print_result(&edit, &result, &planned.concerns, &end, terminal);
     Ok(())
 }
 
@@ -197,17 +203,20 @@ pub(crate) async fn add_notifications(
     Ok(edit)
 }
 
+/// The concerns were printed as warnings before the change, so only JSON repeats them.
 fn print_result(
     edit: &PreparedEdit,
     TaskResult { lines, notes, .. }: &TaskResult,
+    concerns: &[NameConcern],
     end: &str,
     terminal: &TerminalSession<'_>,
 ) {
     let (draft, output) = (&edit.draft, terminal.output);
+    let all_notes: Vec<String> = concerns.iter().map(NameConcern::sentence).chain(notes.clone()).collect();
     match output.format {
         OutputFormat::Json => output.json(&json!({
             "file": draft.path.display().to_string(), "records": draft.file.records(), "changes": lines,
-            "result": end, "notes": notes, "exit": Exit::Success.code(),
+            "result": end, "notes": all_notes, "exit": Exit::Success.code(),
         })),
         OutputFormat::Text => {
             for line in lines {

@@ -1,7 +1,7 @@
 //! Finds other ways in which this machine runs Dynflare next to the installed service: crontabs and daemons that were
 //! started by hand. They would update the same records.
 
-use crate::output_file::paths_in;
+use dynflare_command::output_file::paths_in;
 use dynflare_config::ConfigEditor;
 use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::record::full_name;

@@ -15,6 +15,8 @@ mod init_system;
 #[cfg(unix)]
 mod install;
 #[cfg(unix)]
+mod steps;
+#[cfg(unix)]
 mod systemd;
 #[cfg(unix)]
 mod uninstall;
@@ -22,10 +24,10 @@ mod uninstall;
 mod upgrade;
 
 use crate::generate::DeploymentKind;
-use crate::output_file::WrittenFiles;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
+use dynflare_command::output_file::StagedFiles;
 use dynflare_config::Environment;
 use dynflare_report::human::error_text;
 use std::path::PathBuf;
@@ -80,7 +82,7 @@ pub(crate) fn init_system_kind() -> Option<DeploymentKind> {
 pub(crate) struct NewServiceConfig {
     pub(crate) path: PathBuf,
     /// What is undone if the service cannot start with it.
-    pub(crate) written: WrittenFiles,
+    pub(crate) files: StagedFiles,
     /// The files that are deleted once the service has its copies.
     pub(crate) obsolete: Vec<PathBuf>,
 }
@@ -120,9 +122,10 @@ pub use upgrade::upgrade_before_task;
 #[cfg(not(unix))]
 #[expect(clippy::unnecessary_wraps, reason = "the same interface as on Unix")]
 mod unsupported {
-    use super::{Environment, Exit, Invocation, NewServiceConfig, Output, ServiceInstallation, WrittenFiles};
+    use super::{Environment, Exit, Invocation, NewServiceConfig, Output, ServiceInstallation};
     use crate::edit::EditError;
     use crate::edit::draft::ConfigDraft;
+    use dynflare_command::output_file::WrittenFiles;
 
     /// Does nothing.
     pub fn upgrade_before_task(_: &Invocation, _: &Environment) {}
@@ -141,11 +144,11 @@ mod unsupported {
         None
     }
 
-    pub(crate) fn install_new_config(_: &NewServiceConfig, _: &Output) -> Exit {
+    pub(crate) fn install_new_config(_: NewServiceConfig, _: &Output) -> Exit {
         Exit::Failed
     }
 
-    pub(crate) fn install_without_password(_: &NewServiceConfig, _: &Output) -> ServiceInstallation {
+    pub(crate) fn install_without_password(_: NewServiceConfig, _: &Output) -> ServiceInstallation {
         ServiceInstallation::Failed { errors: "this system has no supported init system".to_owned() }
     }
 }

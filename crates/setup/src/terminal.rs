@@ -1,17 +1,19 @@
 //! The questions of a command that changes the configuration, and what happens without a terminal.
 
-use crate::edit::EditError;
-use crate::edit::prepared::{DnsEffect, LongTtl, PreparedEdit};
-use crate::findings::record::describe_long_ttl;
+mod review;
+
+use crate::edit::draft::ConfigDraft;
+use crate::edit::{EditError, transaction};
 use crate::prompt::{self, PromptError};
-use dynflare_command::options::{Invocation, StepMode};
+use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::progress;
-use dynflare_config::Environment;
 use dynflare_config::open_adapters::OpenAdapters;
-use dynflare_daemon::page::capitalize;
+use dynflare_config::{ConfigArguments, Environment};
+use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::round::Interrupt;
 use dynflare_net::secret::Secret;
+pub(crate) use review::describe_long_ttls;
 use std::sync::Arc;
 use tokio::sync::OnceCell;
 
@@ -83,93 +85,28 @@ impl<'t> TerminalSession<'t> {
         Ok(prompt::secret(question).await?.expose().trim().to_owned())
     }
 
-    /// Asks the providers what the change would do.
-    pub(crate) async fn plan(&self, edit: &PreparedEdit) -> Result<DnsEffect, EditError> {
-        self.wait("detecting the address and reading the records", edit.plan()).await
-    }
-
-    /// Tests a change, and asks before it redirects a record unless that `is_confirmed`. Then offers shorter TTLs.
-    pub(crate) async fn review(
-        &self,
-        edit: &mut PreparedEdit,
-        is_confirmed: bool,
-    ) -> Result<DnsEffect, EditError> {
-        let planned = self.plan(edit).await?;
-        let may_ask = !is_confirmed && self.invocation.steps == StepMode::Apply;
-        if may_ask {
-            for consequence in &edit.consequences {
-                self.confirm(consequence, &format!("{}. Continue?", capitalize(consequence))).await?;
-            }
-        }
-        if may_ask && planned.is_destructive() {
-            self.say(&planned.lines.join("\n"));
-            if planned.replaces_address {
-                let question = "This replaces the address of an existing record. Continue?";
-                self.confirm("an existing record would get another address", question).await?;
-            } else {
-                self.confirm("a DNS record would be deleted", "This deletes a DNS record. Continue?").await?;
-            }
-        }
-
-        let Some(ttl) = edit.long_ttls.first().map(|long| long.recommended) else { return Ok(planned) };
-        if may_ask && self.is_interactive {
-            self.say(&describe_long_ttls(edit).join("\n"));
-            if prompt::confirm(&format!("Shorten this to {ttl} s (ttl={ttl})?")).await? {
-                edit.shorten_ttls()?;
-                return self.plan(edit).await;
-            }
-        } else {
-            note_long_ttls(edit);
-        }
-        Ok(planned)
-    }
-
-    /// Fails unless the user agrees to a consequence.
-    async fn confirm(&self, consequence: &str, question: &str) -> Result<(), EditError> {
-        if !self.is_interactive {
-            return Err(EditError::usage("cannot continue", consequence, Some("add `--yes` to allow it")));
-        }
-        if prompt::confirm(question).await? { Ok(()) } else { Err(EditError::Cancelled) }
-    }
-
-    /// Reviews a change that a daemon applies later. Scripts are not asked, and the user may ignore errors.
-    pub(crate) async fn review_before_start(
-        &self,
-        edit: &mut PreparedEdit,
-        is_confirmed: bool,
-    ) -> Result<(), EditError> {
-        if !self.is_interactive {
-            note_long_ttls(edit);
-            return Ok(());
-        }
-        match self.review(edit, is_confirmed).await {
-            Ok(planned) if planned.is_destructive() && !is_confirmed => {}
-            Ok(planned) => self.say(&planned.lines.join("\n")),
-            Err(EditError::Cancelled) => return Err(EditError::Cancelled),
-            Err(error) => {
-                self.say(&error.text());
-                if !prompt::confirm("The names cannot be updated now. Continue anyway?").await? {
-                    return Err(EditError::Cancelled);
-                }
-            }
-        }
-        Ok(())
+    /// Waits until no check writes and no other task runs.
+    pub(crate) async fn lock(&self, draft: &ConfigDraft) -> Result<ConfigLock, EditError> {
+        ignore_suspension();
+        self.wait("waiting for another change", transaction::lock(draft)).await
     }
 }
 
-/// Tells a user who is not asked how to shorten long TTLs.
-fn note_long_ttls(edit: &mut PreparedEdit) {
-    for (sentence, LongTtl { selector, recommended, .. }) in
-        describe_long_ttls(edit).into_iter().zip(&edit.long_ttls)
-    {
-        edit.notes
-            .push(format!("{sentence}; to shorten this, run `dynflare set {selector} ttl={recommended}`"));
-    }
+/// The lock for a command that only saves a configuration, which may be invalid or missing now. `arguments` select it.
+pub(crate) async fn lock_for_saving(
+    environment: &Environment,
+    arguments: &ConfigArguments,
+) -> Result<ConfigLock, EditError> {
+    ignore_suspension();
+    let (state_dir, _) = dynflare_config::state_dir(environment, arguments);
+    Ok(ConfigLock::if_used(state_dir.value.as_deref()).await?)
 }
 
-/// What a long TTL means, for each name that has one.
-pub(crate) fn describe_long_ttls(edit: &PreparedEdit) -> Vec<String> {
-    edit.long_ttls.iter().map(|long| describe_long_ttl(&long.selector, long.current)).collect()
+/// Ignores Ctrl-Z from now on. A suspended command would keep the lock, and the daemon could not update any record.
+fn ignore_suspension() {
+    // The handler stays after its stream is dropped.
+    #[cfg(unix)]
+    tokio::signal::unix::signal(rustix::process::Signal::TSTP.as_raw().into()).ok();
 }
 
 /// Runs the questions until SIGINT, SIGTERM or SIGHUP. The handlers stay installed, so that these signals cannot

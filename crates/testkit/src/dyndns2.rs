@@ -45,6 +45,7 @@ pub struct RecordedUpdate {
 struct Dyndns2State {
     authorization: String,
     names: BTreeMap<String, String>,
+    with_other_keys: Vec<String>,
     behaviour: Dyndns2Behaviour,
     log: Vec<RecordedUpdate>,
 }
@@ -102,6 +103,11 @@ impl FakeDyndns2 {
     /// Adds a name to the account.
     pub fn add(&self, name: &str) {
         lock(&self.state).names.insert(name.to_owned(), String::new());
+    }
+
+    /// Answers `badauth` for a name, as a server does at which each name has its own key.
+    pub fn require_other_key(&self, name: &str) {
+        lock(&self.state).with_other_keys.push(name.to_owned());
     }
 
     /// The address of a name as it was sent, or an empty string.
@@ -167,6 +173,9 @@ fn by_protocol(state: &Mutex<Dyndns2State>, request: &Request<Bytes>) -> Respons
     let (Some(names), Some(address)) = (value("hostname"), value("myip")) else {
         return reply(200, "notfqdn");
     };
+    if state.with_other_keys.iter().any(|refused| names.split(',').any(|name| name == refused)) {
+        return reply(401, "badauth");
+    }
     let line = |name: &str| match state.names.get_mut(name) {
         None => "nohost".to_owned(),
         Some(current) if *current == address => format!("nochg {address}"),

@@ -1,9 +1,10 @@
-//! A machine with a small disk, the fake Cloudflare and Knot. Both have the zone `example.org`.
+//! A machine with a small disk, the fake Cloudflare, Knot and a write-only provider. The first two have the zone `example.org`.
 
-use super::model::{Account, DnsRecord, INITIAL_RECORDS, Slot};
-use super::variable;
+use super::model::{Account, DnsRecord, INITIAL_RECORDS, Slot, TaskOutcome};
+use super::{variable, whole_names};
 use crate::cli::lab::Lab;
-use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::dyndns2::FakeDyndns2;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::nameserver::{self, KEYS, NameServerKind, TestNameServer, TestTsigKey, ZONE};
@@ -41,6 +42,7 @@ pub(super) struct Machine {
     seed: u64,
     lab: Lab,
     knot: TestNameServer,
+    pub(super) write_only: FakeDyndns2,
     behaviour: Arc<Mutex<Option<ProviderBehaviour>>>,
     _api: TestHttpServer,
     /// The directory with the configuration and the state, as the program sees it.
@@ -72,6 +74,8 @@ impl Machine {
     pub(super) async fn new(seed: u64, has_daemon: bool) -> Option<Self> {
         let (knot, lab) = (TestNameServer::start(NameServerKind::Knot)?, Lab::new().await);
         lab.cloudflare.add_zone(FakeZone::new(ZONE));
+        whole_names::add_records(&lab.cloudflare);
+        let write_only = whole_names::start_write_only_provider().await;
         let behaviour = Arc::default();
         let api = serve_cloudflare(&lab, Arc::clone(&behaviour)).await;
 
@@ -81,8 +85,10 @@ impl Machine {
         let TestTsigKey { name, algorithm, secret } = KEYS[0];
         let settings = format!(
             "confirm = false\nrouter_events = \"off\"\nmax_changes_per_hour = 1000\n{INITIAL_RECORDS}\n\
-             providers.rfc2136 = {{ server = \"{}\", key = \"{algorithm}:{name}:{secret}\" }}",
-            knot.v4()
+             providers.rfc2136 = {{ server = \"{}\", key = \"{algorithm}:{name}:{secret}\" }}\n\
+             providers.noip = {{ base_url = \"{}\", username = \"me\", password = \"made-up\" }}",
+            knot.v4(),
+            write_only.base()
         );
         let table = "[providers.cloudflare]\n";
         let config =
@@ -94,6 +100,7 @@ impl Machine {
             seed,
             lab,
             knot,
+            write_only,
             behaviour,
             _api: api,
             folder,
@@ -117,6 +124,10 @@ impl Machine {
         machine.lab.cloudflare.add_record(ZONE, FakeRecord::new("TXT", "both.example.org", "\"foreign\""));
         machine.knot.change("update add foreign.example.org 300 A 198.51.100.4\nupdate add both.example.org 300 TXT foreign\n");
         Some(machine)
+    }
+
+    pub(super) fn cloudflare(&self) -> &FakeCloudflare {
+        &self.lab.cloudflare
     }
 
     pub(super) fn log(&self, line: String) {
@@ -364,6 +375,14 @@ impl RunningCommand<'_> {
 }
 
 impl EndedCommand {
+    pub(super) fn outcome(&self) -> TaskOutcome {
+        match self.code {
+            Some(0) => TaskOutcome::Acknowledged,
+            Some(_) => TaskOutcome::Failed { lists_remains: self.text.contains("may remain") },
+            None => TaskOutcome::Killed,
+        }
+    }
+
     /// The value at the start of the output.
     pub(super) fn json(&self) -> Value {
         serde_json::Deserializer::from_str(&self.text)

@@ -6,6 +6,7 @@
 
 mod machine;
 mod model;
+mod whole_names;
 
 use dynflare_core::random::Random;
 use dynflare_testkit::length::length;
@@ -13,6 +14,7 @@ use machine::{Machine, ProviderBehaviour};
 use model::{Model, Task, TaskOutcome};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
+use whole_names::NameTask;
 
 /// The number of steps for each seed.
 const STEPS: usize = 12;
@@ -50,6 +52,10 @@ async fn the_file_dns_and_the_status_agree_with_what_the_tasks_have_acknowledged
             run.step().await;
             run.settle().await;
         }
+
+        // A stop that a failed task has left only shows with the next address.
+        run.machine.change_address();
+        run.settle().await;
 
         let [acknowledged, failed, killed] = run.counts;
         eprintln!("seed {seed} passed: {acknowledged} tasks acknowledged, {failed} failed, {killed} killed");
@@ -112,6 +118,7 @@ impl SeededRun {
                 .mul_f64(f64::from(u32::try_from(self.random.below(120)).expect("small")) / 100.0)
         });
         let machine = &self.machine;
+        let name_task = NameTask::choose(machine, &mut self.random);
 
         let run_task = async |task: Option<&Task>, kill_after: Option<Duration>| {
             let ended = machine.start(&task?.words()).finish(kill_after).await;
@@ -124,19 +131,22 @@ impl SeededRun {
             machine.check(kill_after).await;
         };
         let kill_after = (trouble == Trouble::KilledTask).then_some(moments[1]);
-        let (first, second, ()) =
-            tokio::join!(run_task(tasks.first(), kill_after), run_task(tasks.get(1), None), check);
+        let (first, second, third, ()) = tokio::join!(
+            run_task(tasks.first(), kill_after),
+            run_task(tasks.get(1), None),
+            machine.start(&name_task.words()).finish(kill_after),
+            check
+        );
 
         let must_succeed = matches!(
             trouble,
             Trouble::Nothing | Trouble::KilledTask | Trouble::Provider(ProviderBehaviour::Slow(_))
         );
+        name_task.check(&third, must_succeed, machine);
+        self.counts[third.outcome().index()] += 1;
+
         for (task, (ended, records)) in tasks.iter().zip([first, second].into_iter().flatten()) {
-            let outcome = match ended.code {
-                Some(0) => TaskOutcome::Acknowledged,
-                Some(_) => TaskOutcome::Failed { lists_remains: ended.text.contains("may remain") },
-                None => TaskOutcome::Killed,
-            };
+            let outcome = ended.outcome();
             self.counts[outcome.index()] += 1;
 
             let has_failed = matches!(outcome, TaskOutcome::Failed { .. });
@@ -155,7 +165,9 @@ impl SeededRun {
             self.machine.check(None).await;
             let status = self.machine.start(&["status", "--json"]).finish(None).await;
 
-            match self.model.compare(&self.machine, &status.json()) {
+            match whole_names::compare(&self.machine)
+                .and_then(|()| self.model.compare(&self.machine, &status.json()))
+            {
                 Ok(()) => return,
                 Err(difference) => {
                     self.machine.expect(difference.can_settle && has_time, || {

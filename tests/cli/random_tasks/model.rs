@@ -4,8 +4,14 @@ use super::machine::{Machine, TOKENS};
 use dynflare_core::random::Random;
 use serde_json::Value;
 
-/// The list at the start. No task names its records, so that both accounts always have one.
-pub(super) const INITIAL_RECORDS: &str = "records = [\n  # comment 0\n  \"cloudflare:example.org:A:anchor?ttl=300\",\n  \"rfc2136:example.org:A:anchor?ttl=300\",\n]";
+/// The list at the start. No task removes these names, so that each account always has one.
+pub(super) const INITIAL_RECORDS: &str = r#"records = [
+  # comment 0
+  "cloudflare:example.org:A:anchor?ttl=300",
+  "rfc2136:example.org:A:anchor?ttl=300",
+  "cloudflare:example.net:A:hidden",
+  "noip:auto:A:router.example.com",
+]"#;
 
 /// The records that the tasks change. One name is in both accounts.
 const SLOTS: [Slot; 6] = [
@@ -168,7 +174,7 @@ impl SlotModel {
     }
 }
 
-fn pick(random: &mut Random, count: usize) -> usize {
+pub(super) fn pick(random: &mut Random, count: usize) -> usize {
     usize::try_from(random.below(count as u64)).expect("it is small")
 }
 
@@ -333,7 +339,11 @@ impl Model {
     }
 }
 
-fn require(condition: bool, can_settle: bool, text: impl FnOnce() -> String) -> Result<(), Difference> {
+pub(super) fn require(
+    condition: bool,
+    can_settle: bool,
+    text: impl FnOnce() -> String,
+) -> Result<(), Difference> {
     if condition { Ok(()) } else { Err(Difference { text: text(), can_settle }) }
 }
 

@@ -20,7 +20,9 @@ pub(super) fn obstacle() -> Option<&'static str> {
     if count_filters("self") > count_filters("1") {
         return Some("a service manager runs this process with a filter for system calls");
     }
-    (!can_limit(AccessFs::ReadFile)).then_some("Landlock is not available; it needs Linux 5.13 or later")
+    (!can_limit(AccessFs::ReadFile)).then_some(
+        "Landlock is not available; it needs Linux 5.13 or later, and a kernel that has it turned on",
+    )
 }
 
 /// The number of filters for system calls, or zero if the process is hidden (`proc_pid_status(5)`).

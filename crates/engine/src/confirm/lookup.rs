@@ -58,7 +58,9 @@ pub trait NameServers: Send + Sync {
 }
 
 /// How the servers of one zone have responded.
-enum ZoneResponse {
+#[derive(Debug)]
+pub enum ZoneResponse {
+    /// What they return for the record.
     Answers(DnsAnswers),
     /// The name is in this zone below theirs.
     Referral(DomainName),
@@ -105,7 +107,7 @@ impl NameServers for Confirmer {
 
 impl Confirmer {
     /// Asks the servers of the zone that contains `closest`.
-    async fn ask_zone(&self, closest: &DomainName, question: DnsQuestion<'_>) -> ZoneResponse {
+    pub async fn ask_zone(&self, closest: &DomainName, question: DnsQuestion<'_>) -> ZoneResponse {
         let Ok(Some((zone, servers))) = timeout_at(question.deadline, self.find_zone(closest.clone())).await
         else {
             return ZoneResponse::Answers(Err(DnsObstacle::NoServers));

@@ -20,7 +20,7 @@ mod resolvers;
 mod servers;
 mod tally;
 
-pub use lookup::{DnsQuestion, NameServers};
+pub use lookup::{DnsQuestion, NameServers, ZoneResponse};
 pub use resolution::ResolverAnswer;
 pub use resolvers::Resolvers;
 

@@ -5,9 +5,9 @@
 
 use super::account;
 use dynflare_command::exit::Exit;
-use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
+use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
 use dynflare_config::ConfigEditor;
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;
@@ -19,8 +19,6 @@ use dynflare_report::words::join_and;
 use dynflare_server::update::password::SecretKind;
 use itertools::Itertools;
 use serde_json::json;
-use std::fs::OpenOptions;
-use std::io::Write as _;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 use toml_edit::Value;
@@ -70,7 +68,7 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Result<(), Exit> {
     let account = account::generate(&arguments.account, &[plan.host.to_string()], SecretKind::Password)
         .map_err(|reason| fail("cannot create the account", &reason, None))?;
     let files = [
-        ("serve.toml", configuration(&plan, arguments, &account.file), FileMode::Secret),
+        ("serve.toml", configuration(&plan, arguments, &account.file), FileMode::Private),
         ("dynflare-serve.service", service(&std::env::current_exe().unwrap_or_default()), FileMode::Usual),
         ("dynflare-serve.socket", socket(&plan), FileMode::Usual),
         ("Containerfile", CONTAINER.to_owned(), FileMode::Usual),
@@ -82,11 +80,19 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Result<(), Exit> {
         let hint = "choose another directory with `--into DIRECTORY`, or overwrite it with `--force`";
         return Err(fail("nothing was written", &cause, Some(hint)));
     }
-    for (name, text, mode) in &files {
-        let path = arguments.into.join(name);
-        write(&path, text, *mode)
-            .map_err(|error| fail(&format!("cannot write {}", path.display()), &error.to_string(), None))?;
+
+    // A replaced configuration can have accounts that exist nowhere else.
+    let to_write = files.clone().map(|(name, text, mode)| FileToWrite {
+        needs_backup: mode == FileMode::Private,
+        ..FileToWrite::new(arguments.into.join(name), text, mode)
+    });
+    let saved = output_file::write(&to_write).map_err(|FileError { path, error }| {
+        fail(&format!("cannot write {}", path.display()), &error.to_string(), None)
+    })?;
+    for (_, backup) in saved.written().backups {
+        output.error(&format!("note: the previous configuration is in {}", backup.display()));
     }
+
     let delegation = delegation(&plan);
     match output.format {
         OutputFormat::Json => output.json(&json!({
@@ -258,16 +264,6 @@ fn instructions(
         arguments.account,
         account.secret.expose(),
     )
-}
-
-fn write(path: &Path, text: &str, mode: FileMode) -> std::io::Result<()> {
-    if let Some(folder) = path.parent() {
-        std::fs::create_dir_all(folder)?;
-    }
-    let mut options = OpenOptions::new();
-    options.write(true).create(true).truncate(true);
-    mode.apply(&mut options);
-    options.open(path)?.write_all(text.as_bytes())
 }
 
 #[cfg(test)]

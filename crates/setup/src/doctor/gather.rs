@@ -100,6 +100,7 @@ async fn check_with_accounts(
     findings.extend(last_run::judge(&events, &saved_state.troubles, now, cleaner));
     findings.extend(last_run::judge_outdated(&events, &saved_state));
     findings.extend(record::judge(&events, cleaner));
+    findings.extend(providers::check_skipped_families(settings, &events, cleaner).await);
     findings.extend(other_clients::judge(&events, &history.events, now, cleaner));
     let read_errors = warning.iter().map(ToString::to_string).chain(history_error);
     findings.extend(read_errors.map(|reason| files::judge_read_error(&reason, cleaner)));

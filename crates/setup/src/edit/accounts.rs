@@ -4,7 +4,7 @@ use super::EditError;
 use super::draft::ConfigDraft;
 use super::file_edit::{FileEdit, provider_of};
 use super::prepared::PreparedEdit;
-use crate::output_file::unused_name;
+use dynflare_command::output_file::unused_name;
 use dynflare_config::{SecretsToRead, secret_from_variables};
 use dynflare_core::record_notation::split_options;
 use dynflare_provider::registry::ProviderInfo;

@@ -1,5 +1,6 @@
-//! Adds names, or moves them to another account. [`trial`] finds the account that can update each of them.
+//! Adds names, or moves them to another account. [`account_search`] finds the account that can update each of them.
 
+mod account_search;
 mod missing_account;
 mod moves;
 mod new_entry;
@@ -8,11 +9,14 @@ mod trial;
 use super::accounts::{self, NewAccount};
 use super::draft::ConfigDraft;
 use super::entries::{ConfigEntries, ConfigEntry, list_names};
+use super::entry_parts::{EntryEdit, EntryHead};
 use super::file_edit::{FileEdit, provider_of};
 use super::nat_warning::nat_warning;
-use super::prepared::PreparedEdit;
+use super::options::OptionRequest;
+use super::prepared::{PreparedEdit, TaskKind};
 use super::removal::RemovalKind;
-use super::{EditError, options};
+use super::{EditError, options, write_test};
+use account_search::AccountSearch;
 use dynflare_config::{RecordSelector, RecordSettings, SecretsToRead, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
@@ -25,10 +29,10 @@ pub(crate) use missing_account::{AccountRefusal, MissingAccount, similar_name, s
 use new_entry::{NewEntry, sort_requests};
 use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::Item;
-use trial::AccountTrial;
 
 /// What to add.
 #[derive(Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent choices of the user and the command")]
 pub(crate) struct AddOptions {
     /// Names or records, with their options.
     pub(crate) records: Vec<String>,
@@ -40,6 +44,8 @@ pub(crate) struct AddOptions {
     pub(crate) base_url: Option<String>,
     /// The values of `--credential`. An account with another server or user is not meant.
     pub(crate) given_fields: BTreeMap<String, String>,
+    /// Whether the user has given credentials without being asked.
+    pub(crate) has_credentials: bool,
     /// Whether the existing accounts get no new names, because one has turned out to be unable to write.
     pub(crate) needs_new_account: bool,
     pub(crate) zone: Option<DomainName>,
@@ -47,6 +53,8 @@ pub(crate) struct AddOptions {
     pub(crate) types: Option<Vec<RecordType>>,
     /// Whether a name is also added if its provider does not answer.
     pub(crate) accepts_untested: bool,
+    /// Whether a new account must show now that it can write, because the task updates no records.
+    pub(crate) tests_writing: bool,
     /// Whether the names leave the account that they have.
     pub(crate) moves_names: bool,
 }
@@ -81,7 +89,7 @@ impl From<EditError> for AddError {
 
 /// Adds the records to the draft. A name that the account has already only gets the given options.
 pub(crate) async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<PreparedEdit, AddError> {
-    let mut edit = PreparedEdit::new(draft);
+    let mut edit = PreparedEdit { kind: TaskKind::Add, ..PreparedEdit::new(draft) };
     let before = edit.draft.settings(SecretsToRead::None)?;
     let accounts = accounts::all(&edit.draft)?;
 
@@ -89,53 +97,57 @@ pub(crate) async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<
     let has_automatic_types = new.iter().any(|entry| entry.types.is_none());
     let new_names = new.iter().map(|entry| entry.record.key().name.to_string()).collect_vec();
 
-    add_to_accounts(&mut edit, new, options, &accounts).await?;
-    summarize(&mut edit, &new_names, &existing, options);
+    Box::pin(moves::read_previous_answers(&mut edit, &new)).await?;
+    AccountSearch { options, accounts: &accounts, before: &before, pending: new }.run(&mut edit).await?;
+    summarize(&mut edit, &new_names, &existing, options, accounts.len());
     options::change(&mut edit, &existing, RemovalKind::DeleteRecords)?;
     note_other_accounts(&mut edit, &before);
 
+    if !has_automatic_types && !options.tests_writing {
+        return Ok(edit);
+    }
+    let settings = edit.round_settings()?;
+    let events = edit.round(&settings, &edit.saved_state()?, RoundMode::Plan, &Interrupt::default()).await;
+    edit.planned = Some(events.clone());
+
+    if options.tests_writing {
+        Box::pin(test_new_account(&mut edit, &events, &settings)).await?;
+    }
     if has_automatic_types {
-        let settings = edit.round_settings()?;
-        let events =
-            edit.round(&settings, &edit.saved_state()?, RoundMode::Plan, &Interrupt::default()).await;
         edit.notes.extend(Box::pin(nat_warning(&settings, &events)).await);
-        edit.planned = Some(events.clone());
         leave_out_unknown_ipv6(&mut edit, &events, &before)?;
     }
     Ok(edit)
 }
 
-/// Tries the existing accounts, and then the new one.
-async fn add_to_accounts(
+/// Fails if the new account cannot write. `events` are its planned updates.
+async fn test_new_account(
     edit: &mut PreparedEdit,
-    mut pending: Vec<NewEntry>,
-    options: &AddOptions,
-    accounts: &BTreeMap<String, &'static ProviderInfo>,
+    events: &[RecordEvent],
+    settings: &Settings,
 ) -> Result<(), AddError> {
-    let before = &*edit.draft.settings(SecretsToRead::None)?;
-
-    for (account, info) in accounts {
-        if !options.needs_new_account && options.fits(account, &edit.draft) {
-            let needs_prefix = accounts.len() > 1;
-            let trial = AccountTrial { account, info, options, before, is_new: false, needs_prefix };
-            pending = trial.run(edit, pending).await?;
+    let (Some(account), Some(first)) = (edit.new_credentials.clone(), events.first()) else { return Ok(()) };
+    match write_test::run(&account, events, settings, &edit.draft.adapters).await {
+        Ok(notes) => edit.notes.extend(notes),
+        Err(error @ EditError::Denied(_)) => {
+            let name = first.key.name.clone();
+            let refusals = vec![AccountRefusal { account, error, lacks_zone: false }];
+            let missing = MissingAccount { names: vec![name.clone()], name, provider: None, refusals };
+            return Err(AddError::NoAccount(Box::new(missing)));
         }
+        Err(_) => edit.notes.push("writing was not tested, because the provider does not answer".to_owned()),
     }
-
-    if let Some(new) = options.account.as_ref().filter(|_| !pending.is_empty()) {
-        let account = &accounts::add(edit, new, options.base_url.as_deref())?;
-        let needs_prefix = !accounts.is_empty();
-        let trial = AccountTrial { account, info: new.info, options, before, is_new: true, needs_prefix };
-        pending = trial.run(edit, pending).await?;
-    }
-
-    let Some(NewEntry { record, provider, refusals, .. }) = pending.into_iter().next() else { return Ok(()) };
-    let missing = MissingAccount { name: record.key().name.clone(), provider, refusals };
-    Err(AddError::NoAccount(Box::new(missing)))
+    Ok(())
 }
 
-fn summarize(edit: &mut PreparedEdit, new_names: &[String], existing: &[String], options: &AddOptions) {
-    let existing_names = existing.iter().map(|text| RecordSelector::parse(text).name).collect_vec();
+fn summarize(
+    edit: &mut PreparedEdit,
+    new_names: &[String],
+    existing: &[OptionRequest],
+    options: &AddOptions,
+    saved_accounts: usize,
+) {
+    let existing_names = existing.iter().map(|request| request.selector.name.clone()).collect_vec();
     let names = list_names(if new_names.is_empty() { &existing_names } else { new_names });
     let targets = quoted_list(edit.named.keys().map(|key| key.account.as_str()).unique());
 
@@ -143,6 +155,7 @@ fn summarize(edit: &mut PreparedEdit, new_names: &[String], existing: &[String],
         _ if new_names.is_empty() => format!("changed {names}"),
         _ if options.moves_names => format!("moved {names} to the account {targets}"),
         Some(account) => format!("added {names}, and the account `{account}`"),
+        None if saved_accounts > 1 => format!("added {names} to the account {targets}"),
         None => format!("added {names}"),
     };
     edit.listed_names = names;
@@ -196,15 +209,20 @@ fn leave_out_unknown_ipv6(
                 .iter()
                 .find(|other| other.record_text == event.record_text)
                 .and_then(|ipv4| ipv4.zone.as_ref());
-            let head = super::entries::complete_text(&event.account, zone, &[RecordType::A], &event.key.name);
-            heads.insert(entry.record.text.clone(), head);
+            let head = EntryHead::Complete {
+                account: event.account.clone(),
+                zone: zone.cloned(),
+                types: vec![RecordType::A],
+                name: event.key.name.clone(),
+            };
+            heads.extend(entry.edits(EntryEdit::of_head(head)));
             edit.named.remove(&event.account_rrset_key());
             names.push(entry.label);
         }
     }
 
     if !heads.is_empty() {
-        edit.apply(&FileEdit::SetHeads(heads))?;
+        edit.apply(&FileEdit::ChangeEntries(heads))?;
         edit.notes.push(format!(
             "only IPv4 is published for {}, because IPv6 does not work here",
             list_names(&names)

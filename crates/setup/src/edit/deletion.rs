@@ -22,6 +22,8 @@ pub(crate) struct DeletionRequest {
     /// The settings that still contain the records, or at least their accounts.
     pub(super) settings: Arc<Settings>,
     pub(super) places: Vec<RecordPlace>,
+    /// The values that the user has chosen in some of them. They need not be managed.
+    pub(super) chosen_values: BTreeMap<AccountRrSetKey, Vec<String>>,
 }
 
 /// The values of one record set.
@@ -34,6 +36,10 @@ pub(super) struct RecordDeletion {
 }
 
 impl DeletionRequest {
+    pub(super) fn new(settings: Arc<Settings>) -> Self {
+        Self { settings, places: Vec::new(), chosen_values: BTreeMap::new() }
+    }
+
     /// Reads the records, and finds the values that Dynflare manages or would take over.
     pub(super) async fn read(
         &self,
@@ -46,7 +52,8 @@ impl DeletionRequest {
             let found = found.and_then(|found| found.ok_or_else(|| write_only_fault().with_hint(hint)));
             let found = found.map_err(|fault| self.error(&place.key, &fault))?;
 
-            let managed = state.lock().managed_values(&place.key);
+            let chosen = self.chosen_values.get(&place.key).cloned();
+            let managed = chosen.unwrap_or_else(|| state.lock().managed_values(&place.key));
             let is_managed = |record: &Record| {
                 let mark = self
                     .settings

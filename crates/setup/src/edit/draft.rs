@@ -4,8 +4,8 @@ mod differences;
 mod secrets;
 
 use super::EditError;
-use crate::output_file::{self, FileToWrite, StagedFiles, WrittenFiles};
 use dynflare_command::exit::Exit;
+use dynflare_command::output_file::{self, FileToWrite, StagedFiles};
 use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{
@@ -14,6 +14,7 @@ use dynflare_config::{
 };
 use dynflare_core::encoding::decode_text;
 use dynflare_core::quantity::format_size;
+use dynflare_engine::config_lock::ConfigLock;
 use dynflare_net::error::os_error_text;
 use dynflare_net::secret::Secret;
 use dynflare_report::container;
@@ -341,8 +342,8 @@ impl ConfigDraft {
         })
     }
 
-    /// Writes the files, or none of them. This does not involve DNS or the daemon.
-    pub(crate) fn save(&self) -> Result<WrittenFiles, EditError> {
+    /// Writes the files, or none of them. This does not involve DNS, and does not wait for the daemon.
+    pub(crate) fn save(&self, _lock: &ConfigLock) -> Result<StagedFiles, EditError> {
         self.check_unchanged()?;
         self.check_writable()?;
         Ok(output_file::write(&self.files())?)
@@ -352,6 +353,6 @@ impl ConfigDraft {
 /// The path of a new configuration: the system-wide one for root, otherwise the user's.
 pub(crate) fn default_path(environment: &Environment) -> PathBuf {
     let paths = default_config_paths(environment);
-    let path = if output_file::is_root() { paths.last() } else { paths.first() };
+    let path = if dynflare_command::sandbox::is_root() { paths.last() } else { paths.first() };
     path.cloned().unwrap_or_else(|| PathBuf::from("dynflare.toml"))
 }

@@ -1,9 +1,9 @@
 //! Finds the records that the user means, and the entries of the list `records` that they come from.
 
 use super::EditError;
+use super::entry_parts::{EntryEdit, EntryHead};
 use dynflare_command::status::missing_name_hint;
 use dynflare_config::{RecordSelector, RecordSettings, Settings, round_setup};
-use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_report::history_event::RecordIdentity;
 use dynflare_report::words::join_some;
@@ -105,24 +105,18 @@ impl ConfigEntry<'_> {
     }
 
     /// The part before the options, for other types.
-    pub(crate) fn head_with_types(&self, types: &[RecordType]) -> String {
-        let RecordSettings { account, zone, .. } = self.record;
-        complete_text(account, zone.as_ref(), types, &self.record.key().name)
+    pub(crate) fn head_with_types(&self, types: &[RecordType]) -> EntryHead {
+        EntryHead::Complete {
+            account: self.record.account.clone(),
+            zone: self.record.zone.clone(),
+            types: types.to_vec(),
+            name: self.record.key().name.clone(),
+        }
     }
-}
 
-/// A record with all four fields.
-pub(crate) fn complete_text(
-    account: &str,
-    zone: Option<&DomainName>,
-    types: &[RecordType],
-    name: &DomainName,
-) -> String {
-    let types = types.iter().join("+");
-    match zone {
-        None => format!("{account}:auto:{types}:{name}"),
-        Some(zone) if zone == name => format!("{account}:{zone}:{types}:@"),
-        Some(zone) => format!("{account}:{zone}:{types}:{}", name.relative_to(zone).unwrap_or(name.as_str())),
+    /// The same change for each of its texts.
+    pub(crate) fn edits(&self, edit: EntryEdit) -> impl Iterator<Item = (String, EntryEdit)> {
+        self.texts().zip(std::iter::repeat(edit))
     }
 }
 

@@ -5,12 +5,14 @@
 
 use super::EditError;
 use super::draft::ConfigDraft;
-use dynflare_config::record::option_pairs;
+use super::entry_parts::{EntryEdit, EntryHead, EntryOptions};
+use dynflare_config::record::{option_pairs, with_options};
 use dynflare_config::{ConfigEditor, account_keys};
 use dynflare_core::record_notation::split_options;
 use dynflare_net::encoding::from_form;
 use dynflare_net::secret::Secret;
 use dynflare_notify::kinds::{self, ChannelKind, ChannelTransport};
+use dynflare_provider::name_servers::wildcard_adapter;
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::Item;
@@ -26,12 +28,10 @@ const PARTS_OF_SECRETS: [&str; 3] = ["email", "key_algorithm", "key_name"];
 
 /// A change. It has no `Debug`, because it can contain secrets.
 pub(crate) enum FileEdit {
-    /// Adds the record with this text.
-    AddRecord(String),
-    /// Sets options for the entries with these texts. They are written as in a record, and an empty value removes one.
-    SetOptions(BTreeMap<String, String>),
-    /// Gives the entries with these texts another account, zone or types: the part before the options.
-    SetHeads(BTreeMap<String, String>),
+    /// Adds an entry to the list `records`.
+    AddEntry(EntryHead, EntryOptions),
+    /// Changes the entries with these texts.
+    ChangeEntries(BTreeMap<String, EntryEdit>),
     /// Removes the entries with these texts.
     RemoveRecords(BTreeSet<String>),
     /// Writes this account in front of all names that have none.
@@ -44,6 +44,8 @@ pub(crate) enum FileEdit {
         /// The references that are saved instead of some of the values. The browser cannot set them.
         references: BTreeMap<String, String>,
     },
+    /// Adds an account with the credentials of `model`, for the adapter of the same provider that has wildcards.
+    AddWildcardAccount { name: String, model: String },
     /// Removes the account with this name.
     RemoveAccount(String),
     /// Adds a notification target, whose keys and values are TOML.
@@ -62,6 +64,15 @@ pub(crate) fn provider_of(file: &ConfigEditor, account: &str) -> Option<&'static
     registry::find(file.get(&["providers", account, "type"]).and_then(Item::as_str).unwrap_or(account))
 }
 
+/// The adapter with wildcards that can share the token of an account. The token of another server is not shared.
+pub(super) fn wildcard_provider(file: &ConfigEditor, account: &str) -> Option<&'static ProviderInfo> {
+    let keys = file.keys(&["providers", account]);
+    if !keys.contains(&"token") || keys.iter().any(|key| !matches!(*key, "proxy" | "token" | "type")) {
+        return None;
+    }
+    wildcard_adapter(provider_of(file, account)?)
+}
+
 impl FileEdit {
     /// Changes the draft. Whether the result is valid shows when it is loaded.
     pub(crate) fn apply(&self, draft: &mut ConfigDraft) -> Result<(), EditError> {
@@ -69,13 +80,10 @@ impl FileEdit {
             self.check_for_browser()?;
         }
         match self {
-            Self::AddRecord(text) => draft.file.add_record(text),
-            Self::SetOptions(options) => {
-                draft.file.set_record_options(|text| options.get(text).map(String::as_str));
+            Self::AddEntry(head, options) => {
+                draft.file.add_record(&with_options(&head.to_string(), &options.to_string()))
             }
-            Self::SetHeads(heads) => {
-                draft.file.change_records(|text| Some(with_head(text, heads.get(text)?)));
-            }
+            Self::ChangeEntries(edits) => change_entries(&mut draft.file, edits),
             Self::RemoveRecords(texts) => draft.file.remove_records(|text| texts.contains(text)),
             Self::NameAccount(account) => name_account(&mut draft.file, account),
             Self::SetAccount { name, provider, values, references } => {
@@ -84,6 +92,14 @@ impl FileEdit {
                 let info = info.filter(|info| info.id == provider && !info.setup_fields().is_empty());
                 let info = info.ok_or_else(|| refusal("this account needs the file"))?;
                 set_account(draft, name, info, values, references);
+            }
+            Self::AddWildcardAccount { name, model } => {
+                let info = wildcard_provider(&draft.file, model)
+                    .ok_or_else(|| refusal("this account needs the file"))?;
+                let previous = draft.file.clone();
+                draft.file.copy_table_to(&previous, &["providers", model], &["providers", name]);
+                draft.file.comment(&["providers", name], "The same account, for wildcards.");
+                draft.file.set(&["providers", name, "type"], info.id);
             }
             Self::RemoveAccount(name) => {
                 let keys = provider_of(&draft.file, name).map(secret_keys).unwrap_or_default();
@@ -111,15 +127,17 @@ impl FileEdit {
             Ok(())
         };
         match self {
-            Self::AddRecord(text) => check_options(split_options(text).1),
-            Self::SetOptions(options) => options.values().try_for_each(|options| check_options(options)),
-            Self::SetHeads(heads) => heads.values().try_for_each(|head| check_options(split_options(head).1)),
+            Self::AddEntry(head, options) => check_entry(Some(head), options),
+            Self::ChangeEntries(edits) => {
+                edits.values().try_for_each(|edit| check_entry(edit.head.as_ref(), &edit.options))
+            }
             // It becomes part of the records.
             Self::NameAccount(account) if account.contains(['?', ':']) => {
                 Err(refusal("the account is invalid"))
             }
             Self::NameAccount(_)
             | Self::RemoveRecords(_)
+            | Self::AddWildcardAccount { .. }
             | Self::RemoveAccount(_)
             | Self::RemoveNotification(_) => Ok(()),
             Self::SetAccount { values, .. } => {
@@ -143,8 +161,13 @@ fn refusal(cause: &str) -> EditError {
     EditError::usage("cannot make this change here", cause, None)
 }
 
-fn check_options(options: &str) -> Result<(), EditError> {
-    for (key, value) in option_pairs(options) {
+/// Checks the text that the file gets, because a part could contain separators.
+fn check_entry(head: Option<&EntryHead>, options: &EntryOptions) -> Result<(), EditError> {
+    if head.is_some_and(|head| head.to_string().contains('?')) {
+        return Err(refusal("the account is invalid"));
+    }
+
+    for (key, value) in option_pairs(&options.to_string()) {
         let value = from_form(value);
         // Other kinds of sources read files, run programs or contact servers.
         let is_safe = key != "source" || !value.contains(':') || value.starts_with("interface:");
@@ -155,9 +178,18 @@ fn check_options(options: &str) -> Result<(), EditError> {
     Ok(())
 }
 
-/// The text of a record with another part before its options.
-pub(super) fn with_head(record: &str, head: &str) -> String {
-    format!("{head}{}", &record[split_options(record).0.len()..])
+fn change_entries(file: &mut ConfigEditor, edits: &BTreeMap<String, EntryEdit>) {
+    let with_new_head = |text: &str| {
+        let head = edits.get(text)?.head.as_ref()?;
+        Some(format!("{head}{}", &text[split_options(text).0.len()..]))
+    };
+    file.change_records(with_new_head);
+
+    let mut options = BTreeMap::new();
+    for (text, edit) in edits.iter().filter(|(_, edit)| !edit.options.is_empty()) {
+        options.insert(with_new_head(text).unwrap_or_else(|| text.clone()), edit.options.to_string());
+    }
+    file.set_record_options(|text| options.get(text).map(String::as_str));
 }
 
 fn remove_table(draft: &mut ConfigDraft, [section, name]: [&str; 2], secret_keys: &[&str]) {

@@ -3,7 +3,7 @@
 use super::accounts::{self, NewAccount};
 use super::draft::ConfigDraft;
 use super::file_edit::FileEdit;
-use super::prepared::PreparedEdit;
+use super::prepared::{PreparedEdit, TaskKind};
 use super::{EditError, lookup};
 use dynflare_config::{Environment, SecretsToRead, Settings};
 use dynflare_provider::AccountSettings;
@@ -92,6 +92,7 @@ pub(crate) async fn with_new_credentials(
     mut edit: PreparedEdit,
     account: &str,
 ) -> Result<PreparedEdit, EditError> {
+    edit.kind = TaskKind::Login;
     edit.new_credentials = Some(account.to_owned());
     edit.summary = format!("replaced the credentials of `{account}`");
     if edit.updates_records() {

@@ -7,8 +7,8 @@ use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{RecordSettings, SecretsToRead, Settings, round_setup};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, Record, RecordAttributes, RrSet, RrSetKey};
-use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
+use dynflare_core::record::{AccountRrSetKey, Record, RecordAttributes, RecordType, RrSet, RrSetKey};
+use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, ZoneResponse};
 use dynflare_provider::registry::{self, ProviderInfo};
 use dynflare_provider::{Adapter, ProviderZone, RecordFilter, name_servers};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -16,10 +16,13 @@ use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 /// How long the search for the name servers may take. Its result is only a suggestion.
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// How long a name server may take to say whether a name is a zone of its own.
+const REFERRAL_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How many requests of one step are sent to a provider at the same time.
 pub(super) const PARALLEL_REQUESTS: usize = 8;
@@ -32,6 +35,26 @@ pub(crate) struct RecordPlace {
     pub(crate) zone_id: Option<String>,
     /// `None` if the account was not read.
     pub(crate) adapter: Option<Adapter>,
+}
+
+impl RecordPlace {
+    /// Another record set in the same zone.
+    pub(super) fn with_key(&self, key: RrSetKey) -> Self {
+        Self { key: AccountRrSetKey { account: self.key.account.clone(), key }, ..self.clone() }
+    }
+
+    /// Another type of the same name.
+    pub(super) fn with_type(&self, rtype: RecordType) -> Self {
+        self.with_key(RrSetKey { name: self.key.key.name.clone(), rtype })
+    }
+
+    pub(super) fn is_write_only(&self) -> bool {
+        matches!(self.adapter, Some(Adapter::Push(_)))
+    }
+
+    pub(super) fn may_be_proxied(&self) -> bool {
+        matches!(self.adapter, Some(Adapter::Records(_)))
+    }
 }
 
 /// The records of one name and type, as the provider has them.
@@ -202,18 +225,43 @@ pub(crate) fn domain_owner(name: &DomainName) -> Option<&'static ProviderInfo> {
     registry::all().into_iter().find(|info| name.longest_zone(&info.own_zones()).is_some())
 }
 
-/// The zone of a name according to DNS, and the suitable adapter of the provider that runs its name servers, if it is known.
-pub(crate) async fn public_zone(
-    settings: &Settings,
-    name: &DomainName,
-) -> Option<(DomainName, Option<&'static ProviderInfo>)> {
-    // The resolvers would remember for a while that a new name does not exist.
-    let start = name.parent().filter(|parent| parent.as_str().contains('.')).unwrap_or_else(|| name.clone());
+/// The first name for which the resolvers are asked. They would remember for a while that a new name does not exist.
+pub(super) fn search_start(name: &DomainName) -> DomainName {
+    name.parent().filter(|parent| parent.parent().is_some()).unwrap_or_else(|| name.clone())
+}
+
+/// A zone, and the provider that runs its name servers if that is known.
+type PublicZone = (DomainName, Option<&'static ProviderInfo>);
+
+/// The zone of a name according to DNS.
+pub(crate) async fn public_zone(settings: &Settings, name: &DomainName) -> Option<PublicZone> {
     let confirmer = Confirmer::new(round_setup::network(settings), ConfirmationSettings::default());
-    let (zone, servers) = timeout(SEARCH_TIMEOUT, confirmer.find_zone(start)).await.ok()??;
-    let operator = servers.iter().find_map(|(_, server)| name_servers::operator(server));
-    let adapter = operator.map(|operator| name_servers::suitable_adapter(operator, name, &zone));
+    let closest = find_zone(&confirmer, search_start(name)).await?;
+
+    // The name can be a zone itself, such as `example.co.uk`.
+    let key = &RrSetKey { name: name.clone(), rtype: RecordType::A };
+    let question =
+        DnsQuestion { zone: None, key, expected: &[], deadline: Instant::now() + REFERRAL_TIMEOUT };
+    let (zone, operator) = match confirmer.ask_zone(&closest.0, question).await {
+        ZoneResponse::Referral(zone) => {
+            let found = find_zone(&confirmer, zone.clone()).await;
+            found.filter(|(found, _)| *found == zone).unwrap_or((zone, None))
+        }
+        // Only the resolvers can tell in a network that blocks other name servers.
+        ZoneResponse::Answers(Err(_)) if closest.1.is_none() => find_zone(&confirmer, name.clone()).await?,
+        ZoneResponse::Answers(_) => closest,
+    };
 
     // The servers of a top-level domain answer for domains that do not exist.
-    zone.as_str().contains('.').then_some((zone, adapter))
+    zone.parent().is_some().then_some((zone, operator))
+}
+
+async fn find_zone(confirmer: &Confirmer, start: DomainName) -> Option<PublicZone> {
+    let (zone, servers) = timeout(SEARCH_TIMEOUT, confirmer.find_zone(start)).await.ok()??;
+    Some((zone, servers.iter().find_map(|(_, server)| name_servers::operator(server))))
+}
+
+/// The domain that was probably registered for a name, if DNS cannot tell.
+pub(super) fn likely_domain(name: &DomainName) -> DomainName {
+    DomainName::parse(&dynflare_import::guess_zone(name.as_str())).unwrap_or_else(|_| name.clone())
 }

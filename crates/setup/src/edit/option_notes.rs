@@ -20,8 +20,7 @@ pub(super) fn before_update(changes: &[EntryChange<'_>], is_for_browser: bool) -
     let mut notes = Vec::new();
 
     let paused = names_where(&|(entry, options)| {
-        let pause = options.iter().rfind(|(key, _)| *key == "paused");
-        pause.map_or(entry.record.is_paused, |pause| !removes_option(*pause))
+        options.get("paused").map_or(entry.record.is_paused, |value| !removes_option(("paused", value)))
     });
     if let [first, ..] = paused.as_slice() {
         let hint = format!("; to resume, run `dynflare set {first} paused=false`");
@@ -34,7 +33,7 @@ pub(super) fn before_update(changes: &[EntryChange<'_>], is_for_browser: bool) -
 
     // The confirmation on the page says this already.
     for key in ATTRIBUTES.into_iter().filter(|_| !is_for_browser) {
-        let names = names_where(&|(_, options)| options.contains(&(key, "")));
+        let names = names_where(&|(_, options)| options.get(key) == Some(""));
         let hint = if key == "proxied" { "; to turn the proxy off, set `proxied=false`" } else { "" };
         if !names.is_empty() {
             let names = list_names(&names);

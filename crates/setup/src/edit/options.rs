@@ -6,12 +6,13 @@ mod types;
 
 use super::draft::ConfigDraft;
 use super::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
+use super::entry_parts::{EntryEdit, EntryOptions};
 use super::file_edit::FileEdit;
 use super::prepared::{NamedRecord, PreparedEdit};
 use super::removal::RemovalKind;
 use super::{EditError, option_notes};
-use dynflare_config::SecretsToRead;
-use dynflare_config::record::{option_pairs, removes_option};
+use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::split_options;
 use dynflare_net::encoding::from_form;
 use dynflare_net::suggest::quoted_list;
@@ -20,7 +21,7 @@ pub(crate) use notation::{check_notation, encode, take_types};
 pub(super) use receivers::EntryChange;
 use receivers::distribute;
 use std::collections::BTreeMap;
-use types::{add_types, remove_types, without_types};
+use types::{add_types, remove_types};
 
 /// The key that sets the types, which are not an option in the file.
 pub(super) const TYPE: &str = "type";
@@ -28,34 +29,57 @@ pub(super) const TYPE: &str = "type";
 /// The options that decide which values a record has.
 const VALUE_OPTIONS: [&str; 5] = ["content", "host_id", "prefix_len", "source", "uplink"];
 
-/// Sets options, which are written as in a record. `dropped` applies to a type that the name loses.
+/// New options and types for the selected records.
+pub(super) struct OptionRequest {
+    pub(super) selector: RecordSelector,
+    pub(super) options: EntryOptions,
+    pub(super) types: Option<Vec<RecordType>>,
+}
+
+impl OptionRequest {
+    /// With new types, it concerns the address records, whatever their types are now.
+    fn find<'s>(&self, entries: &ConfigEntries<'s>) -> Vec<ConfigEntry<'s>> {
+        match self.types {
+            Some(_) => entries
+                .find(&RecordSelector::for_addresses(self.selector.account.as_deref(), &self.selector.name)),
+            None => entries.find(&self.selector),
+        }
+    }
+}
+
+/// Sets options, and those behind the name. `dropped` applies to a type that the name loses.
 pub(crate) fn set(
     draft: ConfigDraft,
     name: &str,
-    options: &str,
+    options: &EntryOptions,
     dropped: RemovalKind,
 ) -> Result<PreparedEdit, EditError> {
-    require_names(&[split_options(name).0.to_owned()], "change")?;
-    check_notation(name)?;
     let (selector, behind_name) = split_options(name);
-    let all_options = [behind_name, options].iter().filter(|options| !options.is_empty()).join("&");
+    require_names(&[selector.to_owned()], "change")?;
+    check_notation(name)?;
+    let given: EntryOptions = EntryOptions::parse(behind_name).pairs().chain(options.pairs()).collect();
 
     let mut edit = PreparedEdit::new(draft);
     let settings = edit.draft.settings(SecretsToRead::None)?;
     let entries = ConfigEntries::new(&settings).require(selector, "change")?;
-    change(&mut edit, &[format!("{selector}?{all_options}")], dropped)?;
+    let (options, types) = take_types(&given)?;
+    change(
+        &mut edit,
+        &[OptionRequest { selector: RecordSelector::parse(selector), options, types }],
+        dropped,
+    )?;
 
     let names = list_names(entries.iter().map(|entry| &entry.label));
-    let shown = option_pairs(&all_options).map(|(key, value)| match value {
+    let shown = given.pairs().map(|(key, value)| match value {
         "" => format!("no `{key}`"),
         _ => format!("{key}={}", from_form(value)),
     });
     let shown = shown.collect_vec().join(", ");
-    edit.summary = match all_options.as_str() {
-        "paused=true" => format!("paused {names}"),
-        "paused=false" | "paused=" => format!("resumed {names}"),
-        _ if option_pairs(&all_options).all(|(_, value)| value.is_empty()) => {
-            format!("removed {} from {names}", quoted_list(option_pairs(&all_options).map(|(key, _)| key)))
+    edit.summary = match given.pairs().collect_vec()[..] {
+        [("paused", "true")] => format!("paused {names}"),
+        [("paused", "false" | "")] => format!("resumed {names}"),
+        _ if given.pairs().all(|(_, value)| value.is_empty()) => {
+            format!("removed {} from {names}", quoted_list(given.pairs().map(|(key, _)| key)))
         }
         _ => format!("set {shown} for {names}"),
     };
@@ -65,60 +89,53 @@ pub(crate) fn set(
     Ok(edit)
 }
 
-/// Applies requests, each of which is a selector with options and maybe with `type`.
+/// Applies the types and the options of requests.
 pub(super) fn change(
     edit: &mut PreparedEdit,
-    requests: &[String],
+    requests: &[OptionRequest],
     dropped: RemovalKind,
 ) -> Result<(), EditError> {
-    let requests = requests.iter().map(|request| take_types(request)).collect::<Result<Vec<_>, _>>()?;
-    let with_types = requests
-        .iter()
-        .filter_map(|(request, types)| Some((request.as_str(), types.as_deref()?)))
-        .collect_vec();
-
     // The new types come first, because they can make an option possible.
-    add_types(edit, &with_types)?;
-    remove_types(edit, &with_types, dropped)?;
-
-    let requests = requests.into_iter().map(|(request, types)| without_types(&request, types.is_some()));
-    apply(edit, &requests.collect_vec())
+    add_types(edit, requests)?;
+    remove_types(edit, requests, dropped)?;
+    apply(edit, requests)
 }
 
-/// Applies requests, each of which is a selector with options. The selected records are updated.
-pub(super) fn apply(edit: &mut PreparedEdit, requests: &[String]) -> Result<(), EditError> {
+/// Applies the options of requests. The selected records are updated.
+pub(super) fn apply(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> Result<(), EditError> {
     let settings = edit.draft.settings(SecretsToRead::None)?;
     let entries = ConfigEntries::new(&settings);
 
     let mut changes = Vec::new();
     for request in requests {
-        let (selector, options) = split_options(request);
-        changes.extend(distribute(&edit.draft, entries.require(selector, "change")?, options)?);
+        let found = request.find(&entries);
+        if found.is_empty() {
+            return Err(entries.missing_error(&request.selector.label(), "change"));
+        }
+        changes.extend(distribute(&edit.draft, found, &request.options)?);
     }
 
-    let mut by_text = BTreeMap::new();
+    let mut edits = BTreeMap::new();
     for (entry, options) in &changes {
-        let joined = options.iter().map(|(key, value)| format!("{key}={value}")).join("&");
-        by_text.extend(entry.texts().filter(|_| !options.is_empty()).map(|text| (text, joined.clone())));
+        if !options.is_empty() {
+            edits.extend(entry.edits(EntryEdit::of_options(options.clone())));
+        }
         note_named(edit, entry, options);
     }
     edit.notes.extend(option_notes::before_update(&changes, edit.draft.is_for_browser));
 
-    if !by_text.is_empty() {
-        edit.apply(&FileEdit::SetOptions(by_text))?;
+    if !edits.is_empty() {
+        edit.apply(&FileEdit::ChangeEntries(edits))?;
     }
     edit.draft.settings(SecretsToRead::None).map(drop)
 }
 
-fn note_named(edit: &mut PreparedEdit, entry: &ConfigEntry<'_>, options: &[(&str, &str)]) {
+fn note_named(edit: &mut PreparedEdit, entry: &ConfigEntry<'_>, options: &EntryOptions) {
     let has_same_values =
-        !entry.record.is_paused && options.iter().all(|(key, _)| !VALUE_OPTIONS.contains(key));
+        !entry.record.is_paused && options.pairs().all(|(key, _)| !VALUE_OPTIONS.contains(&key));
     for record in &entry.selected {
-        let unnamed = NamedRecord { options: Vec::new(), keeps_values: true };
-        let named = edit.named.entry(record.account_rrset_key()).or_insert(unnamed);
-        named.options.extend(
-            options.iter().filter(|option| !removes_option(**option)).map(|(key, _)| (*key).to_owned()),
-        );
+        let named = edit.named.entry(record.account_rrset_key()).or_insert_with(NamedRecord::existing);
+        named.note_options(options);
         named.keeps_values &= has_same_values;
     }
 }

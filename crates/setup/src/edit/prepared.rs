@@ -1,15 +1,20 @@
-//! A change that is ready to be made, and what it does to DNS.
+//! A change that is ready to be made, and the round that updates its records.
 
 use super::EditError;
 use super::deletion::DeletionRequest;
-use super::dns_change::is_among;
 use super::draft::ConfigDraft;
 use super::entries::record_labels;
+use super::entry_parts::EntryOptions;
 use super::file_edit::FileEdit;
+use super::name_answer::NameAnswer;
+use super::options::{self, OptionRequest};
 use dynflare_command::exit::Exit;
+use dynflare_config::record::removes_option;
 use dynflare_config::round_setup::{self, RoundSetup};
-use dynflare_config::{SecretsToRead, Settings};
+use dynflare_config::{RecordSelector, SecretsToRead, Settings};
 use dynflare_core::fault::FaultClass;
+use dynflare_core::name::DomainName;
+use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{NEXT_CHECK, RecordEvent, RecordOutcome};
@@ -25,9 +30,24 @@ use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+/// What the user wants, as far as the steps of a task depend on it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum TaskKind {
+    /// Adds or moves names. The user also repeats this to try a name again.
+    Add,
+    /// Replaces the credentials of an account.
+    Login,
+    /// Replaces or removes the password of the page. That is never undone, because the previous one may have leaked.
+    PagePassword,
+    /// Changes or removes names, accounts or notification targets.
+    #[default]
+    Change,
+}
+
 /// A change to the configuration, and the records that it concerns.
 #[derive(Clone, Default)]
 pub(crate) struct PreparedEdit {
+    pub(crate) kind: TaskKind,
     pub(crate) draft: ConfigDraft,
     /// What has been done once the draft is saved, such as "added home.example.org". Empty if that is nothing.
     pub(crate) summary: String,
@@ -40,14 +60,16 @@ pub(crate) struct PreparedEdit {
     pub(super) named: BTreeMap<AccountRrSetKey, NamedRecord>,
     /// The records that Dynflare no longer manages.
     pub(super) removed: BTreeSet<AccountRrSetKey>,
-    /// Those of them that are deleted.
+    /// The names that move, with what their previous account answers if that is known.
+    pub(super) moved: BTreeMap<DomainName, Option<NameAnswer>>,
+    /// The records that are deleted.
     pub(crate) deletion: Option<DeletionRequest>,
     /// The account that gets new credentials. All its records are updated.
     pub(crate) new_credentials: Option<String>,
     /// The new names whose existing records have a long TTL.
     pub(crate) long_ttls: Vec<LongTtl>,
     /// The outcomes of a round that has planned the current draft, so that the providers need not be asked again.
-    pub(super) planned: Option<Vec<RecordEvent>>,
+    pub(crate) planned: Option<Vec<RecordEvent>>,
 }
 
 /// What the user has asked for one record.
@@ -57,39 +79,34 @@ pub(super) struct NamedRecord {
     pub(super) options: Vec<String>,
     /// Whether a check with the previous configuration would write the same values.
     pub(super) keeps_values: bool,
+    /// Whether the user has asked for `proxied=false` in this task.
+    pub(super) turns_proxy_off: bool,
+    /// Whether only its provider suggests that the account has this name.
+    pub(super) is_account_guessed: bool,
+}
+
+impl NamedRecord {
+    /// A record that the previous configuration updates, too.
+    pub(super) fn existing() -> Self {
+        Self { keeps_values: true, ..Self::default() }
+    }
+
+    /// Notes the options that the user has given.
+    pub(super) fn note_options(&mut self, options: &EntryOptions) {
+        let set = options.pairs().filter(|option| !removes_option(*option));
+        self.options.extend(set.map(|(key, _)| key.to_owned()));
+        self.turns_proxy_off |= options.get("proxied") == Some("false");
+    }
 }
 
 /// The TTL of an existing record and the recommended one, in seconds.
 #[derive(Clone, Debug)]
 pub(crate) struct LongTtl {
     /// The name, with its account if that is necessary.
-    pub(crate) selector: String,
-    pub(crate) current: u32,
+    pub(crate) selector: RecordSelector,
+    /// `None` if the record inherits the TTL of its zone.
+    pub(crate) current: Option<u32>,
     pub(crate) recommended: u32,
-}
-
-/// What a change would do to DNS.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct DnsEffect {
-    /// The changes, without secrets.
-    pub(crate) lines: Vec<String>,
-    /// Whether an existing record that Dynflare does not manage gets another address.
-    pub(crate) replaces_address: bool,
-    /// Whether a record is deleted.
-    pub(crate) deletes_records: bool,
-    pub(super) events: Vec<RecordEvent>,
-}
-
-impl DnsEffect {
-    /// Whether a record gets other values or options.
-    pub(crate) fn has_changes(&self) -> bool {
-        self.events.iter().any(|event| matches!(event.outcome, RecordOutcome::Pending(..)))
-    }
-
-    /// Whether the user must agree to it.
-    pub(crate) fn is_destructive(&self) -> bool {
-        self.replaces_address || self.deletes_records
-    }
 }
 
 impl PreparedEdit {
@@ -106,41 +123,24 @@ impl PreparedEdit {
 
     /// Gives the records with a long TTL the recommended one.
     pub(crate) fn shorten_ttls(&mut self) -> Result<(), EditError> {
-        let request = |long: LongTtl| format!("{}:A+AAAA?ttl={}", long.selector, long.recommended);
-        let requests: Vec<String> = std::mem::take(&mut self.long_ttls).into_iter().map(request).collect();
-        super::options::apply(self, &requests)
-    }
-
-    /// Asks the providers what would change.
-    pub(crate) async fn plan(&self) -> Result<DnsEffect, EditError> {
-        let state = self.saved_state()?;
-        let mut effect = DnsEffect::default();
-
-        if self.updates_records() {
-            let settings = self.round_settings()?;
-            effect.events = match &self.planned {
-                Some(events) => events.clone(),
-                None => {
-                    self.round(&settings, &self.saved_state()?, RoundMode::Plan, &Interrupt::default()).await
-                }
-            };
-            effect.lines = self.describe(&effect.events, RoundMode::Plan, &settings)?;
-            effect.replaces_address =
-                effect.events.iter().any(|event| replaces_address(event, &state.lock()));
-        }
-
-        if let Some(request) = &self.deletion {
-            let deletions = request.read(&state, &self.draft.adapters).await?;
-            effect.lines.retain(|line| !line.starts_with(round_text::NO_CHANGES));
-            effect.lines.extend(request.describe(&deletions, "delete"));
-            effect.deletes_records = deletions.iter().any(|deletion| !deletion.deleted.is_empty());
-        }
-        Ok(effect)
+        let request = |LongTtl { selector, recommended, .. }| OptionRequest {
+            selector,
+            options: EntryOptions::one("ttl", recommended),
+            types: None,
+        };
+        let requests = std::mem::take(&mut self.long_ttls).into_iter().map(request).collect_vec();
+        options::apply(self, &requests)
     }
 
     /// Whether Dynflare no longer manages some records afterwards.
     pub(crate) fn removes_records(&self) -> bool {
         !self.removed.is_empty()
+    }
+
+    /// Whether a record is removed from the configuration, or deleted at the user's request.
+    pub(super) fn gives_up(&self, key: &AccountRrSetKey) -> bool {
+        self.removed.contains(key)
+            || self.deletion.as_ref().is_some_and(|request| request.chosen_values.contains_key(key))
     }
 
     /// A copy of the saved state, which is never written.
@@ -185,36 +185,42 @@ impl PreparedEdit {
         let mut round = setup.round(
             settings,
             setup.records.iter().filter(is_updated).cloned().collect(),
-            state.clone(),
+            state.clone().for_task(),
             mode,
         );
         round.skip_waiting_times();
         round.interrupt = interrupt.clone();
         self.forget_named_options(settings, &mut state.lock());
-
-        // A refusal of the saved credentials must not stop new ones, and one of new credentials must not stop the saved ones.
-        let lift_suspensions = || {
-            if self.new_credentials.is_some() {
-                state.lock().lift_suspensions();
-            }
-        };
+        self.lift_suspensions(&mut state.lock());
         Arc::make_mut(&mut round.credential_sources)
             .retain(|account, _| self.new_credentials.as_ref() != Some(account));
 
-        lift_suspensions();
         let mut events = round.run().await.records;
-        lift_suspensions();
 
-        // After a failure, nothing is saved that could be tried again.
-        let is_unsaved = |event: &&mut RecordEvent| {
-            !self.named.get(&event.account_rrset_key()).is_some_and(|named| named.keeps_values)
-        };
-        for event in events.iter_mut().filter(is_unsaved) {
-            if let RecordOutcome::Failed(fault, _) = &mut event.outcome {
-                fault.hint.take_if(|hint| hint.contains("--retry-stopped"));
+        // A task that fails is not saved, so only the user can try again.
+        for event in &mut events {
+            if let RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) = &mut event.outcome
+                && let Some(wait) = fault.retry_after.take()
+            {
+                fault.hint = Some(format!("try again in {}", format_rounded_duration(wait.as_secs().max(1))));
             }
         }
         events
+    }
+
+    /// Lets the provider judge new credentials and added names again. Its waiting times stay.
+    fn lift_suspensions(&self, state: &mut SavedState) {
+        if let Some(account) = &self.new_credentials {
+            state.lift_suspensions_of(account);
+        }
+
+        if self.kind == TaskKind::Add {
+            let added: BTreeSet<_> =
+                self.named.keys().map(|key| (&key.account, Some(&key.key.name))).collect();
+            state.stops.retain(|scope, stop| {
+                stop.until.is_some() || !added.contains(&(&scope.account, scope.name.as_ref()))
+            });
+        }
     }
 
     /// Makes the named options look new, so that the round applies them. Other options stay as they are at the provider.
@@ -263,12 +269,18 @@ impl PreparedEdit {
         let is_new = |event: &RecordEvent| {
             self.named.get(&event.account_rrset_key()).is_some_and(|named| !named.keeps_values)
         };
+        let is_in_other_account = |event: &RecordEvent| {
+            self.named.get(&event.account_rrset_key()).is_some_and(|named| named.is_account_guessed)
+                && event.outcome.fault().is_some_and(|fault| fault.class == FaultClass::NoSuchName)
+        };
 
         let error = || without_promises(&lines.join("\n"));
         match Exit::for_round(&relevant.cloned().collect::<Vec<_>>()) {
             Exit::Success => Ok(lines),
             _ if denied.clone().any(has_new_credentials) => Err(EditError::Denied(error())),
-            _ if denied.clone().any(is_new) => Err(EditError::NameNotAllowed(error())),
+            _ if denied.clone().any(is_new) || events.iter().any(is_in_other_account) => {
+                Err(EditError::NameNotAllowed(error()))
+            }
             exit => Err(EditError::Failed(error(), exit)),
         }
     }
@@ -298,13 +310,6 @@ fn without_promises(error: &str) -> String {
     let lines = error.lines().filter(|line| line.starts_with(' ') || !line.contains(NEXT_CHECK));
     let promise = format!("; {NEXT_CHECK}");
     lines.filter_map(|line| line.split(&promise).next()).join("\n")
-}
-
-/// Whether an update replaces a value of another origin.
-fn replaces_address(event: &RecordEvent, state: &SavedState) -> bool {
-    let RecordOutcome::Pending(_, effect) = &event.outcome else { return false };
-    let managed = state.managed_values(&event.account_rrset_key());
-    effect.removed.iter().any(|value| !is_among(event.key.rtype, value, &managed))
 }
 
 fn lines(events: &[RecordEvent], mode: RoundMode, cleaner: &Cleaner) -> Vec<String> {

@@ -5,6 +5,7 @@ use super::accounts::may_share_records;
 use super::deletion::DeletionRequest;
 use super::draft::ConfigDraft;
 use super::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
+use super::entry_parts::EntryEdit;
 use super::file_edit::FileEdit;
 use super::lookup::{self, RecordPlace};
 use super::prepared::PreparedEdit;
@@ -125,10 +126,7 @@ fn remove_leftovers(
             adapter: adapter.clone(),
         };
         let places = keys.into_iter().map(place).collect_vec();
-        edit.deletion
-            .get_or_insert_with(|| DeletionRequest { settings, places: Vec::new() })
-            .places
-            .extend(places);
+        edit.deletion.get_or_insert_with(|| DeletionRequest::new(settings)).places.extend(places);
     }
     Ok(())
 }
@@ -151,12 +149,13 @@ pub(super) fn remove_entries(
         let records = settings.all_records().filter(|record| keys.contains(&record.account_rrset_key()));
         let mut places = lookup::places(records, &settings, &edit.draft.adapters);
         places.extend(edit.deletion.take().into_iter().flat_map(|earlier| earlier.places));
-        edit.deletion = Some(DeletionRequest { settings, places });
+        edit.deletion = Some(DeletionRequest { places, ..DeletionRequest::new(settings) });
     } else {
         note_kept_records(edit, &entries.iter().map(label).collect_vec());
     }
 
-    let (mut texts, mut heads, mut ipv6_options) = (BTreeSet::new(), BTreeMap::new(), BTreeMap::new());
+    let mut texts = BTreeSet::new();
+    let mut edits = BTreeMap::new();
     for entry in entries {
         let AccountRrSetKey { account, key } = entry.record.account_rrset_key();
         let stays = |rtype: &RecordType| {
@@ -171,24 +170,20 @@ pub(super) fn remove_entries(
             texts.extend(entry.texts());
             continue;
         }
-        let head = entry.head_with_types(&staying);
-        heads.extend(entry.texts().map(|text| (text, head.clone())));
+
+        let mut changed = EntryEdit::of_head(entry.head_with_types(&staying));
         if staying == [RecordType::A] && entry.record.option_keys().contains("host_id") {
-            ipv6_options.extend(
-                entry.texts().map(|text| {
-                    (super::file_edit::with_head(&text, &head), "host_id=&prefix_len=".to_owned())
-                }),
-            );
+            changed.options = [("host_id", ""), ("prefix_len", "")].into_iter().collect();
             edit.notes.push(format!(
                 "removed `host_id` from {}, because only an AAAA record can have it",
                 entry.label
             ));
         }
+        edits.extend(entry.edits(changed));
     }
 
     edit.apply(&FileEdit::RemoveRecords(texts))?;
-    edit.apply(&FileEdit::SetHeads(heads))?;
-    edit.apply(&FileEdit::SetOptions(ipv6_options))?;
+    edit.apply(&FileEdit::ChangeEntries(edits))?;
     edit.removed.extend(keys);
     edit.draft.settings(SecretsToRead::None).map(drop)
 }

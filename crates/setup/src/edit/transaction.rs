@@ -19,14 +19,15 @@ use super::deletion::{DeletionRequest, RecordDeletion};
 use super::dns_change::{self, DnsChange};
 use super::draft::ConfigDraft;
 use super::lookup;
-use super::prepared::{DnsEffect, PreparedEdit};
+use super::plan::DnsEffect;
+use super::prepared::PreparedEdit;
 use super::{EditError, option_notes, write_test};
-use crate::output_file::{StagedFiles, WrittenFiles};
 use dynflare_command::exit::Exit;
+use dynflare_command::output_file::{StagedFiles, WrittenFiles};
 use dynflare_config::{SecretsToRead, Settings, round_setup};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::saved_state::SavedState;
-use dynflare_engine::config_lock::ConfigLock;
+use dynflare_engine::config_lock::{ConfigLock, LockTimeoutError};
 use dynflare_engine::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use dynflare_engine::round::{Interrupt, RoundMode};
 use dynflare_engine::state::StateHandle;
@@ -85,10 +86,14 @@ enum SavingProgress {
 /// Waits until no check writes and no other task runs.
 pub(crate) async fn lock(draft: &ConfigDraft) -> Result<ConfigLock, EditError> {
     let settings = draft.settings(SecretsToRead::None)?;
-    let locked = ConfigLock::for_task(settings.state_dir.value.as_deref()).await;
-    locked.map_err(|error| {
-        EditError::Failed(format!("error: {error}\n  hint: try again"), Exit::TemporaryFailure)
-    })
+    Ok(ConfigLock::for_task(settings.state_dir.value.as_deref()).await?)
+}
+
+impl From<LockTimeoutError> for EditError {
+    fn from(error: LockTimeoutError) -> Self {
+        let text = format!("error: {error}\n  hint: try again; {}", LockTimeoutError::HINT);
+        Self::Failed(text, Exit::TemporaryFailure)
+    }
 }
 
 /// Makes a change. After an error, the message lists what could not be undone.
@@ -116,16 +121,14 @@ pub(crate) async fn run(
 
 /// Updates the records with new credentials, and fails if they cannot write. The caller saves them later.
 #[cfg(unix)]
-pub(crate) async fn test_credentials(edit: &PreparedEdit) -> Result<TaskResult, EditError> {
-    let context = TaskContext {
-        lock: lock(&edit.draft).await?,
-        interrupt: Interrupt::default(),
-        after_saving: &|_| None,
-    };
+pub(crate) async fn test_credentials(edit: &PreparedEdit, lock: ConfigLock) -> Result<TaskResult, EditError> {
+    let context = TaskContext { lock, interrupt: Interrupt::default(), after_saving: &|_| None };
     let mut transaction = Transaction::begin(edit, &context)?;
 
     let result = transaction.update_records(&DnsEffect::default()).await;
-    transaction.state.save_file();
+    if result.is_err() {
+        transaction.restore_state(&[]);
+    }
     result.map(|()| transaction.result)
 }
 
@@ -264,7 +267,8 @@ impl<'t> Transaction<'t> {
 
         // After an error, some of the files may have been replaced.
         self.progress = SavingProgress::Saved;
-        let written = self.files.commit()?;
+        self.files.commit()?;
+        let written = self.files.written();
 
         let notes = &mut self.result.notes;
         for (path, backup) in &written.backups {

@@ -10,6 +10,7 @@ use dynflare_core::plan::RecordChange;
 use dynflare_core::record::RecordAttributes;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_provider::Adapter;
+use dynflare_provider::permissions::ZonePermissions;
 use dynflare_report::words::join_some;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,17 +18,19 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The maximum number of names that are written for the test. Providers limit the number of writes.
 const MAX_WRITES: usize = 10;
 
-/// Fails if the credentials of an account cannot write. `events` are the results of updating its records with them.
-/// Returns a note about what could not be tested.
+/// Fails if the credentials of an account cannot write. `events` are the results of updating its records with them, or
+/// the plan for that. Returns notes, such as what could not be tested.
 pub(super) async fn run(
     account: &str,
     events: &[RecordEvent],
     settings: &Settings,
     adapters: &OpenAdapters,
-) -> Result<Option<String>, EditError> {
+) -> Result<Vec<String>, EditError> {
     let events = events.iter().filter(|event| event.account == account).collect_vec();
     let adapter = adapters.get(settings, account, None, &round_setup::network(settings));
-    let permissions = zone_permissions(adapter.as_ref()).await;
+    let zones = zone_permissions(adapter.as_ref()).await;
+    let permissions: BTreeMap<_, _> =
+        zones.iter().filter_map(|zone| Some((&zone.name, zone.can_write?))).collect();
 
     // A provider that reports permissions has one for the whole zone. Others can limit credentials to names.
     let is_written = |event: &&&RecordEvent| matches!(event.outcome, RecordOutcome::Changed(..));
@@ -40,6 +43,20 @@ pub(super) async fn run(
     let mut untested: BTreeSet<&DomainName> =
         events.iter().filter(|event| permission(event) != Some(true)).map(|event| &event.key.name).collect();
     for event in events.iter().filter(is_written) {
+        untested.remove(&event.key.name);
+    }
+
+    // The first update tests these names.
+    for event in events.iter().filter(|event| matches!(event.outcome, RecordOutcome::Pending(..))) {
+        if permission(event) == Some(false) {
+            let fault =
+                Fault::new(FaultClass::Denied, "the provider reports that they may only read its zone");
+            return Err(read_only_error(
+                &event.key.name,
+                &fault.with_hint("allow them to edit DNS records"),
+                settings,
+            ));
+        }
         untested.remove(&event.key.name);
     }
 
@@ -62,35 +79,57 @@ pub(super) async fn run(
             unreadable => unreadable.map(|_| false),
         };
 
-        let error = |head: String, fault| Err(EditError::of_fault(&head, fault, settings));
         match &result {
             Ok(true) => drop(untested.remove(name)),
             Err(fault) if fault.class == FaultClass::Denied => {
-                return error(format!("the new credentials can read {name}, but cannot change it"), fault);
+                return Err(read_only_error(name, fault, settings));
             }
             Err(fault) if fault.class.policy().is_temporary() || fault.class == FaultClass::Unconfirmed => {
-                return error(format!("could not confirm that the new credentials can change {name}"), fault);
+                let head = format!("could not confirm that the new credentials can change {name}");
+                return Err(EditError::of_fault(&head, fault, settings));
             }
             // The provider has no such write, or does not accept one that changes nothing.
             Ok(false) | Err(_) => {}
         }
     }
 
-    let untested = untested.into_iter().collect_vec();
-    Ok((!untested.is_empty()).then(|| {
-        format!(
-            "writing was not tested for {}; the next change of the address shows whether it works",
-            join_some(&untested)
-        )
-    }))
+    let mut notes = inactive_zone_notes(&zones, &events);
+    if !untested.is_empty() {
+        let names = join_some(&untested.into_iter().collect_vec());
+        notes.push(format!(
+            "writing was not tested for {names}; the next change of the address shows whether it works"
+        ));
+    }
+    Ok(notes)
 }
 
-/// For each zone, whether the provider says that the credentials can write there.
-async fn zone_permissions(adapter: Option<&Adapter>) -> BTreeMap<DomainName, bool> {
-    let Some(Adapter::Records(records)) = adapter else { return BTreeMap::new() };
-    let Some(request) = records.permissions() else { return BTreeMap::new() };
-    let zones = request.await.zones.unwrap_or_default();
-    zones.into_iter().filter_map(|zone| Some((zone.name, zone.can_write?))).collect()
+fn read_only_error(name: &DomainName, fault: &Fault, settings: &Settings) -> EditError {
+    EditError::of_fault(
+        &format!("the new credentials can read {name}, but cannot change it"),
+        fault,
+        settings,
+    )
+}
+
+/// What the provider says about each zone of the credentials.
+async fn zone_permissions(adapter: Option<&Adapter>) -> Vec<ZonePermissions> {
+    let Some(Adapter::Records(records)) = adapter else { return Vec::new() };
+    let Some(request) = records.permissions() else { return Vec::new() };
+    request.await.zones.unwrap_or_default()
+}
+
+/// A note for each zone of these records in which writes succeed without an effect.
+fn inactive_zone_notes(zones: &[ZonePermissions], events: &[&RecordEvent]) -> Vec<String> {
+    let by_name = zones.iter().into_group_map_by(|zone| &zone.name);
+    let mut notes = Vec::new();
+    for name in events.iter().filter_map(|event| event.zone.as_ref()).unique() {
+        if by_name.get(name).is_some_and(|copies| copies.iter().all(|zone| zone.inactive_status.is_some())) {
+            notes.push(format!(
+                "the zone {name} is not active yet; enter the provider's name servers at your registrar"
+            ));
+        }
+    }
+    notes
 }
 
 /// Writes a record with the value that it has. Returns `false` if that is not possible.

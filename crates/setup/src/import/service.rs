@@ -5,8 +5,8 @@
 
 use super::secrets_folder;
 use crate::generate::{self, DeploymentKind};
-use crate::output_file::FileToWrite;
-use dynflare_command::file_mode::FileMode;
+use dynflare_command::output_file::FileMode;
+use dynflare_command::output_file::FileToWrite;
 use dynflare_import::{ImportedConfig, SecretPlacement};
 use std::path::{Path, PathBuf};
 
@@ -19,9 +19,9 @@ pub(super) fn folder(path: &Path) -> PathBuf {
 pub(super) fn files(path: &Path, imported: &ImportedConfig) -> Vec<FileToWrite> {
     let folder = folder(path);
     let configuration = imported.configuration(&SecretPlacement::Files(String::new()));
-    let mut files = vec![FileToWrite::new(folder.join("dynflare.toml"), configuration, FileMode::Secret)];
+    let mut files = vec![FileToWrite::new(folder.join("dynflare.toml"), configuration, FileMode::Private)];
     for (name, text) in DeploymentKind::Systemd.files_for(&generate::current_program()) {
-        files.push(FileToWrite::usual(folder.join(name), text));
+        files.push(FileToWrite::usual(folder.join(name), text).without_backup());
     }
     files
 }

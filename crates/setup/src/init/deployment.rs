@@ -6,7 +6,7 @@
 use crate::edit::draft::ConfigDraft;
 use crate::generate::steps::{self, DeploymentContent};
 use crate::generate::{self, DeploymentKind, EXAMPLE_SECRET};
-use crate::output_file::FileToWrite;
+use dynflare_command::output_file::FileToWrite;
 use itertools::Itertools as _;
 use std::path::Path;
 

@@ -6,15 +6,15 @@ use super::missing_settings::missing_settings;
 use crate::argument_settings::arguments_for;
 use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
-use crate::output_file::{self, FileToWrite, WrittenFiles};
 use crate::service::NewServiceConfig;
-use crate::terminal::TerminalSession;
+use crate::terminal::{TerminalSession, lock_for_saving};
 use dynflare_command::check;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
-use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::{OutputFormat, StepMode};
 use dynflare_command::output::Output;
+use dynflare_command::output_file::FileMode;
+use dynflare_command::output_file::{self, FileToWrite, WrittenFiles};
 use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::{self as config, ConfigArguments, Origin, SecretsToRead};
 use dynflare_report::shell;
@@ -42,7 +42,7 @@ pub(super) struct SetupResult {
 }
 
 /// Writes the files, checks the written configuration and prints the results.
-pub(super) fn write(
+pub(super) async fn write(
     choices: &SetupChoices,
     starts_daemon: bool,
     terminal: &TerminalSession<'_>,
@@ -54,13 +54,21 @@ pub(super) fn write(
         show(draft, &files, output);
         return Ok(SetupResult { next_steps: NOTHING_WRITTEN.to_owned(), service: None, notes: Vec::new() });
     }
+
+    let mut arguments = terminal.invocation.arguments.clone();
+    arguments.set_config(Some(draft.path.clone()));
+    let lock = lock_for_saving(&draft.environment, &arguments).await?;
     if let Some(existing) = find_existing(choices, terminal) {
         return Err(file_exists_error(&existing));
     }
-    let written = output_file::write(&files)?;
+    let mut saved = output_file::write(&files)?;
+
     // Loads only the written files, as a later start of the program does.
     let loaded = config::load(&draft.environment, &arguments_for(&draft.path), SecretsToRead::All);
-    let (settings, notices) = loaded.inspect_err(|_| written.undo()).map_err(EditError::in_draft)?;
+    let (settings, notices) = loaded.inspect_err(|_| drop(saved.restore())).map_err(EditError::in_draft)?;
+    drop(lock);
+
+    let written = saved.written();
     print_notices(&notices, output);
     let next_steps = match deployment_steps {
         // A daemon that is started by hand would update the same records.
@@ -83,7 +91,7 @@ pub(super) fn write(
         let is_kept =
             terminal.invocation.arguments.file().is_some() || draft.path == Path::new(SERVICE_CONFIG);
         let obsolete = files.iter().filter(|_| !is_kept).map(|file| file.path.clone()).collect();
-        NewServiceConfig { path: draft.path.clone(), written, obsolete }
+        NewServiceConfig { path: draft.path.clone(), files: saved, obsolete }
     });
     if output.format == OutputFormat::Text && service.is_none() {
         check::print_summary(&settings, output);

@@ -12,6 +12,7 @@ use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::runtime::block_on;
 use dynflare_config::{self as config, Environment, SETUP_LISTEN, default_config_paths};
+use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::state_file;
 use dynflare_report::container;
 use dynflare_report::human::error_text;
@@ -30,7 +31,8 @@ pub fn prepare_first_start(
         Err(text) => return Some(output.fail(&text, Exit::Usage)),
     };
     if listen.is_none() {
-        let saved = ConfigDraft::new(path, environment, &invocation.arguments).save();
+        // This process becomes the daemon, so none runs yet.
+        let saved = ConfigDraft::new(path, environment, &invocation.arguments).save(&ConfigLock::default());
         return saved.err().map(|error| error.report(NOTHING_WRITTEN, output));
     }
     let arguments = Args {

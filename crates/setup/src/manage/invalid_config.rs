@@ -7,11 +7,11 @@ use crate::edit::draft::ConfigDraft;
 use crate::edit::prepared::PreparedEdit;
 use crate::edit::transaction::TaskResult;
 use crate::edit::transaction::daemon::{confirm_change, reload_daemon};
-use crate::output_file::{self, FileToWrite};
-use crate::terminal::TerminalSession;
+use crate::terminal::{TerminalSession, lock_for_saving};
 use crate::web::password::KEY;
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::options::StepMode;
+use dynflare_command::output_file::{self, FileToWrite};
 use dynflare_config::{self as config, ConfigEditor, SecretsToRead};
 use std::path::PathBuf;
 
@@ -58,7 +58,9 @@ impl InvalidConfig {
         let text = [self.before, edit.draft.file.to_bytes(), self.after].concat();
         let mut files = edit.draft.files();
         files.retain(|file| file.path != self.path);
-        files.push(FileToWrite { needs_backup: false, ..FileToWrite::usual(self.path.clone(), text) });
+        files.push(FileToWrite::usual(self.path.clone(), text).without_backup());
+
+        let _lock = lock_for_saving(environment, general_arguments).await?;
         edit.draft.check_unchanged()?;
         output_file::write(&files)?;
 
@@ -70,8 +72,7 @@ impl InvalidConfig {
             return Err(EditError::Incomplete(text.to_owned()));
         }
 
-        let note =
-            confirm_change(&daemon, &edit.draft).map_err(|error| EditError::Incomplete(error.text()))?;
+        let note = confirm_change(&daemon, edit.kind).map_err(|error| EditError::Incomplete(error.text()))?;
         let note = note.unwrap_or_else(|| {
             "the rest of the configuration is invalid; `dynflare check` shows why".to_owned()
         });

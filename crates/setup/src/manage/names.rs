@@ -22,11 +22,15 @@ pub(crate) async fn add(
     credentials: &CredentialArgs,
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
+    let in_variables = |environment| providers::in_variables(environment).len();
+    options.has_credentials =
+        credentials.is_given() || in_variables(terminal.environment) > in_variables(&draft.environment);
+
     loop {
         let result = terminal.wait("reading the records", add::prepare(draft.clone(), &options)).await;
         let missing = match result {
             Ok(mut edit) => {
-                note_unused_arguments(&mut edit, &options, credentials, terminal);
+                note_unused_arguments(&mut edit, &options);
                 return Ok(edit);
             }
             Err(AddError::NoAccount(missing)) => missing,
@@ -80,17 +84,8 @@ pub(crate) async fn add(
     }
 }
 
-fn note_unused_arguments(
-    edit: &mut PreparedEdit,
-    options: &AddOptions,
-    credentials: &CredentialArgs,
-    terminal: &TerminalSession<'_>,
-) {
-    let in_variables = |environment| providers::in_variables(environment).len();
-    let is_offered =
-        credentials.is_given() || in_variables(terminal.environment) > in_variables(&edit.draft.environment);
-
-    if options.account.is_none() && is_offered {
+fn note_unused_arguments(edit: &mut PreparedEdit, options: &AddOptions) {
+    if options.account.is_none() && options.has_credentials {
         edit.notes.push(
             "the given credentials were not needed; to replace the saved ones, run `dynflare login`"
                 .to_owned(),
@@ -132,14 +127,14 @@ async fn offer_similar_name(
 /// The provider of a new account: the one that the user has named, the one whose credentials are in variables, or the answer.
 async fn choose_provider(
     draft: &ConfigDraft,
-    MissingAccount { name, provider, .. }: &MissingAccount,
+    MissingAccount { name, names, provider, .. }: &MissingAccount,
     terminal: &TerminalSession<'_>,
 ) -> Result<&'static ProviderInfo, EditError> {
     if let Some(info) = provider {
         return super::credentials::provider_argument(info.id);
     }
 
-    let suggested = terminal.wait("asking for the name servers", add::suggest_provider(draft, name)).await;
+    let suggested = terminal.wait("asking for the name servers", add::suggest_provider(draft, names)).await;
     let in_variables = providers::in_variables(terminal.environment);
     let is_suggested = |info: &&&ProviderInfo| suggested.is_none_or(|suggested| suggested.id == info.id);
     if let Some(info) = in_variables.iter().find(is_suggested) {

@@ -3,7 +3,7 @@
 use super::credentials::read_file;
 use crate::edit::EditError;
 use crate::edit::draft::{BackupPolicy, ConfigDraft};
-use crate::edit::prepared::PreparedEdit;
+use crate::edit::prepared::{PreparedEdit, TaskKind};
 use crate::service;
 use crate::terminal::TerminalSession;
 use crate::web::password;
@@ -66,6 +66,7 @@ pub(super) async fn change_password(
     arguments: &Args,
     terminal: &TerminalSession<'_>,
 ) -> Result<(), EditError> {
+    edit.kind = TaskKind::PagePassword;
     edit.draft.backups = BackupPolicy::Nothing;
     if let Some(name) =
         dynflare_config::PAGE_PASSWORD_VARIABLES.iter().find(|name| terminal.environment.get(name).is_some())

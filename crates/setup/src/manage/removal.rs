@@ -69,12 +69,13 @@ async fn ask_about_records(
     }
 
     let plan_deletion = async {
-        let deleting = removal::remove(draft, names, RemovalKind::DeleteRecords)?;
-        Ok::<_, EditError>((terminal.plan(&deleting).await?, deleting))
+        let mut deleting = removal::remove(draft, names, RemovalKind::DeleteRecords)?;
+        Ok::<_, EditError>((terminal.plan(&mut deleting).await?, deleting))
     };
     match plan_deletion.await {
         Ok((planned, deleting)) => {
             terminal.say(&planned.lines.join("\n"));
+            terminal.warn(&planned.concerns);
             let deletes = planned.deletes_records && prompt::confirm("Delete these DNS records too?").await?;
             Ok(if deletes { deleting } else { keeping })
         }

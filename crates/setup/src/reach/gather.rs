@@ -281,5 +281,7 @@ fn find_record<'s>(settings: &'s Settings, key: &RrSetKey) -> Option<&'s RecordS
         name.is_wildcard()
             && name.parent().is_some_and(|parent| parent != key.name && key.name.is_within(&parent))
     };
-    of_type().find(|record| record.key() == key).or_else(|| of_type().find(covers_name))
+    let closest_wildcard =
+        of_type().filter(covers_name).max_by_key(|record| record.key().name.as_str().len());
+    of_type().find(|record| record.key() == key).or(closest_wildcard)
 }

@@ -2,7 +2,6 @@
 //! from names and credentials on the command line. Secrets get files of their own, which only root and the service can read.
 
 use super::extension::{add_secrets, extend, note_ignored_settings};
-use super::files::{InstalledFile, SECRET};
 use super::init_system::InitSystem;
 use super::systemd::{has_additions, is_lost_at_restart};
 use crate::argument_settings::{arguments_for, set_arguments};
@@ -10,11 +9,11 @@ use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
 use crate::generate::absolute_path;
 use crate::providers;
-use crate::terminal::{TerminalSession, until_interrupted};
+use crate::terminal::{TerminalSession, lock_for_saving, until_interrupted};
 use dynflare_command::exit::Exit;
-use dynflare_command::file_mode::FileMode;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
+use dynflare_command::output_file::{FileMode, FileToWrite};
 use dynflare_command::runtime::try_block_on;
 use dynflare_command::service_identity::{IdentityScope, with_rights_for};
 use dynflare_config::{
@@ -24,6 +23,7 @@ use dynflare_config::{
 };
 use dynflare_core::record_notation::RecordNotation;
 use dynflare_daemon::status_server::control::{ControlRequest, ask};
+use dynflare_engine::config_lock::ConfigLock;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::fs;
@@ -37,7 +37,7 @@ const RELOAD_TIME: Duration = Duration::from_millis(1_500);
 #[derive(Debug, Default)]
 pub(super) struct ServiceConfig {
     /// The files to create.
-    pub(super) files: Vec<InstalledFile>,
+    pub(super) files: Vec<FileToWrite>,
     /// The files that the service must be able to read. `None` if it can change its configuration, and could name any file.
     pub(super) secrets: Option<BTreeSet<PathBuf>>,
     /// Whether the browser can change it.
@@ -130,7 +130,8 @@ pub(super) fn change(
         }
         let mut verb = "write";
         if invocation.steps == StepMode::Apply {
-            draft.settings(SecretsToRead::None).and_then(|_| draft.save()).map_err(report)?;
+            let lock = lock(&draft, output)?;
+            draft.settings(SecretsToRead::None).and_then(|_| draft.save(&lock)).map_err(report)?;
             verb = "wrote";
         }
         change.steps.extend(draft.files().iter().map(|file| format!("{verb} {}", file.path.display())));
@@ -213,27 +214,22 @@ impl NewParts {
     }
 }
 
-/// The files of a draft, and the copies of the secrets that it replaces.
-fn changed_files(draft: &ConfigDraft) -> Vec<InstalledFile> {
-    let mut files = Vec::new();
-    for file in draft.files() {
-        let existing = InstalledFile::read(&file.path).ok();
-        if let Some(replaced) =
-            existing.as_ref().filter(|existing| file.needs_backup && existing.content != file.content)
-        {
-            files.push(InstalledFile::new(
-                format!("{}.backup", file.path.display()),
-                replaced.content.clone(),
-                SECRET,
-            ));
+/// The files of a draft. The service can read a new configuration, whatever root's umask is.
+fn changed_files(draft: &ConfigDraft) -> Vec<FileToWrite> {
+    let mut files = draft.files();
+    for file in &mut files {
+        if draft.is_new() && file.path == draft.path {
+            file.mode = FileMode::Installed(0o644);
         }
-
-        let mode = if file.mode == FileMode::Secret { SECRET } else { 0o644 };
-        let mut new = existing.unwrap_or_else(|| InstalledFile::new(file.path, [], mode));
-        new.content = file.content;
-        files.push(new);
     }
     files
+}
+
+/// Waits until the running service writes no record, and no other command changes its configuration. The error is the
+/// exit code after a reported failure.
+pub(super) fn lock(draft: &ConfigDraft, output: &Output) -> Result<ConfigLock, Exit> {
+    let locked = try_block_on(output.format, lock_for_saving(&draft.environment, &service_arguments()))?;
+    locked.map_err(|error| error.report("the service was not changed", output))
 }
 
 fn find_source(invocation: &Invocation, environment: &Environment) -> Result<ConfigSource, Vec<Diagnostic>> {

@@ -7,9 +7,9 @@ use crate::edit::draft::ConfigDraft;
 use crate::edit::file_edit::{copy_connection_settings, provider_of};
 use crate::edit::prepared::PreparedEdit;
 use crate::edit::{EditError, login, transaction};
-use crate::output_file::unused_name;
 use crate::terminal::TerminalSession;
 use dynflare_command::options::StepMode;
+use dynflare_command::output_file::unused_name;
 use dynflare_config::record::full_name;
 use dynflare_config::{ConfigEditor, SERVICE_CONFIG, SeparatedConfig};
 use dynflare_core::record_notation::split_options;
@@ -92,14 +92,16 @@ async fn replace_credentials(
     for (key, secret) in secrets {
         replaced.draft.set_secret(&["providers", account, key], &format!("{account}-{key}"), secret);
     }
-    let replaced = login::with_new_credentials(replaced, account).await?;
+    let mut replaced = login::with_new_credentials(replaced, account).await?;
     let (lines, notes) = match terminal.invocation.steps {
         StepMode::Apply => {
-            let tested =
-                terminal.wait("testing the credentials", transaction::test_credentials(&replaced)).await?;
+            let lock = terminal.lock(&replaced.draft).await?;
+            let tested = terminal
+                .wait("testing the credentials", transaction::test_credentials(&replaced, lock))
+                .await?;
             (tested.lines, tested.notes)
         }
-        StepMode::Show => (terminal.plan(&replaced).await?.lines, Vec::new()),
+        StepMode::Show => (terminal.plan(&mut replaced).await?.lines, Vec::new()),
     };
     edit.notes.extend([lines, vec![replaced.summary], notes].concat());
     edit.draft = replaced.draft;

@@ -1,26 +1,21 @@
 //! The files that `dynflare service install` creates. A list of them makes it possible to delete exactly these files.
 
 use super::init_system::{InitSystem, wait_until};
-use crate::output_file::{WrittenFiles, paths_in};
-use dynflare_command::file_mode::FileMode;
+use dynflare_command::output_file::{self, FileToWrite, WrittenFiles, paths_in};
 use dynflare_command::service_access::can_share;
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
 use dynflare_config::{MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR, ServiceUser};
 use dynflare_engine::state_file;
-use dynflare_net::atomic_file;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::fs::{self, Permissions};
 use std::io;
-use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// The path of the list. Only root can change it, because it decides what is deleted.
 const LIST: &str = SERVICE_FILE_LIST;
-
-/// The permissions of a file that only root can read.
-pub(super) const SECRET: u32 = 0o600;
 
 /// How long to wait for the lock. Every user can lock a directory, but must not block the installation.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(30);
@@ -44,47 +39,6 @@ pub(super) fn secrets_of_other_groups() -> impl Iterator<Item = PathBuf> {
     paths_in(SERVICE_CONFIG_DIR)
         .filter(move |path| path.symlink_metadata().is_ok_and(is_for_group) && !can_share(path, user))
         .sorted()
-}
-
-/// A file to install.
-#[derive(Clone, Debug)]
-pub(super) struct InstalledFile {
-    pub(super) path: PathBuf,
-    pub(super) content: Vec<u8>,
-    /// The permissions.
-    pub(super) mode: u32,
-    /// The user and the group, if they are not those of this process.
-    owner: Option<(u32, u32)>,
-}
-
-impl InstalledFile {
-    pub(super) fn new(path: impl Into<PathBuf>, content: impl Into<Vec<u8>>, mode: u32) -> Self {
-        Self { path: path.into(), content: content.into(), mode, owner: None }
-    }
-
-    /// An existing file, to restore it later or to change its content. If it is a link, the path is that of its target.
-    pub(super) fn read(path: &Path) -> io::Result<Self> {
-        let path = path.canonicalize()?;
-        let metadata = fs::metadata(&path)?;
-        let owner = Some((metadata.uid(), metadata.gid()));
-        Ok(Self { content: fs::read(&path)?, path, mode: metadata.permissions().mode() & 0o777, owner })
-    }
-
-    /// Whether the file already exists with this content and these permissions.
-    pub(super) fn is_up_to_date(&self) -> bool {
-        let has_mode =
-            fs::metadata(&self.path).is_ok_and(|metadata| metadata.permissions().mode() & 0o777 == self.mode);
-        has_mode && fs::read(&self.path).is_ok_and(|content| content == self.content)
-    }
-
-    /// Replaces the file in one step. Its directory must exist.
-    pub(super) fn write(&self) -> io::Result<()> {
-        replace_content(&self.path, &self.content, |file| {
-            // The user's umask does not apply.
-            file.set_permissions(Permissions::from_mode(self.mode))?;
-            self.owner.map_or(Ok(()), |(user, group)| fchown(file, Some(user), Some(group)))
-        })
-    }
 }
 
 /// What the installation has created: files and directories, and those that the running service creates.
@@ -131,11 +85,10 @@ impl CreatedFiles {
         Ok(())
     }
 
-    /// Writes a file, and creates its directory if necessary.
-    pub(super) fn install(&mut self, file: &InstalledFile) -> io::Result<()> {
-        self.announce(file.path.ancestors())?;
-        make_directory(&file.path)?;
-        file.write()
+    /// Announces a file, and creates its directory if necessary.
+    pub(super) fn prepare(&mut self, path: &Path) -> io::Result<()> {
+        self.announce(path.ancestors())?;
+        make_directory(path)
     }
 
     /// Adds the files that the setup has written next to the configuration of the service. What the user has created stays
@@ -168,7 +121,9 @@ impl CreatedFiles {
              and state unless `--purge` is set.\n{lines}"
         );
         make_directory(Path::new(LIST))?;
-        InstalledFile::new(LIST, text, 0o644).write()
+        output_file::write(&[FileToWrite::installed(LIST, text, 0o644)])
+            .map(drop)
+            .map_err(|failure| failure.error)
     }
 
     /// Whether a path belongs to the configuration or the state, which are only deleted on request.
@@ -239,40 +194,4 @@ fn make_directory(file: &Path) -> io::Result<()> {
     make_directory(directory)?;
     fs::create_dir(directory)?;
     fs::set_permissions(directory, Permissions::from_mode(0o755))
-}
-
-/// Replaces a file in one step. The new one is private at first, and `adjust` sets its owner and permissions.
-/// [`atomic_file::replace`] only writes private files.
-fn replace_content(
-    path: &Path,
-    content: &[u8],
-    adjust: impl FnOnce(&fs::File) -> io::Result<()>,
-) -> io::Result<()> {
-    let name = path.file_name().unwrap_or_default().display();
-    let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));
-    let mut options = fs::OpenOptions::new();
-    FileMode::Secret.apply(&mut options);
-    let written = options.write(true).create_new(true).open(&temporary).and_then(|file| {
-        adjust(&file)?;
-        atomic_file::write_and_sync(file, content)
-    });
-    written.and_then(|()| fs::rename(&temporary, path)).inspect_err(|_| {
-        // It may also be left by a killed process with the same ID. The caller reports the first error.
-        fs::remove_file(&temporary).ok();
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_temporary_file_of_a_killed_process_only_makes_one_attempt_fail() {
-        let id = std::process::id();
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        fs::write(folder.path().join(format!(".a.{id}")), "stale").expect("a file");
-        let replace = || replace_content(&folder.path().join("a"), b"new", |_| Ok(())).is_ok();
-        assert_eq!([replace(), replace()], [false, true]);
-        assert_eq!(fs::read_to_string(folder.path().join("a")).expect("a file"), "new");
-    }
 }

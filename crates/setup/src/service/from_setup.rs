@@ -7,11 +7,12 @@ use super::{NewServiceConfig, ServiceInstallation, systemd};
 use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
 use crate::generate::{DeploymentKind, absolute_path};
-use crate::output_file::{WrittenFiles, is_root};
 use dynflare_command::daemon_user::{is_privileged_port, need_for_root};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
+use dynflare_command::output_file::{FileError, WrittenFiles};
+use dynflare_command::sandbox::is_root;
 use dynflare_command::service_access::{hand_over, share};
 use dynflare_config::{
     SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead, ServiceUser, credential_name,
@@ -64,9 +65,9 @@ fn adopt(written: &WrittenFiles, output: &Output) {
 }
 
 /// Cleans up after the installation. If it has failed, the error says what the user has now.
-fn finish(config: &NewServiceConfig, has_succeeded: bool, output: &Output) -> Result<(), String> {
+fn finish(mut config: NewServiceConfig, has_succeeded: bool, output: &Output) -> Result<(), String> {
     if has_succeeded {
-        adopt(&config.written, output);
+        adopt(&config.files.written(), output);
         // What is left is named by `service uninstall --purge`.
         for path in config.obsolete.iter().filter(|path| fs::remove_file(path).is_ok()) {
             output.error(&format!("note: deleted {}, because the service has its own copy", path.display()));
@@ -74,14 +75,20 @@ fn finish(config: &NewServiceConfig, has_succeeded: bool, output: &Output) -> Re
         config.obsolete.first().and_then(|path| fs::remove_dir(path.parent()?).ok());
         return Ok(());
     }
-    if config.path != Path::new(SERVICE_CONFIG) || config.written.backups.is_empty() {
-        let line = complete_command_line(config);
+    if config.path != Path::new(SERVICE_CONFIG) || config.files.written().backups.is_empty() {
+        let line = complete_command_line(&config);
         return Err(format!(
             "the configuration is complete, but the service is not installed; to try again, run: {line}"
         ));
     }
-    config.written.undo();
-    let restarted = install_command(config).0.stdin(Stdio::null()).output();
+
+    if let Err(FileError { path, error }) = config.files.restore() {
+        return Err(format!(
+            "the service does not start, and {} cannot be restored: {error}",
+            path.display()
+        ));
+    }
+    let restarted = install_command(&config).0.stdin(Stdio::null()).output();
     let state = if restarted.is_ok_and(|output| output.status.success()) {
         "and the service is running with it"
     } else {
@@ -91,7 +98,7 @@ fn finish(config: &NewServiceConfig, has_succeeded: bool, output: &Output) -> Re
 }
 
 /// Runs `service install` as root with this configuration, unless `sudo` would ask for a password.
-pub(crate) fn install_without_password(config: &NewServiceConfig, output: &Output) -> ServiceInstallation {
+pub(crate) fn install_without_password(config: NewServiceConfig, output: &Output) -> ServiceInstallation {
     // With `--json`, the setup has already printed its only value.
     let print = |text: &str| {
         if output.format == OutputFormat::Text && !text.is_empty() {
@@ -99,11 +106,11 @@ pub(crate) fn install_without_password(config: &NewServiceConfig, output: &Outpu
         }
     };
     if !is_root() && !succeeds(&["sudo", "--non-interactive", "true"]) {
-        let line = complete_command_line(config);
+        let line = complete_command_line(&config);
         print(&format!("\nTo install the service, run: {line}"));
         return ServiceInstallation::Command(line);
     }
-    let (mut command, line) = install_command(config);
+    let (mut command, line) = install_command(&config);
     print(&format!("\nInstalling the service: {line}"));
     let (has_succeeded, errors) = match command.stdin(Stdio::null()).output() {
         Ok(ended) => {
@@ -119,8 +126,8 @@ pub(crate) fn install_without_password(config: &NewServiceConfig, output: &Outpu
 }
 
 /// Runs `service install` as root with this configuration.
-pub(crate) fn install_new_config(config: &NewServiceConfig, output: &Output) -> Exit {
-    let (mut command, line) = install_command(config);
+pub(crate) fn install_new_config(config: NewServiceConfig, output: &Output) -> Exit {
+    let (mut command, line) = install_command(&config);
     output.line(&format!("\nInstalling the service: {line}"));
     // The program has reported its errors.
     let result = finish(config, command.status().is_ok_and(|status| status.success()), output);

@@ -1,8 +1,9 @@
 //! `dynflare service install`: copies the program, creates configuration and service, starts it, and shows the result.
 
 use super::configuration::{self, ServiceConfig, daemon_status};
-use super::files::{self, CreatedFiles, InstalledFile};
+use super::files::{self, CreatedFiles};
 use super::init_system::{InitSystem, InitSystemCommand, START_TIMEOUT, succeeds, wait_until};
+use super::steps::{EarlierFiles, InstallStep, undo_instructions};
 use super::{systemd, upgrade};
 use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
@@ -12,13 +13,13 @@ use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
+use dynflare_command::output_file::{self, FileError, FileToWrite, StagedFiles, WrittenFiles};
 use dynflare_command::service_access::{hand_over, share};
-use dynflare_config::{Diagnostic, SERVICE_CONFIG, SERVICE_STATE_DIR, ServiceUser};
+use dynflare_config::{Diagnostic, SERVICE_STATE_DIR, ServiceUser};
+use dynflare_engine::config_lock::ConfigLock;
 use dynflare_report::shell;
-use itertools::Itertools as _;
 use serde_json::json;
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 use std::fs;
 use std::os::unix::fs::lchown;
 use std::path::{Path, PathBuf};
@@ -63,7 +64,13 @@ pub(super) fn run(
     invocation: &Invocation,
     output: &Output,
 ) -> Result<(Vec<String>, Vec<String>), Exit> {
+    // A task takes the two locks in the same order.
+    let config_lock = match draft {
+        Some(draft) if invocation.steps == StepMode::Apply => configuration::lock(draft, output)?,
+        Some(_) | None => ConfigLock::default(),
+    };
     let _lock = files::lock();
+
     if let Some(draft) = draft {
         draft.check_unchanged().map_err(|error| error.report("nothing was changed", output))?;
     }
@@ -78,7 +85,9 @@ pub(super) fn run(
 
     let steps = match invocation.steps {
         StepMode::Show => plan.steps(),
-        StepMode::Apply => plan.apply_or_restore(output)?,
+        StepMode::Apply => {
+            plan.apply_or_restore(config_lock, output)?.iter().map(InstallStep::to_string).collect()
+        }
     };
     Ok((steps, plan.config.notes))
 }
@@ -97,21 +106,6 @@ pub(super) fn report(steps: &[String], notes: &[String], output: &Output) -> Exi
         }
     }
     Exit::Success
-}
-
-/// What was already done, and how to undo it.
-fn undo_instructions(done: &[String]) -> String {
-    if done.is_empty() {
-        return "nothing was changed".to_owned();
-    }
-    let mut text = format!("already done: {}", done.join(", "));
-    if done.iter().any(|step| step.starts_with("created ")) {
-        let purge = if done.iter().any(|step| step.contains(SERVICE_CONFIG)) { " --purge" } else { "" };
-        let _ = write!(text, "\nto undo this, run `sudo dynflare service uninstall{purge}`");
-    } else if done.iter().any(|step| step.starts_with("replaced ")) {
-        text.push_str("\nto undo this, run `service install` with the previous version of the program");
-    }
-    text
 }
 
 impl InstallPlan {
@@ -133,7 +127,7 @@ impl InstallPlan {
         if installed.is_none() {
             let content = fs::read(&running)
                 .map_err(|reason| error(format!("cannot read {}: {reason}", running.display())))?;
-            files.insert(0, InstalledFile::new(program, content, 0o755));
+            files.insert(0, FileToWrite::installed(program, content, 0o755));
         }
 
         let (path, mode) = init_system.definition;
@@ -143,7 +137,7 @@ impl InstallPlan {
             let unit = fs::read_to_string(existing).unwrap_or_default();
             files.extend(init_system.is_systemd().then(|| systemd::unit_drop_in(&unit, program)));
         } else {
-            files.push(InstalledFile::new(path, definition(init_system, program), mode));
+            files.push(FileToWrite::installed(path, definition(init_system, program), mode));
         }
 
         // The upgrade of a package runs unattended, and must not take a file from a group that the user has chosen.
@@ -188,22 +182,21 @@ impl InstallPlan {
 
     /// Writes the files and starts the service, and returns the completed steps. If the service ran before and does not
     /// start any more, its files are restored. The error is the exit code after a reported failure.
-    fn apply_or_restore(&mut self, output: &Output) -> Result<Vec<String>, Exit> {
-        let paths = self.config.files.iter().map(|file| file.path.clone());
-        let (previous, new): (Vec<_>, Vec<_>) =
-            paths.map(|path| InstalledFile::read(&path).or(Err(path))).partition_result();
+    fn apply_or_restore(&mut self, lock: ConfigLock, output: &Output) -> Result<Vec<InstallStep>, Exit> {
+        let earlier = EarlierFiles::of(&self.created);
         let was_running = succeeds(self.init_system.is_running);
 
         let mut done = Vec::new();
-        let Err(error) = self.write_files(&mut done).and_then(|()| self.start()) else {
+        let saved = self.write_files(&mut done);
+        drop(lock);
+        let mut saved = saved.map_err(|error| error.report(&undo_instructions(&done, earlier), output))?;
+
+        let Err(error) = self.prepare_start(&saved, &mut done).and_then(|()| self.start()) else {
             self.finish(was_running, &mut done);
             return Ok(done);
         };
 
-        let is_restored = was_running
-            && !done.is_empty()
-            && previous.iter().all(|file| file.write().is_ok())
-            && new.iter().all(|path| fs::remove_file(path).is_ok() || !path.exists());
+        let is_restored = was_running && !done.is_empty() && saved.restore().is_ok();
         let end = if is_restored && self.start().is_ok() {
             "the previous version of the service was restored, and is running again".to_owned()
         } else if is_restored {
@@ -213,37 +206,49 @@ impl InstallPlan {
             "no file was changed, but the service was stopped, and updates no records until it starts again"
                 .to_owned()
         } else {
-            undo_instructions(&done)
+            undo_instructions(&done, earlier)
         };
         Err(error.report(&end, output))
     }
 
-    /// Creates the user and the files. `done` lists the completed steps.
-    fn write_files(&mut self, done: &mut Vec<String>) -> Result<(), EditError> {
+    /// Creates the user, and all files or none. `done` lists the completed steps.
+    fn write_files(&mut self, done: &mut Vec<InstallStep>) -> Result<StagedFiles, EditError> {
         if self.needs_user() {
             systemd::create_user()
                 .map_err(|cause| EditError::failed("cannot create the user of the service", &cause, None))?;
-            done.push(format!("created the user {}", ServiceUser::NAME));
+            done.push(InstallStep::CreatedUser);
         }
 
         // A running service loads each file at once. The other init systems create the user when the service starts.
         let user = ServiceUser::find(ServiceUser::NAME).zip(self.config.secrets.as_ref());
         let share_secrets = || user.inspect(|(user, secrets)| share(*user, *secrets));
         share_secrets();
-        for file in &self.config.files {
-            let verb = if file.path.exists() { "replaced" } else { "created" };
-            let head = format!("cannot write {}", file.path.display());
-            self.created.install(file).map_err(|error| EditError::failed(&head, &error.to_string(), None))?;
-            done.push(format!("{verb} {}", file.path.display()));
-            share_secrets();
-        }
 
+        let mut steps = Vec::new();
+        for FileToWrite { path, .. } in &self.config.files {
+            steps.push(if path.exists() {
+                InstallStep::Replaced(path.clone())
+            } else {
+                InstallStep::Created(path.clone())
+            });
+            self.created.prepare(path).map_err(|error| FileError { path: path.clone(), error })?;
+        }
+        let saved = output_file::write(&self.config.files)?;
+        share_secrets();
+
+        done.extend(saved.written().backups.into_iter().map(|(_, backup)| InstallStep::Created(backup)));
+        done.extend(steps);
+        Ok(saved)
+    }
+
+    /// Corrects the groups of secrets, and completes the list of created files.
+    fn prepare_start(&mut self, saved: &StagedFiles, done: &mut Vec<InstallStep>) -> Result<(), EditError> {
         let group = ServiceUser::find(ServiceUser::NAME).map_or(0, |user| user.group);
         for path in &self.wrong_group {
             let head = format!("cannot correct the group of {}", path.display());
             lchown(path, None, Some(group))
                 .map_err(|error| EditError::failed(&head, &error.to_string(), None))?;
-            done.push(format!("corrected the group of {}", path.display()));
+            done.push(InstallStep::CorrectedGroup(path.clone()));
         }
 
         // The init system creates these.
@@ -251,6 +256,7 @@ impl InstallPlan {
             self.init_system.state_dirs.iter().take(1).chain(&self.init_system.log_file).map(Path::new);
         self.created
             .announce(later)
+            .and_then(|()| self.created.adopt(&WrittenFiles { new_files: Vec::new(), ..saved.written() }))
             .map_err(|error| EditError::failed("cannot start the service", &error.to_string(), None))
     }
 
@@ -271,19 +277,18 @@ impl InstallPlan {
     }
 
     /// The steps that an earlier version could not work with, and that are therefore not undone.
-    fn finish(&mut self, was_running: bool, done: &mut Vec<String>) {
-        let started = if was_running { "restarted" } else { "started" };
-        done.extend(match self.policy {
-            StartPolicy::Enable => Some(format!("{started} the service, which also starts with the system")),
-            StartPolicy::Restart => Some("restarted the service".to_owned()),
-            StartPolicy::KeepStopped => None,
-        });
+    fn finish(&mut self, was_running: bool, done: &mut Vec<InstallStep>) {
+        match self.policy {
+            StartPolicy::Enable => done.push(InstallStep::Enabled { was_running }),
+            StartPolicy::Restart => done.push(InstallStep::Restarted),
+            StartPolicy::KeepStopped => {}
+        }
 
         if upgrade::obsolete_units().next().is_some() {
             succeeds(&["systemctl", "disable", "--now", "dynflare-secrets.path"]);
             succeeds(&["systemctl", "reset-failed", "dynflare-upgrade*"]);
             let deleted = upgrade::obsolete_units().filter(|path| fs::remove_file(path).is_ok());
-            done.extend(deleted.map(|path| format!("deleted {path}")));
+            done.extend(deleted.map(InstallStep::Deleted));
             self.init_system.reload.iter().for_each(|command| drop(command.run()));
         }
 
@@ -315,27 +320,5 @@ fn definition(init_system: &InitSystem, program: &str) -> String {
         // The first line must stay the first one, and a comment of XML has no effect.
         DeploymentKind::Launchd => text.replacen('\n', &format!("\n<!-- {NOTE} -->\n"), 1),
         _ => text.replacen('\n', &format!("\n# {NOTE}\n"), 1),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_failure_names_the_completed_steps_and_how_to_undo_them() {
-        let steps = |steps: &[&str]| {
-            undo_instructions(&steps.iter().map(|step| (*step).to_owned()).collect::<Vec<_>>())
-        };
-        assert_eq!(steps(&[]), "nothing was changed");
-        assert_eq!(
-            steps(&["replaced /a"]),
-            "already done: replaced /a\nto undo this, run `service install` with the previous version of the program"
-        );
-        assert_eq!(
-            steps(&["created /a", "replaced /b"]),
-            "already done: created /a, replaced /b\nto undo this, run `sudo dynflare service uninstall`"
-        );
-        assert!(steps(&["created /etc/dynflare/dynflare.toml"]).ends_with("service uninstall --purge`"));
     }
 }

@@ -1,9 +1,9 @@
 //! What only the service of systemd needs: its user, additions to a unit that is not ours, and credentials.
 
-use super::files::InstalledFile;
 use super::install::NOTE;
 use crate::generate::{is_hidden_from_service, quote_for_unit, steps::SYSTEMD_USER};
-use crate::output_file::paths_in;
+use dynflare_command::output_file::FileToWrite;
+use dynflare_command::output_file::paths_in;
 use dynflare_command::service_access::can_share;
 use dynflare_config::{
     SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, ServiceUser,
@@ -90,7 +90,7 @@ pub(super) fn is_lost_at_restart(path: &Path) -> bool {
 }
 
 /// The lines that the unit of a package or of the user lacks.
-pub(super) fn unit_drop_in(unit: &str, program: &str) -> InstalledFile {
+pub(super) fn unit_drop_in(unit: &str, program: &str) -> FileToWrite {
     let has_line = |wanted: &str| unit.lines().any(|line| line.trim() == wanted);
     let mut lines = Vec::new();
     if !has_line(&format!("ExecStart={program} run")) {
@@ -114,7 +114,7 @@ pub(super) fn needs_credential(path: &Path) -> bool {
 }
 
 /// The lines for the secrets that need a credential.
-pub(super) fn files_drop_in(secrets: &BTreeSet<PathBuf>) -> Option<InstalledFile> {
+pub(super) fn files_drop_in(secrets: &BTreeSet<PathBuf>) -> Option<FileToWrite> {
     // The second line keeps a deleted file from preventing the start. `%` starts a specifier (systemd.unit(5)).
     let credential = |path: &PathBuf| {
         let name = credential_name(path);
@@ -126,7 +126,7 @@ pub(super) fn files_drop_in(secrets: &BTreeSet<PathBuf>) -> Option<InstalledFile
 }
 
 /// The line that lets the page save a configuration that is a link. Only root can change the link itself.
-pub(super) fn link_drop_in() -> Result<Option<InstalledFile>, String> {
+pub(super) fn link_drop_in() -> Result<Option<FileToWrite>, String> {
     let config = Path::new(SERVICE_CONFIG).canonicalize().unwrap_or_default();
     if is_hidden_from_service(&config) {
         return Err(format!(
@@ -143,12 +143,12 @@ pub(super) fn link_drop_in() -> Result<Option<InstalledFile>, String> {
 }
 
 /// `None` if there are no lines, and never were.
-fn optional_drop_in(path: &str, lines: &[String]) -> Option<InstalledFile> {
+fn optional_drop_in(path: &str, lines: &[String]) -> Option<FileToWrite> {
     (!lines.is_empty() || Path::new(path).exists()).then(|| drop_in(path, lines))
 }
 
-fn drop_in(path: &str, lines: &[String]) -> InstalledFile {
-    InstalledFile::new(path, format!("# {NOTE}\n[Service]\n{}", lines.concat()), 0o644)
+fn drop_in(path: &str, lines: &[String]) -> FileToWrite {
+    FileToWrite::installed(path, format!("# {NOTE}\n[Service]\n{}", lines.concat()), 0o644)
 }
 
 #[cfg(test)]

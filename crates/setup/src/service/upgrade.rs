@@ -6,10 +6,10 @@
 use super::files::{self, CreatedFiles};
 use super::init_system::{InitSystem, succeeds};
 use super::install::{self, INSTALLED_PROGRAMS, StartPolicy};
-use crate::output_file::is_root;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
+use dynflare_command::sandbox::is_root;
 use dynflare_config::{
     self as config, Environment, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR, ServiceUser,
 };

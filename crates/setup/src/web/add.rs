@@ -56,6 +56,7 @@ pub(crate) async fn answer(
         }
         let values = read_credentials(page, "", info)
             .map_err(|error| credentials_page(page, info, Some(&error.text()), &[]))?;
+        options.has_credentials = true;
         (options.provider, options.account) = (Some(info), Some(NewAccount { info, values }));
     }
     let missing = match add::prepare(draft.clone(), &options).await {
@@ -78,7 +79,7 @@ pub(crate) async fn answer(
     let provider = match missing.provider {
         Some(info) => Some(info),
         None if similar.is_some() => None,
-        None => add::suggest_provider(&draft, &missing.name).await,
+        None => add::suggest_provider(&draft, &missing.names).await,
     };
     Err(match provider {
         Some(info) => credentials_page(page, info, None, &notes),

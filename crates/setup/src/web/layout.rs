@@ -3,6 +3,7 @@
 //! Secrets are never sent to the browser: after an error, only the other fields keep their values.
 
 use super::form::FormData;
+use crate::edit::concerns::NameConcern;
 use dynflare_daemon::page::{PageBody, PageFrame, PageViewer, capitalize, prose};
 use dynflare_daemon::status_server::status_pages::StatusPageData;
 use dynflare_net::http_server::{IncomingRequest, ServerResponse};
@@ -168,6 +169,11 @@ pub(crate) fn changes(lines: &[String], notes: &[String]) -> Markup {
         @if !folded.is_empty() { details { summary { (folded.len()) " more" } (list(folded)) } }
         @for text in notes { (note(text)) }
     }
+}
+
+/// An effect that the user must see before a change.
+pub(crate) fn concern(concern: &NameConcern) -> Markup {
+    html! { p { strong { "Warning: " } (prose(&concern.sentence())) "." } }
 }
 
 /// The name of a key as a label: `user_key` becomes `User key`.

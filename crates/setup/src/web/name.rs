@@ -201,11 +201,11 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
         return Ok(PageTask::new(PreparedEdit::new(draft), return_address));
     }
 
-    let text = changed.iter().map(|(key, value)| format!("{key}={}", percent(value))).join("&");
+    let given = changed.iter().map(|(key, value)| (*key, percent(value))).collect();
     let is_for_addresses = configured.has_addresses && page.form.get(&shown_field("ttl")).is_some();
     let selector = if is_for_addresses { format!("{selector}:A+AAAA") } else { selector.to_owned() };
 
-    let mut edit = options::set(draft, &selector, &text, RemovalKind::DeleteRecords)?;
+    let mut edit = options::set(draft, &selector, &given, RemovalKind::DeleteRecords)?;
     let result = join_and(&changed.into_iter().map(describe_option).collect_vec());
     edit.summary = format!("{}: {result}", configured.name);
 

@@ -6,8 +6,10 @@ use super::layout::{self, FormPage, choice};
 use super::{PageLog, accounts, add, findings, name, notifications, reach, sessions};
 use crate::edit::EditError;
 use crate::edit::add::AddOptions;
+use crate::edit::concerns::ConcernKind;
 use crate::edit::draft::ConfigDraft;
-use crate::edit::prepared::{DnsEffect, PreparedEdit};
+use crate::edit::plan::DnsEffect;
+use crate::edit::prepared::PreparedEdit;
 use crate::edit::removal;
 use crate::edit::transaction::{self, TaskContext};
 use crate::terminal::describe_long_ttls;
@@ -44,12 +46,18 @@ impl PageTask {
     }
 }
 
+/// A change that waits for the user's answer. It stays on the server, because it can contain secrets.
+struct PendingTask {
+    id: String,
+    task: PageTask,
+    shown: DnsEffect,
+}
+
 /// The configuration to change, and the change that waits for the user's answer.
 pub(super) struct TaskPages {
     environment: Environment,
     arguments: ConfigArguments,
-    /// The change with its ID. It stays here, because it can contain secrets.
-    pending: Option<(String, PageTask)>,
+    pending: Option<PendingTask>,
     /// The sessions at the providers. Each request has its own runtime, so they end with it.
     adapters: OpenAdapters,
     confirmations: PendingConfirmations,
@@ -158,17 +166,26 @@ impl TaskPages {
     }
 
     /// Makes the change, unless the user must decide something first.
-    async fn review(&mut self, task: PageTask, page: &FormPage) -> Result<ServerResponse, EditError> {
+    async fn review(&mut self, mut task: PageTask, page: &FormPage) -> Result<ServerResponse, EditError> {
+        task.edit.draft.check_writable()?;
+        let planned = task.edit.plan().await?;
         let edit = &task.edit;
-        edit.draft.check_writable()?;
-        let planned = edit.plan().await?;
+
+        let mut kinds = planned.concerns.iter().map(|concern| &concern.kind);
         let (title, button) = match (&planned, &task.question) {
+            _ if kinds.clone().any(|kind| matches!(kind, ConcernKind::RevealsAddress)) => {
+                ("Make your address public?", "Make it public")
+            }
             (DnsEffect { deletes_records: true, .. }, _) => {
                 ("Delete these DNS records?", "Delete the records")
             }
             (DnsEffect { replaces_address: true, .. }, _) => {
                 ("Replace the address of an existing record?", "Replace the address")
             }
+            _ if kinds.any(|kind| matches!(kind, ConcernKind::Redirects)) => {
+                ("Replace the address that visitors get?", "Replace the address")
+            }
+            _ if !planned.concerns.is_empty() => ("This name has another address, too", "Save"),
             (_, Some((question, button))) => (question.as_str(), *button),
             _ if !edit.consequences.is_empty() => ("Save the secret in a file?", "Save"),
             _ if !edit.long_ttls.is_empty() => ("Shorten the TTL?", "Save"),
@@ -179,26 +196,49 @@ impl TaskPages {
         let fields = html! {
             (layout::changes(&planned.lines, &[]))
             @for consequence in &edit.consequences { p { (prose(&capitalize(consequence))) "." } }
+            @for (index, concern) in planned.concerns.iter().enumerate() {
+                (layout::concern(concern))
+                @if let Some(offer) = concern.deletion_offer() { (choice("checkbox", (&deletion_field(index), "true"), false, &offer)) }
+            }
             (ttl_choice(edit))
             (hidden("id", &id))
             div.buttons { button.primary { (button) } a.secondary href=(page.return_address(&task.return_address)) { "Cancel" } }
         };
         let response = page.respond(title, None, &page.frame.form("confirm", &fields));
-        self.pending = Some((id, task));
+        self.pending = Some(PendingTask { id, task, shown: planned });
         Ok(response)
     }
 
     async fn confirm(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
-        let pending = self.pending.take_if(|(id, _)| page.is_submitted && id == page.form.text("id"));
+        let pending = self.pending.take_if(|pending| page.is_submitted && pending.id == page.form.text("id"));
         let cause = "it was already made, or another one followed it";
-        let (_, mut task) =
+        let PendingTask { mut task, shown, .. } =
             pending.ok_or_else(|| EditError::failed("cannot make this change", cause, None))?;
 
-        if page.form.get("shorten_ttl").is_some() {
+        // The question may have been open for long, and the user has only agreed to what it showed.
+        task.edit.draft.check_unchanged()?;
+        task.edit.planned = None;
+        let mut planned = task.edit.plan().await?;
+        if planned.lines != shown.lines {
+            task.question =
+                Some(("The records have changed in the meantime. Continue?".to_owned(), "Continue"));
+            return self.review(task, page).await;
+        }
+
+        for (index, concern) in shown.concerns.iter().enumerate() {
+            if page.form.get(&deletion_field(index)).is_some() {
+                task.edit.delete_other_family(concern)?;
+            }
+        }
+        let shortens_ttls = page.form.get("shorten_ttl").is_some();
+        if shortens_ttls {
             task.edit.shorten_ttls()?;
         }
-        task.edit.draft.check_unchanged()?;
-        self.finish(&task, &task.edit.plan().await?, page).await
+
+        if shortens_ttls || !shown.concerns.is_empty() {
+            planned = task.edit.plan().await?;
+        }
+        self.finish(&task, &planned, page).await
     }
 
     /// Makes the change, and leads back to where it has started.
@@ -237,6 +277,11 @@ impl TaskPages {
         let headline = if has_changes { &task.confirmation } else { NOT_CHANGED };
         Ok(self.confirmations.redirect(&task.return_address, headline, &details))
     }
+}
+
+/// The field with which the user chooses to delete the record of a concern.
+fn deletion_field(index: usize) -> String {
+    format!("delete_{index}")
 }
 
 /// Shows a form, and the reason why its last answers were not accepted.

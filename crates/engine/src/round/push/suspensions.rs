@@ -92,6 +92,13 @@ impl ZoneReconciler<'_> {
     ) -> Fault {
         let PushUpdateError { fault, scope, suspension, may_have_been_sent } = error;
         let Some(period) = suspension else { return *fault };
+        if self.context.round.state.is_for_task {
+            return match period {
+                SuspensionPeriod::For(wait) => fault.with_retry_after(Some(wait)),
+                SuspensionPeriod::UntilChanged => *fault,
+            };
+        }
+
         let scope = SuspensionScope {
             account: self.account.to_owned(),
             name: (scope == ReplyScope::Name).then(|| name.clone()),

@@ -1,12 +1,17 @@
 //! Checks of the providers: the records, read by a round that changes nothing, and the permissions of each
 //! credential.
 
+use crate::edit::concerns::describe_other_family;
+use crate::edit::lookup;
+use crate::edit::name_answer::read_from_dns;
 use crate::findings::credential::{self, CredentialFacts, CredentialReport};
 use crate::findings::{Finding, FindingLevel, FindingSubject, record};
+use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::round_setup::{self, RoundSetup};
 use dynflare_config::{AccountSettings, Settings};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
@@ -14,6 +19,7 @@ use dynflare_net::Network;
 use dynflare_provider::{Adapter, CredentialPermissions, RequestBudgets};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::shell;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The result of a round that changes nothing.
@@ -30,6 +36,37 @@ pub(super) fn plan_changes(
         setup.close().await;
         outcome.records
     }
+}
+
+/// Warns about the values of a family that this machine lacks. Some visitors use them, which the user cannot see from here.
+pub(super) async fn check_skipped_families(
+    settings: &Settings,
+    events: &[RecordEvent],
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let is_skipped = |event: &&RecordEvent| {
+        matches!(event.outcome, RecordOutcome::Absent(_)) && event.key.rtype.family().is_some()
+    };
+    let skipped: BTreeMap<_, _> =
+        events.iter().filter(is_skipped).map(|event| (event.account_rrset_key(), event)).collect();
+
+    let records = settings.records.iter().filter(|record| skipped.contains_key(&record.account_rrset_key()));
+    let in_dns = read_from_dns(&lookup::places(records, settings, &OpenAdapters::default()), settings).await;
+
+    let mut findings = Vec::new();
+    for (key, event) in skipped {
+        let existing = in_dns.get(&key).or(event.existing.as_ref());
+        if let Some(existing) = existing.filter(|existing| !existing.values.is_empty()) {
+            let message = describe_other_family(&key.key, &existing.values, event.is_proxied() == Some(true));
+            let other_type = if key.key.rtype == RecordType::A { RecordType::Aaaa } else { RecordType::A };
+            let hint = format!(
+                "delete it at the provider; if you need it, run `dynflare set {} type={other_type} --keep-records`",
+                shell::quote(key.key.name.as_str())
+            );
+            findings.push(Finding::warning(FindingSubject::Record, cleaner.clean(&message)).hint(hint));
+        }
+    }
+    findings
 }
 
 /// Whether the provider has answered while this record was read.

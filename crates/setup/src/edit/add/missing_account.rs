@@ -5,13 +5,15 @@ use crate::edit::{EditError, lookup};
 use dynflare_config::SecretsToRead;
 use dynflare_core::name::DomainName;
 use dynflare_net::suggest::{nearest, quoted_alternatives};
+use dynflare_provider::name_servers::suitable_adapter;
 use dynflare_provider::registry::ProviderInfo;
-use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 /// A name that no account can update.
 pub(crate) struct MissingAccount {
     pub(crate) name: DomainName,
+    /// All names without an account, starting with this one.
+    pub(crate) names: Vec<DomainName>,
     /// The provider that the user has named.
     pub(crate) provider: Option<&'static ProviderInfo>,
     /// The accounts that were tried, with their errors. The new one is the last.
@@ -61,29 +63,32 @@ impl MissingAccount {
     }
 }
 
-/// The provider of a name, according to its domain or its name servers.
+/// The provider of the first name, according to its domain or its name servers. The adapter suits all names.
 pub(crate) async fn suggest_provider(
     draft: &ConfigDraft,
-    name: &DomainName,
+    names: &[DomainName],
 ) -> Option<&'static ProviderInfo> {
-    match lookup::domain_owner(name) {
-        Some(owner) => Some(owner),
-        None => lookup::public_zone(&*draft.settings(SecretsToRead::None).ok()?, name).await?.1,
+    let first = names.first()?;
+    if let Some(owner) = lookup::domain_owner(first) {
+        return Some(owner);
     }
+
+    let (zone, operator) = lookup::public_zone(&*draft.settings(SecretsToRead::None).ok()?, first).await?;
+    Some(suitable_adapter(operator?, names, &zone))
 }
 
 /// The name in a domain of the configuration that the user may have meant.
 pub(crate) fn similar_name(draft: &ConfigDraft, name: &DomainName) -> Option<String> {
-    let with_parents =
-        |name: &DomainName| std::iter::successors(Some(name.clone()), DomainName::parent).collect_vec();
-    let domain_of =
-        |name: &DomainName| with_parents(name).into_iter().rfind(|parent| parent.as_str().contains('.'));
     let settings = draft.settings(SecretsToRead::None).ok()?;
     let known: BTreeSet<DomainName> =
-        settings.all_records().filter_map(|record| domain_of(&record.key().name)).collect();
+        settings.all_records().map(|record| lookup::likely_domain(&record.key().name)).collect();
+
+    let domain = lookup::likely_domain(name);
+    if known.contains(&domain) {
+        return None;
+    }
 
     // The same domain with another ending is more likely to be a further one.
-    let domain = domain_of(name).filter(|domain| !known.contains(domain))?;
     let candidates = known.iter().filter(|other| {
         other.parent() == domain.parent() && other.as_str().len().abs_diff(domain.as_str().len()) <= 1
     });

@@ -2,10 +2,13 @@
 
 use super::{AccountRefusal, AddOptions};
 use crate::edit::entries::{ConfigEntries, ConfigEntry, list_names};
+use crate::edit::entry_parts::EntryOptions;
+use crate::edit::options::OptionRequest;
 use crate::edit::prepared::PreparedEdit;
 use crate::edit::{EditError, options};
-use dynflare_config::record::parse_typed;
+use dynflare_config::record::{parse_typed, with_options};
 use dynflare_config::{RecordSelector, RecordSettings, SecretsToRead, Settings};
+use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::{RecordNotation, split_options};
 use dynflare_net::suggest::{nearest, quoted_list};
@@ -19,7 +22,7 @@ pub(super) struct NewEntry {
     /// Its first record. The account is not decided yet.
     pub(super) record: RecordSettings,
     /// The options, as the user has written them.
-    pub(super) options: String,
+    pub(super) options: EntryOptions,
     /// The types, unless they are chosen automatically.
     pub(super) types: Option<Vec<RecordType>>,
     /// The account that the user has named.
@@ -35,7 +38,7 @@ pub(super) fn sort_requests(
     edit: &mut PreparedEdit,
     options: &AddOptions,
     accounts: &BTreeMap<String, &'static ProviderInfo>,
-) -> Result<(Vec<NewEntry>, Vec<String>), EditError> {
+) -> Result<(Vec<NewEntry>, Vec<OptionRequest>), EditError> {
     let settings = edit.draft.settings(SecretsToRead::None)?;
     let entries = ConfigEntries::new(&settings);
 
@@ -93,7 +96,8 @@ impl NewEntry {
         settings: &Settings,
     ) -> Result<Self, EditError> {
         options::check_notation(text)?;
-        let (text, types) = options::take_types(text)?;
+        let (given, types) = options::take_types(&EntryOptions::parse(split_options(text).1))?;
+        let text = with_options(text, "type=");
         let records = parse_typed(&text, &settings.owner.value).map_err(EditError::Invalid)?;
         let is_complete =
             RecordNotation::parse(&text).is_some_and(|notation| notation.zone_and_types.is_some());
@@ -124,7 +128,7 @@ impl NewEntry {
         }
 
         Ok(Self {
-            options: split_options(&text).1.to_owned(),
+            options: given,
             types: written_types.or(types).or_else(|| options.types.clone()),
             account,
             provider: provider.or(options.provider),
@@ -134,6 +138,14 @@ impl NewEntry {
         })
     }
 
+    pub(super) fn name(&self) -> &DomainName {
+        &self.record.key().name
+    }
+
+    pub(super) fn was_refused_by(&self, account: &str) -> bool {
+        self.refusals.iter().any(|refusal| refusal.account == account)
+    }
+
     /// Whether the user's choice allows an account.
     pub(super) fn accepts(&self, account: &str, info: Option<&ProviderInfo>) -> bool {
         self.account.as_ref().is_none_or(|named| named == account)
@@ -141,17 +153,18 @@ impl NewEntry {
     }
 
     /// The request that gives the options and types to the entries that the configuration has already.
-    fn request_for(&self, entries: &[&ConfigEntry<'_>], is_complete: bool) -> Option<String> {
+    fn request_for(&self, entries: &[&ConfigEntry<'_>], is_complete: bool) -> Option<OptionRequest> {
         let record = entries.first()?.record;
         let has_one_account = entries.iter().map(|entry| &entry.record.account).all_equal();
-        let account = if has_one_account { format!("{}:", record.account) } else { String::new() };
-        let types = entries.iter().flat_map(|entry| &entry.types).unique().join("+");
+        let selector = RecordSelector {
+            account: has_one_account.then(|| record.account.clone()),
+            name: record.key().name.to_string(),
+            types: entries.iter().flat_map(|entry| entry.types.clone()).collect(),
+        };
 
         // A complete record can only add a type, because the user has not asked to remove one.
-        let new_types = self.types.as_ref().filter(|types| !is_complete || types.len() > 1);
-        let new_types =
-            new_types.map(|types| format!("&type={}", types.iter().join("+"))).unwrap_or_default();
-        Some(format!("{account}{}:{types}?{}{new_types}", record.key().name, self.options))
+        let types = self.types.clone().filter(|types| !is_complete || types.len() > 1);
+        Some(OptionRequest { selector, options: self.options.clone(), types })
     }
 
     /// A new entry for each of the found ones. `None` unless they are in exactly one other account.

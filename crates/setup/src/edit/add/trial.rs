@@ -1,15 +1,17 @@
 //! Asks one account whether it has the zones of new names, and writes the entries for those that it has.
 
+use super::account_search::with_parents;
 use super::moves::EntryMoves;
 use super::{AccountRefusal, AddOptions, NewEntry};
 use crate::edit::EditError;
-use crate::edit::entries::{complete_text, list_names};
+use crate::edit::entries::list_names;
+use crate::edit::entry_parts::EntryHead;
 use crate::edit::file_edit::FileEdit;
 use crate::edit::lookup::{self, LookupResult, RecordPlace};
+use crate::edit::name_answer::NameAnswer;
 use crate::edit::prepared::{LongTtl, NamedRecord, PreparedEdit};
 use dynflare_command::exit::Exit;
-use dynflare_config::record::{option_pairs, with_options};
-use dynflare_config::{AUTOMATIC_TTL, RecordSettings, Settings};
+use dynflare_config::{AUTOMATIC_TTL, RecordSelector, RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
@@ -22,6 +24,17 @@ use std::collections::BTreeSet;
 /// What the automatic TTL of Cloudflare means, in seconds.
 const AUTOMATIC_SECONDS: u32 = 300;
 
+/// Why an account is tried.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TrialKind {
+    /// The configuration has it.
+    Saved,
+    /// The configuration has it, and the names are at its provider.
+    Guessed,
+    /// The task adds it.
+    New,
+}
+
 /// The attempt to add names with one account.
 pub(super) struct AccountTrial<'t> {
     pub(super) account: &'t str,
@@ -29,8 +42,7 @@ pub(super) struct AccountTrial<'t> {
     pub(super) options: &'t AddOptions,
     /// The settings without the new names.
     pub(super) before: &'t Settings,
-    /// Whether the user has just entered the account.
-    pub(super) is_new: bool,
+    pub(super) kind: TrialKind,
     /// Whether a name needs its account, because there are several.
     pub(super) needs_prefix: bool,
 }
@@ -40,6 +52,8 @@ struct Candidate {
     entry: NewEntry,
     /// The zone, if the entry must contain it.
     zone: Option<DomainName>,
+    /// Whether neither the user, the provider nor DNS has named this zone.
+    is_zone_assumed: bool,
     types: Vec<RecordType>,
 }
 
@@ -69,7 +83,7 @@ impl AccountTrial<'_> {
             }
         };
 
-        let places = candidates.iter().flat_map(|Candidate { entry, zone, types }| {
+        let places = candidates.iter().flat_map(|Candidate { entry, zone, types, .. }| {
             let zone_id = entry.record.zone_id.clone().filter(|_| entry.moved.is_empty());
             let place = |rtype: &RecordType| RecordPlace {
                 key: self.key(entry, *rtype),
@@ -107,7 +121,10 @@ impl AccountTrial<'_> {
                 self.info.name
             ));
         }
-        if self.is_new && self.options.accepts_untested && self.info.adapter == AdapterKind::Push {
+        if self.kind == TrialKind::New
+            && self.options.accepts_untested
+            && self.info.adapter == AdapterKind::Push
+        {
             let provider = self.info.name;
             edit.notes.push(format!(
                 "the credentials were not tested, because {provider} only checks them in an update"
@@ -147,7 +164,16 @@ impl AccountTrial<'_> {
     /// The entries for which the account is worth trying, and the others.
     async fn candidates(&self, entries: Vec<NewEntry>) -> (Vec<Candidate>, Vec<NewEntry>) {
         let parents: BTreeSet<_> = self.records().map(|record| record.key().name.parent()).collect();
+        let names = self.records().map(|record| &record.key().name);
+        let domains: BTreeSet<_> =
+            self.records().filter_map(|record| record.zone.as_ref()).chain(names).collect();
+        let is_related = |name: &DomainName| {
+            parents.contains(&name.parent())
+                || parents.contains(&Some(name.clone()))
+                || with_parents(name).any(|domain| domains.contains(&domain))
+        };
         let is_only_account = self.has_all_records();
+
         let mut zones = self
             .records()
             .filter_map(|record| record.zone.clone())
@@ -159,14 +185,23 @@ impl AccountTrial<'_> {
         let (mut candidates, mut rest) = (Vec::new(), Vec::new());
         for entry in entries {
             // A resolver in the own network accepts every name, so it only gets names that are like its others.
-            let has_sibling = parents.contains(&entry.record.key().name.parent())
-                && (self.info.has_public_zones() || is_only_account);
-            if self.is_plausible(&entry, has_sibling) {
-                let zone = self.zone(&entry, &mut zones).await;
+            let has_related_name =
+                is_related(entry.name()) && (self.info.has_public_zones() || is_only_account);
+            if self.is_plausible(&entry, has_related_name) {
+                let mut zone = self.zone(&entry, &mut zones).await;
+
+                // Scripts also set up machines that are not connected yet.
+                let is_zone_assumed =
+                    zone.is_none() && !self.info.capabilities.zone_lookup && self.info.may_need_zone();
+                if is_zone_assumed {
+                    zone = Some(lookup::likely_domain(entry.name()));
+                    zones.extend(zone.clone());
+                }
                 candidates.push(Candidate {
                     types: entry.types.clone().unwrap_or_else(|| default_types.clone()),
                     entry,
                     zone,
+                    is_zone_assumed,
                 });
             } else {
                 rest.push(entry);
@@ -175,8 +210,8 @@ impl AccountTrial<'_> {
         (candidates, rest)
     }
 
-    fn is_plausible(&self, entry: &NewEntry, has_sibling: bool) -> bool {
-        if self.is_new {
+    fn is_plausible(&self, entry: &NewEntry, has_related_name: bool) -> bool {
+        if self.kind == TrialKind::New {
             return entry.provider.is_none_or(|provider| provider.id == self.info.id);
         }
         let is_source = entry.moved.first().is_some_and(|record| record.account == self.account);
@@ -186,6 +221,7 @@ impl AccountTrial<'_> {
 
         let (name, own_zones) = (&entry.record.key().name, self.info.own_zones());
         let is_chosen = entry.account.is_some()
+            || self.kind == TrialKind::Guessed
             || self.options.accepts_untested
             || entry.provider.is_some() && !self.info.has_public_zones();
         let belongs_to_other = entry.provider.is_none()
@@ -195,7 +231,7 @@ impl AccountTrial<'_> {
         can_be_asked
             || name.longest_zone(&own_zones).is_some()
             || is_chosen && own_zones.is_empty()
-            || has_sibling
+            || has_related_name
     }
 
     /// The zone, if the entry must contain it. It is added to the `known` ones.
@@ -207,9 +243,7 @@ impl AccountTrial<'_> {
 
         let name = &entry.record.key().name;
         if name.longest_zone(&*known).is_none() && self.info.may_need_zone() {
-            let public = lookup::public_zone(self.before, name).await.map(|(zone, _)| zone);
-            let ancestors = std::iter::successors(Some(name.clone()), DomainName::parent);
-            known.extend(public.or_else(|| ancestors.filter(|name| name.as_str().contains('.')).last()));
+            known.extend(lookup::public_zone(self.before, name).await.map(|(zone, _)| zone));
         }
         name.longest_zone(&*known).cloned()
     }
@@ -247,7 +281,7 @@ impl AccountTrial<'_> {
         // Only the configuration shows whether such an account can have a further name.
         if self.info.adapter == AdapterKind::Push {
             let mut draft = edit.draft.clone();
-            draft.file.add_record(&self.head(candidate, None));
+            draft.file.add_record(&self.head(candidate, None).to_string());
             return Ok(draft
                 .settings_for(|account| account == self.account)
                 .err()
@@ -266,21 +300,32 @@ impl AccountTrial<'_> {
             FaultClass::NoSuchZone => Ok(Some((EditError::Failed(error(fault).text(), Exit::Usage), true))),
             FaultClass::Denied => Ok(Some((error(fault), false))),
             _ if self.options.accepts_untested => Ok(None),
-            _ => Err(EditError::Failed(error(fault).text(), Exit::TemporaryFailure)),
+            _ => Err(error(fault)),
         }
     }
 
     /// The part before the options. A name is enough if it has all types and the provider finds its zone.
-    fn head(&self, Candidate { entry, zone, types }: &Candidate, found_zone: Option<&DomainName>) -> String {
-        let (Self { account, info, .. }, name) = (self, &entry.record.key().name);
+    fn head(
+        &self,
+        Candidate { entry, zone, types, .. }: &Candidate,
+        found_zone: Option<&DomainName>,
+    ) -> EntryHead {
+        let info = self.info;
         let is_zone_found = !info.may_need_zone() || info.capabilities.zone_lookup && zone.is_none();
         let has_all_types = !info.needs_account_per_record() && *types == self.all_types();
 
-        match (has_all_types && is_zone_found && entry.record.zone.is_none(), self.needs_prefix) {
-            (true, false) => name.to_string(),
-            (true, true) => format!("{account}:{name}"),
-            // The zone saves a request in each run.
-            (false, _) => complete_text(account, zone.as_ref().or(found_zone), types, name),
+        let account = self.account.to_owned();
+        let name = entry.name().clone();
+        if has_all_types && is_zone_found && entry.record.zone.is_none() {
+            return EntryHead::Name { account: self.needs_prefix.then_some(account), name };
+        }
+
+        // The zone saves a request in each run.
+        EntryHead::Complete {
+            account,
+            zone: zone.as_ref().or(found_zone).cloned(),
+            types: types.clone(),
+            name,
         }
     }
 
@@ -295,27 +340,44 @@ impl AccountTrial<'_> {
         let found = found.iter().flatten().flatten().collect_vec();
         let head = self.head(candidate, found.first().map(|found| &found.zone.name));
 
-        let mut keys = option_pairs(&entry.options).map(|(key, _)| key.to_owned()).collect_vec();
-        if let Some(moved) = entry.moved.first() {
-            keys.extend(moved.option_keys().map(str::to_owned));
-            edit.removed.extend(entry.moved.iter().map(RecordSettings::account_rrset_key));
-            moves.add(moved, &head, &entry.options);
-        } else {
-            let existing = found.iter().flat_map(|found| &found.records).collect_vec();
-            let ttl =
-                self.choose_ttl(entry, &existing, edit).filter(|_| !found.is_empty()).unwrap_or_default();
-            edit.apply(&FileEdit::AddRecord(with_options(&with_options(&head, &entry.options), &ttl)))?;
+        // Other providers have confirmed the zone by now.
+        if let Some(zone) = &candidate.zone
+            && candidate.is_zone_assumed
+            && found.is_empty()
+        {
+            edit.notes.push(format!(
+                "DNS does not show the zone of {}; if it is not {zone}, correct `{head}` in the file",
+                entry.name()
+            ));
         }
 
-        let named = NamedRecord { options: keys, keeps_values: false };
+        let mut named =
+            NamedRecord { is_account_guessed: self.kind == TrialKind::Guessed, ..NamedRecord::default() };
+        named.note_options(&entry.options);
+        if let Some(moved) = entry.moved.first() {
+            let was_proxied = edit.moved.get(entry.name()).into_iter().flatten().any(NameAnswer::is_proxied);
+            named.options.extend(moved.option_keys().map(str::to_owned));
+            edit.removed.extend(entry.moved.iter().map(RecordSettings::account_rrset_key));
+            moves.add(moved, &head, &entry.options, was_proxied);
+        } else {
+            let existing = found.iter().flat_map(|found| &found.records).collect_vec();
+            let mut options = entry.options.clone();
+            if !found.is_empty()
+                && let Some(ttl) = self.choose_ttl(entry, &existing, edit)
+            {
+                options.push("ttl", ttl);
+            }
+            edit.apply(&FileEdit::AddEntry(head, options))?;
+        }
+
         edit.named.extend(types.iter().map(|rtype| (self.key(entry, *rtype), named.clone())));
         Ok(())
     }
 
-    /// The option with the TTL of a new record. The TTL of an existing one only changes if the user agrees.
-    fn choose_ttl(&self, entry: &NewEntry, existing: &[&Record], edit: &mut PreparedEdit) -> Option<String> {
+    /// The TTL of a new record. The TTL of an existing one only changes if the user agrees.
+    fn choose_ttl(&self, entry: &NewEntry, existing: &[&Record], edit: &mut PreparedEdit) -> Option<u32> {
         let decides_ttl = |option| matches!(option, ("ttl", _) | ("proxied", "true"));
-        if !self.info.supports(AttributeKind::Ttl) || option_pairs(&entry.options).any(decides_ttl) {
+        if !self.info.supports(AttributeKind::Ttl) || entry.options.pairs().any(decides_ttl) {
             return None;
         }
 
@@ -323,20 +385,22 @@ impl AccountTrial<'_> {
         let direct = existing
             .iter()
             .filter(|record| record.attributes.proxied != Some(true) && record.key.rtype.family().is_some());
-        let seconds = |ttl| if ttl == AUTOMATIC_TTL { AUTOMATIC_SECONDS } else { ttl };
-        let longest = direct.filter_map(|record| record.attributes.ttl).map(seconds).max();
-        if let Some(current) = longest.filter(|longest| *longest > recommended) {
-            let account = if self.needs_prefix { format!("{}:", self.account) } else { String::new() };
-            edit.long_ttls.push(LongTtl {
-                selector: format!("{account}{}", entry.record.key().name),
-                current,
-                recommended,
-            });
+        let seconds = |ttl| match ttl {
+            AUTOMATIC_TTL => self.info.supports(AttributeKind::Proxied).then_some(AUTOMATIC_SECONDS),
+            ttl => Some(ttl),
+        };
+        let ttls = direct.filter_map(|record| record.attributes.ttl).map(seconds);
+        if let Some(current) = ttls.filter(|ttl| ttl.is_none_or(|ttl| ttl > recommended)).max() {
+            let selector = RecordSelector::for_addresses(
+                self.needs_prefix.then_some(self.account),
+                entry.name().as_str(),
+            );
+            edit.long_ttls.push(LongTtl { selector, current, recommended });
         }
 
         // If the minimum depends on the zone, the adapter chooses it.
         let is_shortest = recommended == NEW_RECORD_TTL || !self.info.has_variable_min_ttl();
         (existing.is_empty() && is_shortest && self.info.check_ttl(recommended).is_ok())
-            .then(|| format!("ttl={recommended}"))
+            .then_some(recommended)
     }
 }

@@ -2,7 +2,8 @@
 
 use super::ConfigDraft;
 use crate::edit::file_edit::is_reference;
-use crate::output_file::{self, FileToWrite, is_root, unused_name};
+use dynflare_command::output_file::{self, FileToWrite, unused_name};
+use dynflare_command::sandbox::is_root;
 use dynflare_config::{self as config, ConfigEditor, MANAGED_DIR};
 use dynflare_net::secret::Secret;
 use std::collections::BTreeSet;
@@ -17,7 +18,7 @@ pub(crate) enum BackupPolicy {
     Secrets,
     /// The configuration, too, because it loses a secret.
     SecretsAndConfig,
-    /// None, and none is restored after a failure: the password of the page may be replaced because it has leaked.
+    /// None: the password of the page may be replaced because it has leaked.
     Nothing,
 }
 

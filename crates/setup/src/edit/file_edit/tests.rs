@@ -2,6 +2,7 @@
 
 use super::*;
 use dynflare_config::{ConfigArguments, Environment};
+use dynflare_core::name::DomainName;
 use std::path::Path;
 
 fn draft(text: &str) -> ConfigDraft {
@@ -36,7 +37,7 @@ fn notification(kind: &str, table: &str) -> FileEdit {
 }
 
 fn options(entry: &str, options: &str) -> FileEdit {
-    FileEdit::SetOptions([(entry.to_owned(), options.to_owned())].into())
+    FileEdit::ChangeEntries([(entry.to_owned(), EntryEdit::of_options(EntryOptions::parse(options)))].into())
 }
 
 #[test]
@@ -100,13 +101,18 @@ fn the_name_of_an_account_cannot_choose_the_directory_of_its_secret() {
 
 #[test]
 fn the_browser_cannot_name_files_or_programs() {
-    let record = |text: &str| FileEdit::AddRecord(text.to_owned());
+    let name = DomainName::parse("a.org").expect("a name");
+    let head = |account: &str| EntryHead::Name { account: Some(account.to_owned()), name: name.clone() };
+    let record = |options: &str| FileEdit::AddEntry(head("cf"), EntryOptions::parse(options));
     let refused = [
-        record("a.org?source=command:id"),
-        record("a.org?source=file%3A/etc/shadow"),
-        record("a.org?sourc%65=command:id"),
+        record("source=command:id"),
+        record("source=file%3A/etc/shadow"),
+        record("sourc%65=command:id"),
         options("a.org", "ttl=60&source=url:http://example.org"),
-        FileEdit::SetHeads([("a.org".to_owned(), "a.org?source=command:id".to_owned())].into()),
+        FileEdit::ChangeEntries(
+            [("a.org".to_owned(), EntryEdit::of_head(head("a.org?source=command")))].into(),
+        ),
+        FileEdit::AddEntry(head("cf"), EntryOptions::one("ttl", "60&source=command:id")),
         FileEdit::NameAccount("a.org?source=command:id&comment=".to_owned()),
         account("a", "rfc2136", &[("server", " cmd:id")]),
         account("a", "externaldns", &[("ca_file", "/etc/shadow")]),
@@ -118,9 +124,17 @@ fn the_browser_cannot_name_files_or_programs() {
         assert!(edit.check_for_browser().is_err(), "{index}");
     }
     let accepted = [
-        record("a.org?proxied=true&source=interface:eth0"),
+        record("proxied=true&source=interface:eth0"),
         account("a", "cloudflare", &[("token", "abc")]),
         notification("ntfy", "topic = \"abc\""),
     ];
     assert!(accepted.iter().all(|edit| edit.check_for_browser().is_ok()));
+}
+
+#[test]
+fn an_account_for_wildcards_only_gets_a_token_of_the_same_server() {
+    let table = "[providers.desec-dyndns]\ntoken = \"file:token\"\n";
+    let edit = FileEdit::AddWildcardAccount { name: "desec".to_owned(), model: "desec-dyndns".to_owned() };
+    assert!(edited(table, &edit).ends_with("[providers.desec]\ntoken = \"file:token\"\ntype = \"desec\"\n"));
+    assert!(edit.apply(&mut draft(&format!("{table}base_url = \"https://dyn.example.org\"\n"))).is_err());
 }

@@ -3,25 +3,25 @@
 use super::TYPE;
 use crate::edit::EditError;
 use crate::edit::entries::parse_address_types;
+use crate::edit::entry_parts::EntryOptions;
 use dynflare_config::OPTIONS;
-use dynflare_config::record::{option_pairs, with_options};
 use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::split_options;
 use dynflare_net::encoding::from_form;
 use dynflare_net::suggest::{nearest, quoted_list};
 use itertools::Itertools as _;
 
-/// Joins words such as `ttl=60` as in a record.
-pub(crate) fn encode(words: &[String]) -> Result<String, EditError> {
+/// Reads words such as `ttl=60`, whose values are meant literally.
+pub(crate) fn encode(words: &[String]) -> Result<EntryOptions, EditError> {
     let encode = |word: &String| {
         let hint = Some("write it like `proxied=true`");
         let (key, value) = word
             .split_once('=')
             .ok_or_else(|| EditError::usage(&format!("cannot set `{word}`"), "it has no value", hint))?;
         check_key(key)?;
-        Ok(format!("{key}={}", value.replace('%', "%25").replace('&', "%26").replace('+', "%2B")))
+        Ok((key.to_owned(), value.replace('%', "%25").replace('&', "%26").replace('+', "%2B")))
     };
-    Ok(words.iter().map(encode).collect::<Result<Vec<_>, EditError>>()?.join("&"))
+    words.iter().map(encode).collect()
 }
 
 /// Fails unless the options behind a name are known, and have values.
@@ -44,8 +44,10 @@ fn check_key(key: &str) -> Result<(), EditError> {
 }
 
 /// Separates `type` from the other options of a record.
-pub(crate) fn take_types(record: &str) -> Result<(String, Option<Vec<RecordType>>), EditError> {
-    let types = option_pairs(split_options(record).1).filter(|(key, _)| *key == TYPE).last();
-    let types = types.map(|(_, value)| parse_address_types(&from_form(value))).transpose();
-    Ok((with_options(record, "type="), types.map_err(|reason| EditError::in_argument(TYPE, &reason))?))
+pub(crate) fn take_types(
+    options: &EntryOptions,
+) -> Result<(EntryOptions, Option<Vec<RecordType>>), EditError> {
+    let types = options.get(TYPE).map(|value| parse_address_types(&from_form(value))).transpose();
+    let types = types.map_err(|reason| EditError::in_argument(TYPE, &reason))?;
+    Ok((options.pairs().filter(|(key, _)| *key != TYPE).collect(), types))
 }

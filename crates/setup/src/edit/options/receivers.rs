@@ -4,27 +4,28 @@ use super::VALUE_OPTIONS;
 use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
 use crate::edit::entries::{ConfigEntry, list_names};
+use crate::edit::entry_parts::EntryOptions;
 use crate::edit::file_edit::provider_of;
-use dynflare_config::record::{option_pairs, removes_option};
+use dynflare_config::record::removes_option;
 use dynflare_config::supports_option;
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
 use dynflare_net::suggest::quoted_list;
 use itertools::Itertools as _;
 
-/// An entry with the keys and values of the options that it gets.
-pub(crate) type EntryChange<'c> = (ConfigEntry<'c>, Vec<(&'c str, &'c str)>);
+/// An entry with the options that it gets.
+pub(crate) type EntryChange<'c> = (ConfigEntry<'c>, EntryOptions);
 
 /// Gives each option to the entries that can have it. Entries that get none of them are left out.
 pub(super) fn distribute<'c>(
     draft: &ConfigDraft,
     entries: Vec<ConfigEntry<'c>>,
-    options: &'c str,
+    options: &EntryOptions,
 ) -> Result<Vec<EntryChange<'c>>, EditError> {
-    let mut own_options = vec![Vec::new(); entries.len()];
-    for option in option_pairs(options) {
-        for index in receivers(draft, &entries, option)? {
-            own_options[index].push(option);
+    let mut own_options = vec![EntryOptions::default(); entries.len()];
+    for (key, value) in options.pairs() {
+        for index in receivers(draft, &entries, (key, value))? {
+            own_options[index].push(key, value);
         }
     }
     Ok(entries

@@ -1,80 +1,70 @@
 //! Changes a name between A, AAAA and both.
 
-use super::TYPE;
 use super::receivers::require_one_account;
+use super::{OptionRequest, TYPE};
 use crate::edit::EditError;
 use crate::edit::entries::{ConfigEntries, ConfigEntry};
+use crate::edit::entry_parts::EntryEdit;
 use crate::edit::file_edit::{FileEdit, provider_of};
 use crate::edit::prepared::{NamedRecord, PreparedEdit};
 use crate::edit::removal::{self, RemovalKind};
-use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_config::SecretsToRead;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-use dynflare_core::record_notation::split_options;
 use dynflare_provider::registry::AdapterKind;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
-/// A request that selects the address records, whatever their types are now.
-pub(super) fn without_types(request: &str, has_new_types: bool) -> String {
-    let RecordSelector { account, name, .. } = RecordSelector::parse(request);
-    let account = account.map(|account| format!("{account}:")).unwrap_or_default();
-    if has_new_types {
-        format!("{account}{name}:A+AAAA?{}", split_options(request).1)
-    } else {
-        request.to_owned()
-    }
-}
-
 /// The address entries of a name in one account.
 fn address_entries<'s>(
     entries: &ConfigEntries<'s>,
-    request: &str,
+    request: &OptionRequest,
 ) -> Result<Vec<ConfigEntry<'s>>, EditError> {
-    let found = entries.find(&RecordSelector::parse(&without_types(request, true)));
+    let found = request.find(entries);
     require_one_account(&found.iter().collect_vec(), TYPE)?;
     if found.is_empty() {
-        let head = format!("cannot set `{TYPE}` for {}", split_options(request).0);
+        let head = format!("cannot set `{TYPE}` for {}", request.selector.label());
         return Err(EditError::usage(&head, "it has no A or AAAA record", Some("`dynflare add` adds one")));
     }
     Ok(found)
 }
 
-pub(super) fn add_types(
-    edit: &mut PreparedEdit,
-    requests: &[(&str, &[RecordType])],
-) -> Result<(), EditError> {
+pub(super) fn add_types(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> Result<(), EditError> {
     let settings = edit.draft.settings(SecretsToRead::None)?;
     let entries = ConfigEntries::new(&settings);
 
     let mut heads = BTreeMap::new();
-    for (request, types) in requests {
+    for request in requests {
+        let Some(types) = &request.types else { continue };
         let found = address_entries(&entries, request)?;
         let Some(rtype) = types.iter().find(|rtype| found.iter().all(|entry| !entry.types.contains(rtype)))
         else {
             continue;
         };
 
-        let (entry, record) = (&found[0], found[0].record);
+        let entry = &found[0];
         heads.extend(
-            entry.texts().map(|text| (text, entry.head_with_types(&[RecordType::A, RecordType::Aaaa]))),
+            entry.edits(EntryEdit::of_head(entry.head_with_types(&[RecordType::A, RecordType::Aaaa]))),
         );
+
+        let record = entry.record;
         let key = RrSetKey { name: record.key().name.clone(), rtype: *rtype };
-        let named = NamedRecord { options: vec![TYPE.to_owned()], keeps_values: false };
+        let named = NamedRecord { options: vec![TYPE.to_owned()], ..NamedRecord::default() };
         edit.named.insert(AccountRrSetKey { account: record.account.clone(), key }, named);
     }
-    if heads.is_empty() { Ok(()) } else { edit.apply(&FileEdit::SetHeads(heads)) }
+    if heads.is_empty() { Ok(()) } else { edit.apply(&FileEdit::ChangeEntries(heads)) }
 }
 
 pub(super) fn remove_types(
     edit: &mut PreparedEdit,
-    requests: &[(&str, &[RecordType])],
+    requests: &[OptionRequest],
     kind: RemovalKind,
 ) -> Result<(), EditError> {
     let settings = edit.draft.settings(SecretsToRead::None)?;
     let entries = ConfigEntries::new(&settings);
 
     let mut dropped = Vec::new();
-    for (request, types) in requests {
+    for request in requests {
+        let Some(types) = &request.types else { continue };
         for mut entry in address_entries(&entries, request)? {
             entry.selected.retain(|record| !types.contains(&record.key().rtype));
             dropped.extend((!entry.selected.is_empty()).then_some(entry));
@@ -87,5 +77,14 @@ pub(super) fn remove_types(
     };
     let kind = if dropped.iter().any(is_write_only) { RemovalKind::KeepRecords } else { kind };
     removal::remove_entries(edit, &dropped, kind)?;
+
+    if kind == RemovalKind::KeepRecords {
+        for entry in &dropped {
+            let provider =
+                provider_of(&edit.draft.file, &entry.record.account).map_or("the provider", |info| info.name);
+            let RrSetKey { name, rtype } = entry.selected[0].key();
+            edit.notes.push(format!("if {name} has an {rtype} record, delete it at {provider}; otherwise, some visitors get an old address"));
+        }
+    }
     removal::keep_shared_records(edit)
 }

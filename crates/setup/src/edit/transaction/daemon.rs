@@ -2,7 +2,7 @@
 
 use super::Transaction;
 use crate::edit::EditError;
-use crate::edit::draft::{BackupPolicy, ConfigDraft};
+use crate::edit::prepared::TaskKind;
 use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
 use dynflare_report::status::ConfigStatus;
 use std::path::Path;
@@ -47,7 +47,7 @@ impl Transaction<'_> {
     pub(super) async fn wait_for_daemon(&self) -> Result<Option<String>, EditError> {
         let config = reload_daemon(self.settings.state_dir.value.as_deref(), &self.edit.draft.path).await;
         self.check_overrides(&config)?;
-        confirm_change(&config, &self.edit.draft)
+        confirm_change(&config, self.edit.kind)
     }
 }
 
@@ -65,11 +65,8 @@ pub(crate) async fn reload_daemon(state_dir: Option<&Path>, path: &Path) -> Daem
     }
 }
 
-/// Fails unless the daemon has accepted the draft. Returns a note if the user must know more.
-pub(crate) fn confirm_change(
-    config: &DaemonConfig,
-    draft: &ConfigDraft,
-) -> Result<Option<String>, EditError> {
+/// Fails unless the daemon has accepted the change. Returns a note if the user must know more.
+pub(crate) fn confirm_change(config: &DaemonConfig, kind: TaskKind) -> Result<Option<String>, EditError> {
     let error =
         |cause: &str, hint| EditError::failed("the running daemon has not accepted the change", cause, hint);
     match config {
@@ -84,7 +81,7 @@ pub(crate) fn confirm_change(
         DaemonConfig::Outdated => {
             Err(error("it has not loaded the files in time", Some("restart the daemon, and try again")))
         }
-        DaemonConfig::Rejected { reason, .. } if draft.backups == BackupPolicy::Nothing => Ok(Some(format!(
+        DaemonConfig::Rejected { reason, .. } if kind == TaskKind::PagePassword => Ok(Some(format!(
             "the previous password no longer works, but the daemon rejects the rest of the configuration: {reason}"
         ))),
         DaemonConfig::Rejected { reason, hint } => Err(error(reason, hint.as_deref())),

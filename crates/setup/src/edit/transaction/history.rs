@@ -15,7 +15,7 @@ impl Transaction<'_> {
         let cleaner = Cleaner::new(self.settings.secrets());
         let mut events = self.evaluate_round(now, &cleaner);
 
-        let deleted = self.dns_changes.iter().filter(|change| edit.removed.contains(&change.place.key));
+        let deleted = self.dns_changes.iter().filter(|change| edit.gives_up(&change.place.key));
         events.extend(deleted.map(|change| {
             let from = Some(change.earlier.iter().map(|record| cleaner.clean(&record.content)).collect());
             HistoryEvent::new(

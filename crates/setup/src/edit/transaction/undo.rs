@@ -3,8 +3,11 @@
 use super::{SavingProgress, Transaction, until_signal};
 use crate::edit::EditError;
 use crate::edit::dns_change::{self, DnsChange};
-use crate::edit::draft::BackupPolicy;
-use crate::output_file::WrittenFiles;
+use crate::edit::prepared::TaskKind;
+use dynflare_command::output_file::WrittenFiles;
+use dynflare_config::RecordSettings;
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_engine::event::{ApplyProgress, RecordOutcome};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::words::{fault_cause, join_and};
 use itertools::Itertools as _;
@@ -15,7 +18,7 @@ impl Transaction<'_> {
     pub(super) async fn undo(mut self, error: EditError) -> EditError {
         if let Err(reason) = self.restore_files() {
             self.result.has_changed_config = true;
-            self.dns_changes.retain(|change| !self.edit.removed.contains(&change.place.key));
+            self.dns_changes.retain(|change| !self.edit.gives_up(&change.place.key));
             self.write_history();
             self.state.save_file();
             return EditError::Incomplete(format!(
@@ -39,16 +42,13 @@ impl Transaction<'_> {
         match self.progress {
             SavingProgress::NotSaved => Ok(()),
             SavingProgress::Saved
-                if self.edit.draft.backups == BackupPolicy::Nothing && self.files.is_committed() =>
+                if self.edit.kind == TaskKind::PagePassword && self.files.is_committed() =>
             {
                 Err("the previous password must not become valid again".to_owned())
             }
             // Otherwise, neither of two lost secrets could be replaced.
             SavingProgress::Saved
-                if self.was_rejected
-                    && self.edit.named.is_empty()
-                    && self.edit.new_credentials.is_some()
-                    && self.files.is_committed() =>
+                if self.was_rejected && self.edit.kind == TaskKind::Login && self.files.is_committed() =>
             {
                 Err("the daemon had already rejected the previous configuration".to_owned())
             }
@@ -91,23 +91,43 @@ impl Transaction<'_> {
         head.into_iter().chain(remains.into_iter().map(|(_, line)| line)).collect()
     }
 
-    /// Forgets what the task has noted, except for the values that DNS still has. `remove` can then delete them.
-    fn restore_state(&self, remaining: &[&DnsChange]) {
-        let staying =
-            self.dns_changes.iter().filter(|change| change.keeps_values).chain(remaining.iter().copied());
-        let staying: BTreeSet<_> = staying.map(|change| &change.place.key).collect();
+    /// Returns to the state from before the task, except for the values that DNS still has. Checks can then replace
+    /// them, and `remove` can delete them.
+    pub(super) fn restore_state(&self, remaining: &[&DnsChange]) {
+        let mut staying = self.written_with_new_credentials();
+        for change in
+            self.dns_changes.iter().filter(|change| change.keeps_values).chain(remaining.iter().copied())
+        {
+            staying.insert(change.place.key.clone());
+        }
 
         let mut state = self.state.lock();
-        for key in self.edit.named.keys() {
-            if staying.contains(key) {
-                state.details_mut(key).options =
-                    self.state_before.details(key).and_then(|details| details.options.clone());
-            } else {
-                state.reset_record(key, &self.state_before);
-            }
+        let noted = std::mem::replace(&mut *state, self.state_before.clone());
+        for key in &staying {
+            state.reset_record(key, &noted);
+            state.note_unmanaged(key, noted.unmanaged_values(key).to_vec());
+            state.details_mut(key).options =
+                self.state_before.details(key).and_then(|details| details.options.clone());
         }
+
         drop(state);
         self.state.save_file();
+    }
+
+    /// The other records of an account that the task may have brought up to date. That is not undone.
+    fn written_with_new_credentials(&self) -> BTreeSet<AccountRrSetKey> {
+        let mut keys: BTreeSet<_> =
+            self.settings.records.iter().map(RecordSettings::account_rrset_key).collect();
+        keys.retain(|key| self.edit.is_updated(key) && !self.edit.named.contains_key(key));
+
+        for event in &self.events {
+            if matches!(event.outcome, RecordOutcome::Failed(_, ApplyProgress::Nothing))
+                && !event.had_unclear_write
+            {
+                keys.remove(&event.account_rrset_key());
+            }
+        }
+        keys
     }
 }
 

@@ -1,7 +1,8 @@
 //! The last page of the setup in the browser: what will change, notifications, the password and the service.
 
 use crate::edit::EditError;
-use crate::edit::prepared::{DnsEffect, PreparedEdit};
+use crate::edit::plan::DnsEffect;
+use crate::edit::prepared::PreparedEdit;
 use crate::init::choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
 use crate::init::finish::{self, SetupResult};
 use crate::manage;
@@ -31,8 +32,8 @@ pub(crate) struct LastPage<'t> {
 
 impl LastPage<'_> {
     /// Asks the provider what would change.
-    pub(super) async fn prepare(&mut self, edit: PreparedEdit) {
-        let planned = self.terminal.plan(&edit).await;
+    pub(super) async fn prepare(&mut self, mut edit: PreparedEdit) {
+        let planned = self.terminal.plan(&mut edit).await;
         self.prepared = Some((edit, planned));
     }
 
@@ -42,12 +43,12 @@ impl LastPage<'_> {
         if !page.is_submitted {
             return (self.render(page, edit, planned, None), None);
         }
-        let result = match self.save(edit.clone(), page).await {
+        let mut result = match self.save(edit.clone(), page).await {
             Ok(result) => result,
             Err(error) => return (self.render(page, edit, planned, Some(&error.text())), None),
         };
         let install = |config| service::install_without_password(config, self.terminal.output);
-        let service = result.service.as_ref().map(install);
+        let service = result.service.take().map(install);
         let has_failed = matches!(service, Some(ServiceInstallation::Failed { .. }));
         (render_result(page, &result, service), Some(if has_failed { Exit::Failed } else { Exit::Success }))
     }
@@ -67,7 +68,7 @@ impl LastPage<'_> {
         let start =
             start.map_err(|reason| EditError::usage("cannot start Dynflare in this way", &reason, None))?;
         let choices = SetupChoices { edit, start, overwrites: self.overwrites };
-        finish::write(&choices, self.starts_daemon, self.terminal)
+        finish::write(&choices, self.starts_daemon, self.terminal).await
     }
 
     fn render(
@@ -83,7 +84,10 @@ impl LastPage<'_> {
         let fields = html! {
             h2 { "Changes to your records" }
             @match planned {
-                Ok(planned) => (layout::changes(&planned.lines, &edit.notes)),
+                Ok(planned) => {
+                    (layout::changes(&planned.lines, &edit.notes))
+                    @for concern in &planned.concerns { (layout::concern(concern)) }
+                },
                 Err(error) => (page.problem(&error.text())),
             }
             (ttl_choice(edit))

@@ -4,26 +4,31 @@
 //! instead if no new file can take its place: if it is mounted alone or has hard links, if its directory is read-only, or if
 //! this user cannot give a file the same owner.
 
-use super::{FileToWrite, WrittenFiles, metadata, paths_in, unused_name};
-use dynflare_command::file_mode::FileMode;
+use super::{FileMode, FileToWrite, WrittenFiles, metadata, paths_in, unused_name};
 use dynflare_net::atomic_file;
+use itertools::Itertools as _;
 use std::fs::{self, File, OpenOptions};
+use std::hash::{BuildHasher as _, RandomState};
 use std::io::{self, ErrorKind, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// The end of the names of temporary files.
 const SUFFIX: &str = ".dynflare-tmp";
 
 /// A file that cannot be written.
 #[derive(Debug)]
-pub(crate) struct FileError {
-    pub(crate) path: PathBuf,
-    pub(crate) error: io::Error,
+pub struct FileError {
+    /// The path as the caller has given it.
+    pub path: PathBuf,
+    /// The reason.
+    pub error: io::Error,
 }
 
 /// Files that are ready to be replaced. Dropping them deletes the temporary files.
-#[derive(Default)]
-pub(crate) struct StagedFiles(Vec<StagedFile>);
+#[derive(Default, derive_more::Debug)]
+#[debug("StagedFiles {{ .. }}")]
+pub struct StagedFiles(Vec<StagedFile>);
 
 struct StagedFile {
     file: FileToWrite,
@@ -37,6 +42,8 @@ struct StagedFile {
     original: Option<TemporaryFile>,
     /// Where the original is, once it has become the backup.
     backup: Option<PathBuf>,
+    /// The previous permissions, if the file becomes private.
+    public_permissions: Option<fs::Permissions>,
     is_committed: bool,
 }
 
@@ -45,10 +52,14 @@ struct TemporaryFile(PathBuf);
 
 impl StagedFiles {
     /// Prepares the files whose content changes.
-    pub(crate) fn prepare(files: &[FileToWrite]) -> Result<Self, FileError> {
-        let target =
-            |file: &FileToWrite| file.path.canonicalize().or_else(|_| std::path::absolute(&file.path));
-        for directory in files.iter().filter_map(|file| Some(target(file).ok()?.parent()?.to_owned())) {
+    pub fn prepare(files: &[FileToWrite]) -> Result<Self, FileError> {
+        let target = |file: &FileToWrite| match file.mode {
+            FileMode::Installed(_) => std::path::absolute(&file.path),
+            _ => file.path.canonicalize().or_else(|_| std::path::absolute(&file.path)),
+        };
+        for directory in
+            files.iter().filter_map(|file| Some(target(file).ok()?.parent()?.to_owned())).unique()
+        {
             remove_abandoned_files(&directory);
         }
 
@@ -60,23 +71,34 @@ impl StagedFiles {
     }
 
     /// Replaces the files in their order. After an error, the caller restores them.
-    pub(crate) fn commit(&mut self) -> Result<WrittenFiles, FileError> {
-        let mut written = WrittenFiles::default();
+    pub fn commit(&mut self) -> Result<(), FileError> {
         for staged in &mut self.0 {
             staged.commit().map_err(|error| FileError { path: staged.file.path.clone(), error })?;
-            written.new_files.extend(staged.previous.is_none().then(|| staged.file.path.clone()));
-            written.backups.extend(staged.backup.clone().map(|backup| (staged.file.path.clone(), backup)));
         }
-        Ok(written)
+        Ok(())
+    }
+
+    /// The new files and the backups that exist now.
+    pub fn written(&self) -> WrittenFiles {
+        let mut written = WrittenFiles::default();
+        for StagedFile { file, previous, backup, .. } in self.0.iter().filter(|staged| staged.is_committed) {
+            if previous.is_none() {
+                written.new_files.push(file.path.clone());
+            }
+            if let Some(backup) = backup {
+                written.backups.push((file.path.clone(), backup.clone()));
+            }
+        }
+        written
     }
 
     /// Whether all files have their new content.
-    pub(crate) fn is_committed(&self) -> bool {
+    pub fn is_committed(&self) -> bool {
         self.0.iter().all(|staged| staged.is_committed)
     }
 
     /// Undoes the replacements. Stops at the first file that cannot be restored, because it may refer to earlier ones.
-    pub(crate) fn restore(&mut self) -> Result<(), FileError> {
+    pub fn restore(&mut self) -> Result<(), FileError> {
         for staged in self.0.iter_mut().rev().filter(|staged| staged.is_committed) {
             staged.restore().map_err(|error| FileError { path: staged.file.path.clone(), error })?;
         }
@@ -88,7 +110,7 @@ impl StagedFile {
     /// `None` if the file already has its content.
     fn prepare(file: &FileToWrite, target: PathBuf) -> io::Result<Option<Self>> {
         let previous = match atomic_file::open_regular(&target).and_then(|_| fs::read(&target)) {
-            Ok(previous) if previous == file.content => return Ok(None),
+            Ok(previous) if previous == file.content && file.has_right_mode() => return Ok(None),
             Ok(previous) => Some(previous),
             Err(error) if error.kind() == ErrorKind::NotFound => None,
             Err(error) => return Err(error),
@@ -100,15 +122,35 @@ impl StagedFile {
             replacement: None,
             original: None,
             backup: None,
+            public_permissions: None,
             is_committed: false,
         };
 
-        if staged.previous.is_none() {
+        if file.mode == FileMode::Private && !file.has_right_mode() {
+            staged.public_permissions =
+                fs::metadata(&staged.target).ok().map(|metadata| metadata.permissions());
+        }
+
+        if let FileMode::Installed(mode) = file.mode {
+            staged.prepare_installation(mode)?;
+        } else if staged.previous.is_none() {
             staged.prepare_creation()?;
         } else if !staged.prepare_replacement()? {
             staged.prepare_overwriting()?;
         }
         Ok(Some(staged))
+    }
+
+    /// Such a file is never overwritten, because it may be a running program.
+    fn prepare_installation(&mut self, mode: u32) -> io::Result<()> {
+        let (temporary, new) = TemporaryFile::create(&self.target, "new", self.file.mode)?;
+        metadata::set_mode(&new, mode)?;
+        atomic_file::write_and_sync(new, &self.file.content)?;
+        self.replacement = Some(temporary);
+
+        let original = TemporaryFile::beside(&self.target, "old");
+        self.original = fs::hard_link(&self.target, &original.0).is_ok().then_some(original);
+        Ok(())
     }
 
     fn prepare_creation(&mut self) -> io::Result<()> {
@@ -145,6 +187,9 @@ impl StagedFile {
         if !metadata::copy(&existing, &new) {
             return Ok(false);
         }
+        if self.public_permissions.is_some() {
+            metadata::set_mode(&new, 0o600)?;
+        }
 
         atomic_file::write_and_sync(new, &self.file.content)?;
         self.replacement = Some(temporary);
@@ -171,6 +216,10 @@ impl StagedFile {
     }
 
     fn commit(&mut self) -> io::Result<()> {
+        if self.public_permissions.is_some() {
+            metadata::set_mode(&File::open(&self.target)?, 0o600)?;
+        }
+
         match &self.replacement {
             Some(replacement) => fs::rename(&replacement.0, &self.target)?,
             None => overwrite(&self.target, &self.file.content).inspect_err(|_| {
@@ -207,6 +256,9 @@ impl StagedFile {
                 self.backup.as_ref().map_or(Ok(()), fs::remove_file)?;
             }
         }
+        if let Some(permissions) = &self.public_permissions {
+            fs::set_permissions(&self.target, permissions.clone())?;
+        }
         self.is_committed = false;
         Ok(())
     }
@@ -235,15 +287,26 @@ fn overwrite(path: &Path, content: &[u8]) -> io::Result<()> {
 /// Deletes the temporary files of a killed process, which can contain secrets. If they belong to a running one after all, it
 /// fails without changing anything.
 fn remove_abandoned_files(directory: &Path) {
-    for path in paths_in(directory).filter(|path| path.to_string_lossy().ends_with(SUFFIX)) {
-        drop(TemporaryFile(path));
+    let own = own_suffix();
+    for path in paths_in(directory) {
+        let name = path.to_string_lossy();
+        if name.ends_with(SUFFIX) && !name.ends_with(own) {
+            drop(TemporaryFile(path));
+        }
     }
+}
+
+/// The end of the names of this process's temporary files. In a container, a killed process can have had the same ID.
+fn own_suffix() -> &'static str {
+    static OWN: LazyLock<String> =
+        LazyLock::new(|| format!(".{:x}{SUFFIX}", RandomState::new().hash_one(std::process::id())));
+    &OWN
 }
 
 impl TemporaryFile {
     fn beside(target: &Path, role: &str) -> Self {
         let name = target.file_name().unwrap_or_default().display();
-        Self(target.with_file_name(format!(".{name}.{}.{role}{SUFFIX}", std::process::id())))
+        Self(target.with_file_name(format!(".{name}.{role}{}", own_suffix())))
     }
 
     fn create(target: &Path, role: &str, mode: FileMode) -> io::Result<(Self, File)> {

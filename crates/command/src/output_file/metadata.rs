@@ -39,6 +39,15 @@ pub(super) fn share(file: &File, group: u32) -> std::io::Result<()> {
     Ok(())
 }
 
+/// Sets the permissions, whatever the umask is.
+#[cfg_attr(not(unix), expect(clippy::unnecessary_wraps, reason = "only Unix has such permissions"))]
+pub(super) fn set_mode(file: &File, mode: u32) -> std::io::Result<()> {
+    #[cfg(unix)]
+    file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(mode))?;
+    let _ = (file, mode);
+    Ok(())
+}
+
 /// Whether a file has further names, which would keep the old content if it was replaced.
 pub(super) fn has_hard_links(file: &File) -> bool {
     #[cfg(unix)]

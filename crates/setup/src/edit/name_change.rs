@@ -1,0 +1,157 @@
+//! Compares what visitors get for each name of a task before and afterwards.
+
+use super::EditError;
+use super::deletion::RecordDeletion;
+use super::dns_change::is_among;
+use super::lookup::{self, RecordPlace};
+use super::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer, values_of};
+use super::prepared::{PreparedEdit, TaskKind};
+use dynflare_config::SecretsToRead;
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::{PlanNote, RecordChange, Steps};
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
+
+/// One name in one account. An answer is `None` if neither the provider nor DNS can tell.
+pub(super) struct NameChange {
+    /// One of its record sets.
+    pub(super) place: RecordPlace,
+    pub(super) before: Option<NameAnswer>,
+    pub(super) after: Option<NameAnswer>,
+}
+
+impl NameChange {
+    pub(super) fn name(&self) -> &DomainName {
+        &self.place.key.key.name
+    }
+
+    /// Whether the proxy answers for the name now, and none of its own records has it afterwards.
+    pub(super) fn loses_proxy(&self) -> bool {
+        self.before.as_ref().is_some_and(NameAnswer::is_proxied)
+            && !self.after.as_ref().is_some_and(|after| after.is_proxied() && after.wildcard.is_none())
+    }
+
+    /// The line of the preview, if visitors get something else afterwards.
+    pub(super) fn line(&self) -> Option<String> {
+        let before = self.before.as_ref()?.to_string();
+        let after = self.after.as_ref()?.to_string();
+        (before != after)
+            .then(|| format!("visitors of {} now get {before}; afterwards, they get {after}", self.name()))
+    }
+}
+
+/// The names for which a task can change the answer. `events` and `deletions` are its planned steps.
+pub(super) async fn find(
+    edit: &PreparedEdit,
+    events: &[RecordEvent],
+    deletions: &[RecordDeletion],
+) -> Result<Vec<NameChange>, EditError> {
+    let settings = match &edit.deletion {
+        _ if edit.updates_records() => edit.round_settings()?,
+        Some(request) => request.settings.clone(),
+        None => edit.draft.settings(SecretsToRead::None)?,
+    };
+    let error = |fault| EditError::of_fault("cannot read what answers for the name", &fault, &settings);
+
+    let named = settings.all_records().filter(|record| can_change_answer(edit, &record.account_rrset_key()));
+    let mut places = lookup::places(named, &settings, &edit.draft.adapters);
+    let mut before = add_planned_reads(&mut places, events, deletions);
+    places.retain(|place| ANSWERING_TYPES.contains(&place.key.key.rtype));
+    let name_of = |place: &RecordPlace| (place.key.account.clone(), place.key.key.name.clone());
+    let places = places.into_iter().unique_by(name_of).collect_vec();
+
+    before.read_names(&places, &edit.draft, &settings).await.map_err(error)?;
+
+    let after = with_steps(before.clone(), events, deletions);
+    let is_empty =
+        |records: &KnownRecords, place| records.own_answer(place).is_some_and(|own| own.is_empty());
+    let uncovered =
+        places.iter().filter(|place| is_empty(&before, place) || is_empty(&after, place)).collect_vec();
+    before.read_wildcards(&uncovered, &edit.draft).await.map_err(error)?;
+
+    let after = with_steps(before.clone(), events, deletions);
+    let change = |place: RecordPlace| NameChange {
+        before: edit.moved.get(&place.key.key.name).cloned().unwrap_or_else(|| before.answer(&place)),
+        after: after.answer(&place),
+        place,
+    };
+    Ok(places.into_iter().map(change).collect())
+}
+
+fn can_change_answer(edit: &PreparedEdit, key: &AccountRrSetKey) -> bool {
+    let Some(named) = edit.named.get(key) else { return false };
+    edit.kind == TaskKind::Add
+        || !named.keeps_values
+        || named.options.iter().any(|option| option == "proxied")
+}
+
+/// Returns the records that planning has read. `places` gets their zones, and the deleted records.
+fn add_planned_reads(
+    places: &mut Vec<RecordPlace>,
+    events: &[RecordEvent],
+    deletions: &[RecordDeletion],
+) -> KnownRecords {
+    let mut known = KnownRecords::default();
+
+    let events: BTreeMap<_, _> = events.iter().map(|event| (event.account_rrset_key(), event)).collect();
+    for place in places.iter_mut().filter(|place| !place.is_write_only()) {
+        let Some(event) = events.get(&place.key) else { continue };
+        if let (Some(zone), Some(existing)) = (&event.zone, &event.existing) {
+            place.zone = Some(zone.clone());
+            known.0.insert(place.key.clone(), existing.clone());
+        }
+    }
+
+    for RecordDeletion { place, found, .. } in deletions {
+        places.push(RecordPlace { zone: Some(found.zone.name.clone()), ..place.clone() });
+        known.0.insert(place.key.clone(), values_of(&found.records));
+    }
+    known
+}
+
+/// The records after the task.
+fn with_steps(
+    mut records: KnownRecords,
+    events: &[RecordEvent],
+    deletions: &[RecordDeletion],
+) -> KnownRecords {
+    for event in events {
+        apply_event(&mut records, event);
+    }
+    for deletion in deletions {
+        records.0.insert(deletion.place.key.clone(), values_of(&deletion.kept));
+    }
+    records
+}
+
+fn apply_event(records: &mut KnownRecords, event: &RecordEvent) {
+    let RecordOutcome::Pending(steps, effect) = &event.outcome else { return };
+    let mut key = event.account_rrset_key();
+    let Some(set) = records.0.get_mut(&key) else { return };
+
+    if let Steps::Push(step) = steps {
+        set.values.clone_from(&step.values);
+    } else {
+        set.values.retain(|value| !is_among(event.key.rtype, value, &effect.removed));
+        set.values.extend(effect.added.iter().cloned());
+    }
+
+    for change in steps.changes() {
+        match change {
+            RecordChange::Create { attributes, .. } => set.is_proxied |= attributes.proxied == Some(true),
+            RecordChange::Update { attributes, .. } => {
+                set.is_proxied = attributes.proxied.unwrap_or(set.is_proxied)
+            }
+            RecordChange::Delete { .. } => {}
+        }
+    }
+
+    for note in &event.notes {
+        if let PlanNote::Replaces(family) = note {
+            key.key.rtype = (*family).into();
+            records.0.insert(key.clone(), values_of(&[]));
+        }
+    }
+}

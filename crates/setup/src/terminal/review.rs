@@ -1,0 +1,165 @@
+//! Shows what a change does to DNS, and asks for the user's consent.
+
+use super::TerminalSession;
+use crate::edit::EditError;
+use crate::edit::concerns::{ConcernKind, NameConcern};
+use crate::edit::plan::DnsEffect;
+use crate::edit::prepared::{LongTtl, PreparedEdit};
+use crate::findings::record::describe_long_ttl;
+use crate::prompt;
+use dynflare_command::options::StepMode;
+use dynflare_daemon::page::capitalize;
+
+impl TerminalSession<'_> {
+    /// Asks the providers what the change would do.
+    pub(crate) async fn plan(&self, edit: &mut PreparedEdit) -> Result<DnsEffect, EditError> {
+        self.wait("detecting the address and reading the records", edit.plan()).await
+    }
+
+    /// Tests a change, and asks about its effects unless it `is_confirmed`.
+    pub(crate) async fn review(
+        &self,
+        edit: &mut PreparedEdit,
+        is_confirmed: bool,
+    ) -> Result<DnsEffect, EditError> {
+        let planned = self.plan(edit).await?;
+        let may_ask = self.may_ask(is_confirmed);
+
+        if may_ask && (planned.is_destructive() || self.is_interactive && !planned.concerns.is_empty()) {
+            self.say(&planned.lines.join("\n"));
+        }
+        self.warn(&planned.concerns);
+        if may_ask {
+            self.ask_for_consent(edit, &planned).await?;
+        }
+
+        if !may_ask || !self.is_interactive {
+            note_long_ttls(edit);
+            return Ok(planned);
+        }
+        let deletes_more = offer_deletions(edit, &planned.concerns).await?;
+        let shortens_ttls = self.offer_shorter_ttls(edit).await?;
+        if deletes_more || shortens_ttls { self.plan(edit).await } else { Ok(planned) }
+    }
+
+    /// Reviews a change that a daemon applies later. Scripts are not asked, and the user may ignore errors.
+    pub(crate) async fn review_before_start(
+        &self,
+        edit: &mut PreparedEdit,
+        is_confirmed: bool,
+    ) -> Result<(), EditError> {
+        let planned = match self.plan(edit).await {
+            Ok(planned) => planned,
+            Err(_) if !self.is_interactive => DnsEffect::default(),
+            Err(error) => {
+                self.say(&error.text());
+                return require_yes("The names cannot be updated now. Continue anyway?").await;
+            }
+        };
+
+        if self.is_interactive {
+            self.say(&planned.lines.join("\n"));
+        }
+        self.warn(&planned.concerns);
+
+        if self.is_interactive && self.may_ask(is_confirmed) {
+            self.ask_for_consent(edit, &planned).await?;
+            self.offer_shorter_ttls(edit).await?;
+        } else {
+            note_long_ttls(edit);
+        }
+        Ok(())
+    }
+
+    fn may_ask(&self, is_confirmed: bool) -> bool {
+        !is_confirmed && self.invocation.steps == StepMode::Apply
+    }
+
+    /// This comes before the change, so that a command that is killed has warned, too.
+    pub(crate) fn warn(&self, concerns: &[NameConcern]) {
+        for NameConcern { message, hint, .. } in concerns {
+            let hint = hint.as_ref().map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
+            self.say(&format!("warning: {message}{hint}"));
+        }
+    }
+
+    /// Fails unless the user agrees. For a script, the warnings about the whole name are enough.
+    async fn ask_for_consent(&self, edit: &PreparedEdit, planned: &DnsEffect) -> Result<(), EditError> {
+        for consequence in &edit.consequences {
+            self.confirm(consequence, &format!("{}. Continue?", capitalize(consequence))).await?;
+        }
+
+        let mut kinds = planned.concerns.iter().map(|concern| &concern.kind);
+        if planned.replaces_address {
+            let question = "This replaces the address of an existing record. Continue?";
+            self.confirm("an existing record would get another address", question).await?;
+        } else if planned.deletes_records {
+            self.confirm("a DNS record would be deleted", "This deletes a DNS record. Continue?").await?;
+        } else if self.is_interactive && kinds.clone().any(|kind| matches!(kind, ConcernKind::Redirects)) {
+            require_yes("This replaces the address that visitors get now. Continue?").await?;
+        }
+
+        if self.is_interactive && kinds.any(|kind| matches!(kind, ConcernKind::RevealsAddress)) {
+            require_yes("This makes a hidden address public. Continue?").await?;
+        }
+        Ok(())
+    }
+
+    async fn confirm(&self, consequence: &str, question: &str) -> Result<(), EditError> {
+        if !self.is_interactive {
+            return Err(EditError::usage("cannot continue", consequence, Some("add `--yes` to allow it")));
+        }
+        require_yes(question).await
+    }
+
+    /// Returns whether the user has accepted the offer.
+    async fn offer_shorter_ttls(&self, edit: &mut PreparedEdit) -> Result<bool, EditError> {
+        let Some(ttl) = edit.long_ttls.first().map(|long| long.recommended) else { return Ok(false) };
+        self.say(&describe_long_ttls(edit).join("\n"));
+
+        let is_accepted = prompt::confirm(&format!("Shorten this to {ttl} s (ttl={ttl})?")).await?;
+        if is_accepted {
+            edit.shorten_ttls()?;
+        }
+        Ok(is_accepted)
+    }
+}
+
+async fn require_yes(question: &str) -> Result<(), EditError> {
+    if prompt::confirm(question).await? { Ok(()) } else { Err(EditError::Cancelled) }
+}
+
+/// Offers to delete each record of the other family. Returns whether the user has chosen one.
+async fn offer_deletions(edit: &mut PreparedEdit, concerns: &[NameConcern]) -> Result<bool, EditError> {
+    let mut has_chosen = false;
+    for concern in concerns {
+        if let Some(offer) = concern.deletion_offer()
+            && prompt::confirm(&format!("{offer}?")).await?
+        {
+            edit.delete_other_family(concern)?;
+            has_chosen = true;
+        }
+    }
+    Ok(has_chosen)
+}
+
+/// Tells a user who is not asked how to shorten long TTLs.
+fn note_long_ttls(edit: &mut PreparedEdit) {
+    for (sentence, LongTtl { selector, recommended, .. }) in
+        describe_long_ttls(edit).into_iter().zip(&edit.long_ttls)
+    {
+        let name = selector.label();
+        edit.notes.push(format!("{sentence}; to shorten this, run `dynflare set {name} ttl={recommended}`"));
+    }
+}
+
+/// What a long TTL means, for each name that has one.
+pub(crate) fn describe_long_ttls(edit: &PreparedEdit) -> Vec<String> {
+    let describe = |LongTtl { selector, current, .. }: &LongTtl| match current {
+        Some(ttl) => describe_long_ttl(&selector.label(), *ttl),
+        None => {
+            format!("visitors of {} keep an old address for the default TTL of its zone", selector.label())
+        }
+    };
+    edit.long_ttls.iter().map(describe).collect()
+}
