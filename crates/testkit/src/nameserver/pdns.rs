@@ -6,7 +6,7 @@
 use super::zone::write_zones;
 use super::{HOME_ONLY, KEYS, Launch, NameServerKind, SUBZONE, TestNameServer, ZONE, client, command, run};
 use crate::port;
-use crate::requirements::installed;
+use crate::requirements::{installed, ipv6_loopback};
 use std::io::Write as _;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -66,7 +66,7 @@ impl TestNameServer {
     ///
     /// Returns `None` if it is not installed, which is an error in CI.
     pub fn start_with_api() -> Option<(Self, PdnsHttpApi)> {
-        if !client::installed() || !installed(PROGRAMS) {
+        if !ipv6_loopback() || !client::installed() || !installed(PROGRAMS) {
             return None;
         }
         let mut last = String::new();
