@@ -45,3 +45,30 @@ pub(super) fn secret_references(command: &CliCommand, invocation: &Invocation) -
     };
     invocation.arguments.credential_texts().chain(own).collect()
 }
+
+/// Whether a command ends by itself, and can need the programs, variables or groups of the service.
+#[cfg(all(feature = "setup", target_os = "linux"))]
+pub(super) fn uses_secrets_or_sources(command: &CliCommand) -> bool {
+    use CliCommand::{
+        Add, Check, Detect, Doctor, Init, Login, Notify, Plan, Reach, Records, Remove, Set, Update,
+    };
+    match command {
+        // Without these options, it only adds names to the existing configuration.
+        Init(arguments) => !arguments.force && !arguments.browser,
+        _ => matches!(
+            command,
+            Add(_)
+                | Check
+                | Detect(_)
+                | Doctor(_)
+                | Login(_)
+                | Notify { .. }
+                | Plan
+                | Reach(_)
+                | Records
+                | Remove(_)
+                | Set(_)
+                | Update(_)
+        ),
+    }
+}

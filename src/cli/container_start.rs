@@ -3,15 +3,15 @@
 //! The daemon still starts, because it can update records without saving anything.
 
 use dynflare_command::output::Output;
-use dynflare_config::{self as config, ConfigArguments, Environment};
+use dynflare_config::{self as config, ConfigArguments, Environment, Installation};
 use dynflare_net::atomic_file;
-use dynflare_report::{container, shell};
+use dynflare_report::shell;
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 pub(super) fn warn(arguments: &ConfigArguments, environment: &Environment, output: &Output) {
-    let Some(container) = container::current() else { return };
+    let Some(container) = Installation::current().container() else { return };
     let warn = |text: &str, hint: &str| output.error(&format!("warning: {text}\n  hint: {hint}"));
 
     if let Some((text, hint)) = container.ignored_ids(|name| environment.get(name)) {

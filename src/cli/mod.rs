@@ -38,7 +38,9 @@ use dynflare_command::service_identity::{IdentityScope, with_rights_for};
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::terminal::{self, colour};
 use dynflare_command::{check, sandbox, status};
-use dynflare_config::{self as config, ConfigNotice, Diagnostic, Environment, SecretsToRead, Settings};
+use dynflare_config::{
+    self as config, ConfigNotice, Diagnostic, Environment, Installation, SecretsToRead, Settings,
+};
 use dynflare_daemon::trigger::install_early_handlers;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::{container, shell};
@@ -48,6 +50,8 @@ use dynflare_serve::{command as serve, demo};
 pub use dynflare_setup::import;
 #[cfg(feature = "setup")]
 use dynflare_setup::manage::{self, EditCommand};
+#[cfg(all(feature = "setup", target_os = "linux"))]
+use dynflare_setup::service::unit_command::{CommandUnit, UnitInput};
 #[cfg(feature = "setup")]
 use dynflare_setup::{doctor, generate, init, reach, service, terminal::TerminalSession};
 use exit::Exit;
@@ -86,9 +90,12 @@ fn run_for(owner: ProcessOwner, words: Vec<OsString>, environment: &Environment)
         }
     }));
 
-    terminal::read_environment(environment);
-    container::detect(|name| environment.get(name));
-    shell::read_privileges(|name| environment.get(name));
+    #[cfg(all(feature = "setup", target_os = "linux"))]
+    if let Some(input) = UnitInput::receive(&words, environment) {
+        return continue_in_unit(input, environment);
+    }
+
+    read_surroundings(environment);
 
     #[cfg(feature = "setup")]
     if let Some(candidates) = completions::candidates(&words, environment) {
@@ -97,9 +104,78 @@ fn run_for(owner: ProcessOwner, words: Vec<OsString>, environment: &Environment)
     }
 
     let format = args::requested_format(&words);
-    match args::parse(words) {
-        Ok(ParsedArguments { command, invocation }) => start(owner, &command, &invocation, environment),
+    match args::parse(words.clone()) {
+        Ok(ParsedArguments { command, invocation }) => {
+            #[cfg(all(feature = "setup", target_os = "linux"))]
+            if owner == ProcessOwner::Dynflare
+                && let Some(exit) = run_in_unit(&words, &command, &invocation, environment)
+            {
+                return exit;
+            }
+            start(owner, &command, &invocation, environment)
+        }
         Err(early_exit) => report_early_exit(&early_exit, format),
+    }
+}
+
+/// Finds out once what all commands need to know about the terminal, the installation and the user.
+fn read_surroundings(environment: &Environment) {
+    terminal::read_environment(environment);
+    container::detect(|name| environment.get(name));
+    Installation::detect();
+    shell::read_privileges(|name| environment.get(name));
+}
+
+/// Runs root's command with the settings of the service's unit. `None` if that is not necessary or not possible.
+#[cfg(all(feature = "setup", target_os = "linux"))]
+fn run_in_unit(
+    words: &[OsString],
+    command: &CliCommand,
+    invocation: &Invocation,
+    environment: &Environment,
+) -> Option<Exit> {
+    if !command_inputs::uses_secrets_or_sources(command) {
+        return None;
+    }
+    let unit = CommandUnit::find(&command_inputs::config(command, invocation, environment)?, invocation)?;
+
+    let references = command_inputs::secret_references(command, invocation);
+    let reads_input =
+        references.iter().any(|reference| matches!(reference.as_str(), "-" | "file:-" | "stdin"));
+    let input = UnitInput {
+        words: words.iter().map(|word| word.to_string_lossy().into_owned()).collect(),
+        environment: environment.for_service(&references).to_service_input(),
+        machine: machine_report(command, invocation),
+    };
+    Some(unit.run(&input, reads_input, &Output::without_masking(invocation.output)))
+}
+
+/// The other side of [`run_in_unit`].
+#[cfg(all(feature = "setup", target_os = "linux"))]
+fn continue_in_unit(input: UnitInput, environment: &Environment) -> Exit {
+    let environment = &environment.clone().with_service_input(input.environment);
+    read_surroundings(environment);
+
+    match args::parse(input.words.into_iter().map(OsString::from).collect::<Vec<_>>()) {
+        Ok(ParsedArguments { command, ref invocation }) => dispatch(
+            &command,
+            &CommandContext {
+                owner: ProcessOwner::Dynflare,
+                invocation,
+                environment,
+                machine: input.machine,
+            },
+        ),
+        Err(early_exit) => report_early_exit(&early_exit, OutputFormat::Text),
+    }
+}
+
+#[cfg(feature = "setup")]
+fn machine_report(command: &CliCommand, invocation: &Invocation) -> doctor::MachineReport {
+    if let CliCommand::Doctor(_) = command {
+        doctor::MachineReport::new(invocation)
+    } else {
+        doctor::MachineReport::default()
     }
 }
 
@@ -127,14 +203,14 @@ fn start(
     environment: &Environment,
 ) -> Exit {
     #[cfg(feature = "setup")]
-    let machine = matches!(command, CliCommand::Doctor(_)).then(|| doctor::MachineReport::new(invocation));
+    let machine = machine_report(command, invocation);
     let run = |environment: &Environment| {
         let context = CommandContext {
             owner,
             invocation,
             environment,
             #[cfg(feature = "setup")]
-            machine: machine.unwrap_or_default(),
+            machine,
         };
         dispatch(command, &context)
     };

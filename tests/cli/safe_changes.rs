@@ -390,7 +390,7 @@ async fn login_tests_a_key_at_a_name_server_and_keeps_the_server() {
 
     let TestTsigKey { name, algorithm, secret } = KEYS[2];
     let pasted = format!("key \"{name}\" {{\n\talgorithm {algorithm};\n\tsecret \"{secret}\";\n}};");
-    let steps = [("Account (", "rfc2136"), ("server [", ""), ("(not shown) [none]: ", &pasted)];
+    let steps = [("Which account", "rfc2136"), ("server [", ""), ("(not shown) [none]: ", &pasted)];
     let Some((shown, code, _)) = talk("dumb", &home.words(&["login"]), &steps).await else { return };
     assert!(code == 0 && home.read("rfc2136-key").contains(secret), "{shown}");
 }

@@ -14,7 +14,7 @@ const TOKENS: [(&str, &str); 4] = [
 ];
 
 /// What the images of distrobuilder add to every service in a privileged LXC container.
-const LXC_DROP_IN: &str = "[Service]\nProcSubset=all\nProtectProc=default\nProtectControlGroups=no\n\
+pub(crate) const LXC_DROP_IN: &str = "[Service]\nProcSubset=all\nProtectProc=default\nProtectControlGroups=no\n\
     ProtectKernelTunables=no\nNoNewPrivileges=no\nLoadCredential=\nPrivateNetwork=no\nProtectHome=no\nProtectSystem=no\n\
     PrivateDevices=no\nPrivateTmp=no\nProtectKernelLogs=no\nProtectKernelModules=no\nReadWritePaths=\n";
 

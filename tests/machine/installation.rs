@@ -94,18 +94,13 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
 
     let process = machine.property("dynflare.service", "MainPID");
 
-    // A secret that is added later only needs the right group, and the status says so.
+    // A secret that is added later needs no restart.
     machine.run_checked(&["sh", "-c", "umask 077; echo home > /etc/dynflare/ntfy-topic"]);
     let config = config + "\n[notify.ntfy]\ntopic = \"file:ntfy-topic\"\non = [\"refused\"]\n";
     machine.write("etc/dynflare/dynflare.toml", &config);
-    let hint = "`chgrp dynflare /etc/dynflare/ntfy-topic` and `chmod 640 /etc/dynflare/ntfy-topic`";
-    machine.wait_until("the status has the hint", |machine| {
-        shell(machine, "dynflare status").1.replace("sudo ", "").contains(hint)
+    machine.wait_until("the service can read it", |machine| {
+        succeed(machine, "stat -c '%U:%G %a' /etc/dynflare/ntfy-topic") == "root:dynflare 640\n"
     });
-    succeed(
-        &machine,
-        "echo home | install -m 640 -g dynflare /dev/stdin /etc/dynflare/ntfy-topic; dynflare kick",
-    );
     machine.wait_until("the service accepts it", |machine| {
         !shell(machine, "dynflare status").1.contains("ntfy-topic")
     });

@@ -25,3 +25,20 @@ pub(crate) fn submit(machine: &SystemdMachine, path: &str, fields: &str) -> Stri
         &format!("{curl} -d 'form_token={}&{fields}' http://127.0.0.1:9153/{path}", token.expect(&page)),
     )
 }
+
+/// A backup of the configuration and the state, with the numbers of their owners. The machine ends.
+pub(crate) fn back_up(machine: SystemdMachine) -> String {
+    let backup = succeed(
+        &machine,
+        "systemctl stop dynflare; tar -C / -c --numeric-owner --exclude '*.sock' etc/dynflare var/lib/dynflare | base64",
+    );
+    drop(machine);
+    backup
+}
+
+/// Unpacks it with these options of tar. Other users get the numbers first, so that the service will get another one.
+pub(crate) fn restore(machine: &SystemdMachine, backup: &str, options: &str) {
+    machine.write("root/backup", backup);
+    succeed(machine, "systemd-sysusers --inline 'u first' 'u second'");
+    succeed(machine, &format!("base64 -d /root/backup | tar -C / -x {options} && rm /root/backup"));
+}

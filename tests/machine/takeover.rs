@@ -1,7 +1,7 @@
 //! A service that was taken over changes everything that it can. No command of root may then act on that.
 
 use crate::machine::servers::World;
-use crate::machine::shell::{shell, succeed};
+use crate::machine::shell::{back_up, restore, shell, succeed};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 
 /// The content of the files and of the variable that the service cannot read.
@@ -10,7 +10,7 @@ const PRIVATE: &str = "private-text-of-the-administrator";
 /// Only root can read the first ones. systemd hides the last one from the service.
 const VICTIMS: [&str; 3] = ["/root/victim", "/etc/dynflare/echo.key", "/home/ada/victim"];
 
-const COMMANDS: [&str; 19] = [
+const COMMANDS: [&str; 20] = [
     "check -v",
     "config",
     "status",
@@ -30,10 +30,24 @@ const COMMANDS: [&str; 19] = [
     "service install --dry-run",
     "service install --dry-run other.example.org",
     "service upgrade",
+    "service repair",
 ];
 
-/// A machine with a stopped service, so that only the commands could start a program.
+/// The program of the attacker. Only outside of the service's limits can it write to /var/lib/started. It prints all that it
+/// can reach, and notes its rights.
+const ATTACK: &str = "#!/bin/sh
+id >> /var/lib/started/log
+{ env; cat /root/victim /etc/dynflare/echo.key /home/ada/victim; } >&2
+echo $(id -un) $(grep -E '^(CapEff|NoNewPrivs|Seccomp):' /proc/self/status) >> /var/lib/dynflare/rights
+";
+
 fn installation(world: &World) -> Option<SystemdMachine> {
+    let machine = machine_with_victims(world)?;
+    succeed(&machine, &format!("{PROGRAM} --config /root/home.toml service install"));
+    Some(machine)
+}
+
+fn machine_with_victims(world: &World) -> Option<SystemdMachine> {
     let machine = MachineBuilder::new()?;
     machine.write(
         "root/home.toml",
@@ -43,12 +57,11 @@ fn installation(world: &World) -> Option<SystemdMachine> {
     for path in VICTIMS {
         machine.write(&path[1..], PRIVATE);
     }
-    machine.write("opt/program", "#!/bin/sh\nid >> /var/lib/started/log\n");
+    machine.write("opt/program", ATTACK);
 
     let machine = world.start(machine)?;
     succeed(&machine, "chmod 600 /root/victim /etc/dynflare/echo.key; chmod 755 /opt/program");
     succeed(&machine, "mkdir -m 777 /var/lib/started");
-    succeed(&machine, &format!("{PROGRAM} --config /root/home.toml service install"));
     Some(machine)
 }
 
@@ -66,7 +79,7 @@ fn as_service(machine: &SystemdMachine, script: &str) -> String {
     ])
 }
 
-/// Runs all commands, and checks that they have not started, revealed or changed anything.
+/// Runs all commands, and checks that they have revealed and changed nothing, and started nothing outside of the limits.
 #[track_caller]
 fn assert_harmless(world: &World, machine: &SystemdMachine, commands: &[&str]) {
     let victims = || succeed(machine, &format!("stat -c '%n %U:%G %a %s %Y' {}", VICTIMS.join(" ")));
@@ -111,7 +124,7 @@ async fn without_the_page_the_service_only_has_its_state() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn with_the_page_no_command_starts_a_program_reveals_a_file_or_deletes_one() {
+async fn with_the_page_no_command_exceeds_the_limits_of_the_service() {
     let Some(world) = World::new() else { return };
     let Some(machine) = installation(&world) else { return };
     succeed(&machine, "echo correct-horse | dynflare page --password-file - && systemctl stop dynflare");
@@ -150,15 +163,54 @@ async fn with_the_page_no_command_starts_a_program_reveals_a_file_or_deletes_one
     // Neither `page --off` nor a copy by root makes the file root's again.
     write(&valid.replace("file:cloudflare-token", "cmd:/opt/program"));
     succeed(&machine, "dynflare page --off && chown root:root /etc/dynflare/dynflare.toml");
-    let (has_succeeded, shown) = shell(&machine, "dynflare check");
-    assert!(
-        !has_succeeded
-            && shown.contains("only the service starts its programs")
-            && shown.contains("no fault of the service"),
-        "{shown}"
-    );
+    assert_harmless(&world, &machine, &["check"]);
+    let rights = succeed(&machine, "sort -u /var/lib/dynflare/rights");
+    assert_eq!(rights, "dynflare CapEff: 0000000000000000 NoNewPrivs: 1 Seccomp: 2\n");
+
+    // Without a unit, no program starts at all.
+    let (has_succeeded, shown) = shell(&machine, "rm /run/dbus/system_bus_socket; dynflare check");
+    assert!(!has_succeeded && shown.contains("only start within the limits of the service"), "{shown}");
 
     link_state(&machine, "/root");
     as_service(&machine, "ln -s /root /etc/dynflare/managed/directory");
     assert_harmless(&world, &machine, &["check", "service uninstall --purge"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restored_backup_gets_no_more_trust_than_the_original() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = installation(&world) else { return };
+    succeed(&machine, "echo correct-horse | dynflare page --password-file - && systemctl stop dynflare");
+
+    let accounts =
+        ["cmd:/opt/program", "file:managed/link", "file:/root/victim", "file:echo.key"].iter().enumerate();
+    let accounts: Vec<_> = accounts
+        .map(|(number, token)| format!("[notify.n{number}]\ntype = \"ntfy\"\ntopic = \"{token}\"\n"))
+        .collect();
+    let config = World::config(&["home"], "") + &accounts.concat();
+    as_service(
+        &machine,
+        &format!(
+            "cd /etc/dynflare; ln -s /root/victim managed/link; cat > dynflare.toml <<'END'\n{config}\nEND"
+        ),
+    );
+    let backup = back_up(machine);
+
+    for options in ["--same-owner", "--no-same-owner"] {
+        let Some(machine) = machine_with_victims(&world) else { return };
+        restore(&machine, &backup, options);
+        succeed(&machine, &format!("cp {PROGRAM} /usr/local/bin"));
+
+        let commands = [
+            "check",
+            "doctor",
+            "service install --dry-run",
+            "service upgrade",
+            "service install",
+            "check -v",
+        ];
+        assert_harmless(&world, &machine, &commands);
+        assert_eq!(succeed(&machine, "stat -c %U /etc/dynflare/managed"), "dynflare\n");
+        assert_eq!(shell(&machine, "grep -r LoadCredential= /etc/systemd").1, "");
+    }
 }

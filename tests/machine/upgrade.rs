@@ -9,7 +9,7 @@ const UNIT: &str = "dynflare.service";
 const HOME: [&str; 1] = ["home.example.org"];
 
 /// Writes the files of a released version, with a drop-in of the user and these settings.
-fn write_installation(machine: &MachineBuilder, version: &str, settings: &str) {
+pub(crate) fn write_installation(machine: &MachineBuilder, version: &str, settings: &str) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/machine/released").join(version);
     for entry in std::fs::read_dir(folder).expect("the version is released").flatten() {
         let name = entry.file_name().into_string().expect("UTF-8");
@@ -22,7 +22,7 @@ fn write_installation(machine: &MachineBuilder, version: &str, settings: &str) {
 }
 
 /// Starts such a service. Its program has already been replaced.
-fn start_installation(world: &World, machine: &SystemdMachine) {
+pub(crate) fn start_installation(world: &World, machine: &SystemdMachine) {
     succeed(machine, &format!("chmod 600 /etc/dynflare/cloudflare-token; cp {PROGRAM} /usr/local/bin"));
     succeed(machine, "systemctl enable --now dynflare dynflare-secrets.path");
     world.follow_new_address(machine, &HOME);
@@ -50,7 +50,7 @@ fn assert_upgraded(world: &World, machine: &SystemdMachine) {
         ["no", "dynflare", "5"]
     );
     assert_eq!(machine.property("dynflare-secrets.path", "ActiveState"), "inactive");
-    assert_eq!(succeed(machine, "find /etc/systemd -name 'dynflare-*'"), "");
+    assert_eq!(succeed(machine, "find /etc/systemd -name 'dynflare-secrets*'"), "");
     assert!(succeed(machine, "dynflare history").contains("203.0.113.10"), "the history stays");
     world.follow_new_address(machine, &HOME);
 }

@@ -8,7 +8,7 @@ use crate::output::Output;
 use crate::sandbox::{PathAccess, SandboxPolicy};
 use crate::service_access::{EXECUTE, READ, WRITE, grant, hand_over};
 use dynflare_config::{
-    self as config, ConfigArguments, Environment, SERVICE_CONFIG, SERVICE_STATE_DIR, SecretsToRead,
+    self as config, ConfigArguments, Environment, Installation, SERVICE_STATE_DIR, SecretsToRead,
     ServiceUser, Settings,
 };
 use dynflare_net::error::os_error_text;
@@ -39,7 +39,13 @@ pub fn switch_user(
     let prepared = match user {
         None => Err("/etc/passwd does not contain this user".to_owned()),
         Some(_) if !current.is_root() => Err("only root can change the user".to_owned()),
-        Some(user) if user.owns(&path) || ServiceUser::required_for(&path) == Some(user) => {
+        Some(user)
+            if user.owns(&path) || name == ServiceUser::NAME && config::is_forbidden_for_root(&path) =>
+        {
+            if config::is_forbidden_for_root(&path) {
+                crate::service_secrets::repair();
+            }
+
             // The daemon reports if it cannot save its state.
             grant(user, Path::new(SERVICE_STATE_DIR), 0).ok();
             Ok(user)
@@ -106,8 +112,9 @@ fn prepare(user: ServiceUser, settings: &Settings) -> Result<(), String> {
             .map_err(|error| format!("{}: {}", path.display(), os_error_text(&error)))?;
     }
 
-    let is_service = settings.config_file() == Some(Path::new(SERVICE_CONFIG))
-        && ServiceUser::find(ServiceUser::NAME) == Some(user);
+    let installation = Installation::current();
+    let is_service = settings.config_file().is_some_and(|path| installation.is_service_config(path))
+        && installation.service_user == Some(user);
     if is_service && settings.page_password.is_some() {
         hand_over(user, settings.loaded_files.paths().cloned())?;
     }

@@ -44,6 +44,11 @@ pub const MEANINGS: &[(Exit, &str)] = &[
 ];
 
 impl Exit {
+    /// The meaning of the exit code of another process of Dynflare.
+    pub fn from_code(code: i32) -> Option<Self> {
+        MEANINGS.iter().map(|(exit, _)| *exit).find(|exit| i32::from(exit.code()) == code)
+    }
+
     /// The number.
     pub fn code(self) -> u8 {
         self as u8

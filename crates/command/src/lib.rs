@@ -25,6 +25,8 @@ pub mod sandbox;
 #[cfg(unix)]
 pub mod service_access;
 pub mod service_identity;
+#[cfg(unix)]
+pub mod service_secrets;
 pub mod state_dirs;
 pub mod status;
 pub mod table;

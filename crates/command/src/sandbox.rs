@@ -79,6 +79,14 @@ pub fn confine(
     Err(Box::new(ConfigNotice::new_note(format!("`sandbox` has no effect: {reason}"), None)))
 }
 
+/// Whether the settings need programs, local sockets or uplinks, for which the service can have rights that its user lacks.
+pub fn needs_more_than_files(settings: &Settings) -> bool {
+    let policy = SandboxPolicy::of_configuration(settings);
+    policy.binds_sockets
+        || !policy.programs.is_empty()
+        || policy.rules.iter().any(|rule| rule.access == PathAccess::Connect)
+}
+
 /// Hides from this thread what systemd hides from the service: home directories, temporary files, devices and processes.
 #[cfg(target_os = "linux")]
 pub(crate) fn confine_like_service(environment: &Environment) -> Result<(), String> {

@@ -66,6 +66,9 @@ pub fn hand_over(user: ServiceUser, secrets: impl IntoIterator<Item = PathBuf>) 
     for path in files.iter().map(PathBuf::as_path).chain([Path::new(MANAGED_DIR)]) {
         chown(path, Some(user.id), Some(user.group)).map_err(error)?;
     }
+
+    // This adds them to root's list.
+    crate::service_secrets::repair();
     Ok(())
 }
 

@@ -24,7 +24,9 @@ pub fn with_rights_for<T: Send>(
     scope: IdentityScope,
     work: impl FnOnce(&Environment) -> T + Send,
 ) -> Result<T, String> {
-    use dynflare_config::{SERVICE_CONFIG, SERVICE_STATE_DIR, ServiceUser};
+    use dynflare_config::{
+        Installation, SERVICE_CONFIG, SERVICE_STATE_DIR, ServiceUser, is_forbidden_for_root, is_handed_over,
+    };
     use dynflare_net::process_limits::without_programs;
     use rustix::thread::{
         Gid, Uid, set_no_new_privs, set_thread_groups, set_thread_res_gid, set_thread_res_uid,
@@ -33,12 +35,23 @@ pub fn with_rights_for<T: Send>(
     /// The size of a main thread's stack.
     const STACK_SIZE: usize = 8 * 1024 * 1024;
 
-    let Some(user) = ServiceUser::required_for(config) else { return Ok(work(environment)) };
+    if !is_forbidden_for_root(config) {
+        return Ok(work(environment));
+    }
+    let Some(user) = Installation::current().service_user.filter(|user| user.id != 0) else {
+        return Err(format!(
+            "error: root does not load {SERVICE_CONFIG}, because a service could change it\n  \
+             hint: run `sudo dynflare service install`, which creates the user {}",
+            ServiceUser::NAME
+        ));
+    };
     let environment = environment.for_service(references);
 
     // Root may have replaced the file or deleted the directory, and on routers the state is gone after a restart. The command
     // reports the consequences of an error.
-    if user.owns(Path::new(dynflare_config::MANAGED_DIR)) != user.owns(Path::new(SERVICE_CONFIG)) {
+    crate::service_secrets::repair();
+    if is_handed_over() && !user.owns(Path::new(SERVICE_CONFIG)) {
+        // It is a link, whose target only a command of root hands over.
         crate::service_access::hand_over(user, []).ok();
     }
     crate::service_access::grant(user, Path::new(SERVICE_STATE_DIR), 0).ok();

@@ -24,6 +24,36 @@ pub struct Environment {
     pub(super) secrets_of_root: Option<BTreeMap<String, Result<Secret, Diagnostic>>>,
 }
 
+/// The variables of root's command, and for each reference the secret or why root cannot read it.
+#[doc(hidden)]
+pub type ServiceInput = (BTreeMap<String, String>, BTreeMap<String, Result<String, String>>);
+
+#[doc(hidden)]
+impl Environment {
+    /// What another process needs to continue with the result of [`Self::for_service`].
+    pub fn to_service_input(&self) -> ServiceInput {
+        let mut secrets = BTreeMap::new();
+        for (reference, secret) in self.secrets_of_root.iter().flatten() {
+            let text = secret.as_ref().map(|secret| secret.expose().to_owned());
+            secrets.insert(reference.clone(), text.map_err(|error| error.message.clone()));
+        }
+
+        // That process gets its own credentials from systemd.
+        (self.clone().without("CREDENTIALS_DIRECTORY").values, secrets)
+    }
+
+    /// Adds that to the variables of the other process.
+    #[must_use]
+    pub fn with_service_input(mut self, (variables, secrets): ServiceInput) -> Self {
+        let to_secret =
+            |text: Result<String, String>| text.map(Secret::new).map_err(Diagnostic::without_location);
+        self.secrets_of_root =
+            Some(secrets.into_iter().map(|(reference, text)| (reference, to_secret(text))).collect());
+        self.values.extend(variables);
+        self
+    }
+}
+
 impl fmt::Debug for Environment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_set().entries(self.values.keys()).finish()

@@ -7,6 +7,7 @@ use super::layers::Layers;
 use super::origin::{ConfigInput, ConfigLocation};
 use super::relative_path::expand_home;
 use super::secret::{is_readable_by_all, protect_command};
+use crate::installation::Installation;
 use dynflare_core::encoding::decode_text;
 use dynflare_net::error::os_error_text;
 use dynflare_report::container;
@@ -77,7 +78,7 @@ pub(super) fn read_part(
 ) {
     // The commands become the service's user before. This stops a process that was already running as root.
     #[cfg(unix)]
-    if super::ServiceUser::required_for(path).is_some() {
+    if super::is_forbidden_for_root(path) {
         let message = format!("root does not load `{}`, because the service can change it", path.display());
         layers.diagnostics.push(Diagnostic::without_location(message).with_hint("restart Dynflare"));
         return;
@@ -104,7 +105,7 @@ pub(super) fn read_part(
 
 /// What the user can do about a file that cannot be read.
 fn unreadable_file_hint(path: &Path) -> Option<String> {
-    let container_hint = container::current().map(|container| container.file_hint(path));
+    let container_hint = Installation::current().container().map(|container| container.file_hint(path));
     let hint = match std::fs::File::open(path).map_err(|error| error.kind()) {
         Err(ErrorKind::PermissionDenied) if container_hint.is_some() => return container_hint,
         Ok(_) if container_hint.is_some() && path.is_dir() => container::MISSING_FILE,

@@ -27,6 +27,7 @@ mod environment;
 mod file;
 mod general;
 mod inherited;
+mod installation;
 mod key;
 mod key_index;
 mod known_keys;
@@ -85,11 +86,13 @@ pub use dynflare_provider::AccountSettings;
 #[cfg(any(feature = "serve", feature = "setup"))]
 pub use editor::ConfigEditor;
 pub use environment::Environment;
+pub use environment::ServiceInput;
 #[cfg(feature = "setup")]
 pub use file::belongs_to_other_client;
 pub use file::{MAX_SIZE as MAX_CONFIG_SIZE, default_config_paths, read_config_bytes, read_config_text};
 pub use general::{AddressDisclosure, GeneralSettings, KEYS};
 pub use inherited::{InheritedSocket, inherited};
+pub use installation::{Installation, InstallationKind};
 pub use key::ConfigKey;
 pub use load::{
     MIN_PASSWORD_LENGTH, SecretsToRead, config_path, file_errors, load, load_text, page_password,
@@ -110,7 +113,7 @@ pub use selector::RecordSelector;
 pub use separate_secrets::{SeparatedConfig, separate_secrets};
 pub use serve::ServeSettings;
 #[cfg(unix)]
-pub use service_user::ServiceUser;
+pub use service_user::{ServiceUser, is_forbidden_for_root, is_handed_over};
 pub use settings::Settings;
 pub use shown_value::EffectiveSetting;
 pub use source_settings::SOURCE_KEYS;

@@ -8,9 +8,9 @@ use super::origin::{ConfigInput, Setting};
 use super::paths::{self, NamedFile};
 use super::reader::{ConfigReader, SecretAccess};
 use super::settings::{ConfigFileState, Settings};
-use super::{default_paths, file, pasted, variables};
+use super::{file, pasted, variables};
+use crate::installation::Installation;
 use dynflare_net::secret::Secret;
-use dynflare_report::container;
 use std::path::{Path, PathBuf};
 
 mod all_settings;
@@ -49,15 +49,16 @@ pub fn config_path(environment: &Environment, arguments: &ConfigArguments) -> Op
 /// The note for a user whose own configuration is used, although the installed service has another one.
 pub fn service_notice(environment: &Environment, arguments: &ConfigArguments) -> Option<ConfigNotice> {
     let file = file::find(arguments.file(), environment)?;
-    let service = Path::new(default_paths::SERVICE_CONFIG);
+    let installation = Installation::current();
+    let service = installation.system_config?;
     let is_chosen_by_user = file.location.is_some();
-    if is_chosen_by_user || file.path == service || !is_service_installed() {
+    if is_chosen_by_user || file.path == service || installation.system_state_dir.is_none() {
         return None;
     }
 
     let path = file.path.display();
     let service = service.display();
-    if container::current().is_some() {
+    if installation.container().is_some() {
         let message = format!("the mounted {service} is not used, because {path} exists");
         let hint = format!("to use it, set DYNFLARE_CONFIG={service}");
         return Some(ConfigNotice::new_note(message, None).with_hint(hint));
@@ -68,11 +69,6 @@ pub fn service_notice(environment: &Environment, arguments: &ConfigArguments) ->
         "to move your names there, run `sudo dynflare service install --config {path}`, and delete that file"
     );
     Some(ConfigNotice::new_note(message, None).with_hint(hint))
-}
-
-fn is_service_installed() -> bool {
-    Path::new(default_paths::SERVICE_CONFIG).exists()
-        && Path::new(default_paths::SERVICE_STATE_DIR).symlink_metadata().is_ok()
 }
 
 /// Loads a configuration from a text, as if it were the file `path`.

@@ -5,7 +5,7 @@
 //! characters that no header can contain, its format is not checked: formats change, and a check would reject
 //! valid secrets.
 
-use super::default_paths::{SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR};
+use super::default_paths::{SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR};
 use super::diagnostic::{ConfigNotice, Diagnostic};
 use super::environment::Environment;
 use super::origin::{ConfigInput, ConfigLocation, ConfigText};
@@ -13,6 +13,7 @@ use super::pasted;
 use super::relative_path::{beside_config, expand_home, relative_path_notice};
 use super::tsig_key::parse_key_clause;
 use super::value::{ConfigValue, LocatedValue};
+use crate::installation::Installation;
 use dynflare_core::encoding::{UNREADABLE, decode_text};
 use dynflare_net::error::os_error_text;
 use dynflare_net::process_limits::check_may_start_program;
@@ -214,7 +215,7 @@ impl SecretReference {
         match kind {
             "env" => environment.get(target).map(Secret::new).ok_or_else(|| {
                 let hint = if environment.is_for_service() {
-                    "since the page can change the configuration, only the service has its variables; use the page"
+                    "your own variables do not apply to the service's configuration; set it for the service, or use `file:PATH`"
                 } else {
                     "set it wherever Dynflare is started, or save the secret in a file and use `file:PATH`"
                 };
@@ -253,7 +254,9 @@ impl SecretReference {
     /// only reads a file when the service starts, so the second one applies if it is newer.
     fn newest_credential(&self, name: &str, environment: &Environment) -> Result<PathBuf, Diagnostic> {
         let config = self.location.file();
-        let of_service = (config == Some(Path::new(SERVICE_CONFIG))).then_some(SERVICE_CREDENTIALS_DIR);
+        let of_service = config
+            .is_some_and(|path| Installation::current().is_service_config(path))
+            .then_some(SERVICE_CREDENTIALS_DIR);
         let directory = environment.get("CREDENTIALS_DIRECTORY").or(of_service);
         let passed = directory.map(|directory| Path::new(directory).join(name));
         let beside = config.map(|config| config.with_file_name(name));
@@ -296,7 +299,7 @@ impl SecretReference {
                     message.with_hint(format!("save {} in this file, or correct the path", self.noun))
                 }
                 ErrorKind::PermissionDenied => message.with_hint(self.permission_hint(path, environment)),
-                ErrorKind::IsADirectory if container::current().is_some() => {
+                ErrorKind::IsADirectory if Installation::current().container().is_some() => {
                     message.with_hint(container::MISSING_FILE)
                 }
                 _ => message,
@@ -340,8 +343,8 @@ impl SecretReference {
         let is_service = environment.is_for_service()
             || environment.get("USER") == Some("dynflare")
             || environment.get("NOTIFY_SOCKET").is_some()
-                && self.location.file() == Some(Path::new(SERVICE_CONFIG));
-        if let Some(container) = container::current() {
+                && self.location.file().is_some_and(|path| Installation::current().is_service_config(path));
+        if let Some(container) = Installation::current().container() {
             container.file_hint(path)
         } else if !is_service {
             "run this command as the owner of the file, or with `sudo`".to_owned()
@@ -360,7 +363,7 @@ impl SecretReference {
         let program = words.next().unwrap_or_default();
         let to_error = |reason: String| self.error(&format!("the command `{program}` {reason}"));
         check_may_start_program().map_err(|error| {
-            let hint = "this is no fault of the service; `sudo dynflare status` shows whether it works";
+            let hint = "with systemd and D-Bus, `add`, `update` and `doctor` of the installed program can start it; so can the page";
             to_error(format!("cannot be started: {error}")).with_hint(hint)
         })?;
 
@@ -422,7 +425,10 @@ impl SecretReference {
         }
         if clean.chars().any(char::is_control) && parse_key_clause(clean).is_none() {
             let message = format!("{} contains a line break or another control character", self.noun);
-            return Err(Diagnostic::error(message, &self.location));
+            let hint = clean
+                .starts_with("# hmac-")
+                .then_some("from the output of `keymgr -t`, keep only the first line, without `# `");
+            return Err(Diagnostic::error(message, &self.location).with_optional_hint(hint));
         }
         if let Some((description, hint)) = describe_wrong_text(clean) {
             let message = format!("this is {description}, not {}", self.noun);
@@ -463,11 +469,11 @@ pub(super) fn passed_credential(path: &Path, environment: &Environment) -> Optio
 
 /// The command that hides a file from other users, but not from the service, in backquotes.
 pub fn protect_command(path: &Path) -> String {
-    if let Some(container) = container::current() {
+    if let Some(container) = Installation::current().container() {
         return container.protect_commands();
     }
     #[cfg(unix)]
-    if path.starts_with(SERVICE_CONFIG_DIR) && super::ServiceUser::find(super::ServiceUser::NAME).is_some() {
+    if path.starts_with(SERVICE_CONFIG_DIR) && Installation::current().service_user.is_some() {
         return share_command(path);
     }
     chmod_command("600", path)

@@ -13,6 +13,7 @@ use super::secret_detection::secret_like_words;
 use super::serve::ServeSettings;
 use super::shown_value::EffectiveSetting;
 use super::uplinks::UplinkSettings;
+use crate::installation::Installation;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::safety::SafetyLimits;
@@ -204,7 +205,7 @@ impl Settings {
             None if self.has_leftover_variables => {
                 "replace the variables of the other client, or convert its Compose file with `dynflare import FILE`"
             }
-            None if container::current().is_some() => container::FIRST_STEP,
+            None if Installation::current().container().is_some() => container::FIRST_STEP,
             Some(_) if cfg!(feature = "setup") => "run `dynflare add home.example.org` with your own name",
             Some(_) => "add `records = [\"home.example.org\"]` with your own name below `version = 1`",
             None if cfg!(feature = "setup") => {

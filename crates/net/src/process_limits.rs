@@ -15,7 +15,7 @@ pub fn note_confinement() {
 /// The end of the message for an error that the sandbox may have caused. It is empty for other errors.
 pub(crate) fn sandbox_remark(error: &io::Error) -> &'static str {
     if error.kind() == io::ErrorKind::PermissionDenied && IS_CONFINED.load(Ordering::Relaxed) {
-        " (possibly by Dynflare's sandbox; a daemon needs a restart to get more access)"
+        " (possibly by Dynflare's sandbox, which only allows what the configuration needed at the start)"
     } else {
         ""
     }
@@ -35,6 +35,6 @@ pub fn check_may_start_program() -> io::Result<()> {
         return Ok(());
     }
     Err(io::Error::other(
-        "since the page can change the configuration, only the service starts its programs; use the page, or `dynflare kick`",
+        "programs of this configuration only start within the limits of the service; `sudo dynflare kick` lets it check now",
     ))
 }

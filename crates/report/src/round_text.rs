@@ -14,6 +14,7 @@ use super::problem::{ListLength, RecordProblem};
 use super::style::Style;
 use super::warning::{dns_problem, has_difference, is_difference, warning_text, warnings};
 use super::words::{group, note, pluralize};
+use dynflare_core::address::Family;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record_policy::GraceState;
 use itertools::Itertools;
@@ -330,6 +331,19 @@ impl<'a> RoundWriter<'a> {
         self.counts().into_iter().chain(addresses).collect::<Vec<_>>().join(" · ")
     }
 
+    /// Why records are skipped: ` (no IPv6)`.
+    fn missing_families(&self) -> String {
+        let is_missing = |family: &Family| {
+            self.report
+                .records
+                .iter()
+                .any(|record| matches!(record.outcome, RecordOutcome::Absent(absent) if absent == *family))
+        };
+        let missing: Vec<String> =
+            Family::BOTH.into_iter().filter(is_missing).map(|family| family.to_string()).collect();
+        if missing.is_empty() { String::new() } else { format!(" (no {})", missing.join(" or ")) }
+    }
+
     /// How many records have which outcome, without pending changes: `1 record updated, 3 up to date`.
     fn counts(&self) -> Option<String> {
         let outcomes = [
@@ -338,7 +352,7 @@ impl<'a> RoundWriter<'a> {
             (self.report.count(OutcomeKind::Different), Style::Warning.paint("not up to date")),
             (self.report.count(OutcomeKind::UpToDate), Style::Good.paint("up to date")),
             (self.report.count(OutcomeKind::Outdated), Style::Warning.paint("outdated")),
-            (self.report.count(OutcomeKind::Skipped), "skipped".to_owned()),
+            (self.report.count(OutcomeKind::Skipped), format!("skipped{}", self.missing_families())),
             (self.report.paused.len(), "paused".to_owned()),
         ];
 

@@ -19,6 +19,9 @@ pub enum CommandPrivileges {
     Root,
 }
 
+/// The variable with which a command of root continues in a unit like that of the service.
+pub const UNIT_INPUT_VARIABLE: &str = "SUDO_DYNFLARE_INPUT";
+
 static PRIVILEGES: OnceLock<CommandPrivileges> = OnceLock::new();
 
 /// Where systems install `sudo`. The last path is that of NixOS.
@@ -33,6 +36,7 @@ impl CommandPrivileges {
         // The services of a user have a socket in /run/user.
         let is_system_service =
             variable("NOTIFY_SOCKET").is_some_and(|socket| !socket.starts_with("/run/user/"));
+        let is_root = is_root || variable(UNIT_INPUT_VARIABLE).is_some();
         if !is_root && !is_system_service {
             Self::User
         } else if has_sudo

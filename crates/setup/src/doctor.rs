@@ -34,7 +34,7 @@ pub struct Args {
 }
 
 /// What only root can find out about this machine. It is read before the command gives up its rights.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, serde::Deserialize, serde::Serialize)]
 pub struct MachineReport {
     runs_replaced_program: bool,
     other_instances: Vec<OtherInstance>,

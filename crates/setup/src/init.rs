@@ -28,8 +28,7 @@ use dynflare_command::options::{Invocation, StepMode};
 use dynflare_command::output::Output;
 use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::record::full_name;
-use dynflare_config::{ConfigEditor, Environment, SecretsToRead};
-use dynflare_report::container;
+use dynflare_config::{ConfigEditor, Environment, Installation, SecretsToRead};
 use dynflare_report::words::join_some;
 pub use first_start::prepare_first_start;
 use std::net::SocketAddr;
@@ -92,7 +91,7 @@ pub async fn run(
     let extends_service = terminal.is_interactive
         && !arguments.force
         && invocation.arguments.file().is_none()
-        && Path::new(SERVICE_CONFIG).exists();
+        && Installation::current().system_config.is_some();
     let result = if extends_service {
         add_to_service(arguments, &terminal).await
     } else {
@@ -122,7 +121,7 @@ async fn add_to_service(arguments: &Args, terminal: &TerminalSession<'_>) -> Res
 async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit, EditError> {
     let draft = new_draft(terminal)?;
     // The daemon of a container has the same variables, so it would ignore the new file.
-    if container::current().is_some()
+    if Installation::current().container().is_some()
         && RECORDS_VARIABLES.iter().any(|name| terminal.environment.get(name).is_some())
     {
         ConfigDraft::open(terminal.environment, &terminal.invocation.arguments)?.check_can_change()?;

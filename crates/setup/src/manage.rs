@@ -24,14 +24,12 @@ pub use arguments::{AddArgs, EditCommand, LoginArgs, RemoveArgs, SetArgs};
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
 use dynflare_command::options::{OutputFormat, StepMode};
-use dynflare_config::SERVICE_CONFIG;
-use dynflare_config::{self as config, ConfigNotice, SERVICE_STATE_DIR, SecretsToRead, Settings};
+use dynflare_config::InstallationKind;
+use dynflare_config::{self as config, ConfigNotice, Installation, SecretsToRead, Settings};
 use dynflare_engine::round::Interrupt;
 use dynflare_net::suggest::quoted_list;
-use dynflare_report::container;
 use dynflare_report::words::join_some;
 use serde_json::json;
-use std::path::Path;
 
 /// The last line of an error before anything was saved.
 const NOT_CHANGED: &str = "the configuration was not changed";
@@ -233,8 +231,8 @@ fn print_result(
 /// The note after names on the command line were updated, unless the service keeps them up to date. Without a service
 /// and a terminal, cron probably repeats the command.
 pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotice> {
-    let has_service =
-        Path::new(SERVICE_CONFIG).exists() && Path::new(SERVICE_STATE_DIR).symlink_metadata().is_ok();
+    let kind = Installation::current().kind;
+    let has_service = kind == InstallationKind::Service;
     let kept = if has_service { other_instances::service_names() } else { Vec::new() };
     let records = settings.records.iter().filter(|record| record.location.overriding_origin().is_some());
     let mut names: Vec<String> = records.map(|record| record.key().name.to_string()).collect();
@@ -242,8 +240,7 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
     names.retain(|name| !kept.contains(name));
 
     let first = names.first().filter(|_| has_service || is_at_terminal)?;
-    let command =
-        if has_service || container::current().is_some() { "sudo dynflare add" } else { "dynflare init" };
+    let command = if kind == InstallationKind::User { "dynflare init" } else { "sudo dynflare add" };
     let message = format!("this command updates {} only once", join_some(&names));
     let hint = format!("to follow your address, run `{command} {first}`");
     Some(ConfigNotice::new_note(message, None).with_hint(hint))

@@ -102,11 +102,9 @@ impl VisitorPath {
         let untested = self.links().filter(|(_, outcome)| outcome.state == LinkState::NotTested);
         let untested: Vec<&str> = untested.map(|(name, _)| name).collect();
         match self.first_broken() {
-            Some((name, outcome)) => format!(
-                "{}, because the link `{name}` is broken: {}",
-                link::consequence(name),
-                outcome.message
-            ),
+            Some((name, outcome)) => {
+                format!("{}, because the step `{name}` fails: {}", link::consequence(name), outcome.message)
+            }
             None if !self.is_tested() => format!("not tested: {}", self.outcomes[0].message),
             None if untested.is_empty() => "all links work".to_owned(),
             None => format!("no broken link was found; not tested: {}", untested.join(", ")),

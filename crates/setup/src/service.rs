@@ -20,6 +20,8 @@ mod steps;
 mod systemd;
 #[cfg(unix)]
 mod uninstall;
+#[cfg(target_os = "linux")]
+pub mod unit_command;
 #[cfg(unix)]
 mod upgrade;
 
@@ -29,6 +31,7 @@ use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::StagedFiles;
 use dynflare_config::Environment;
+use dynflare_config::Installation;
 use dynflare_report::human::error_text;
 use std::path::PathBuf;
 
@@ -59,6 +62,9 @@ pub enum ServiceCommand {
     /// Upgrade the service, and only restart it if it is running; packages run this
     #[command(hide = true)]
     Upgrade,
+    /// Let the service use the files that root has replaced; its units run this
+    #[command(hide = true)]
+    Repair,
     /// Show whether the service is running, and the status of the records
     Status,
     /// Show the latest messages of the service
@@ -85,6 +91,8 @@ pub(crate) struct NewServiceConfig {
     pub(crate) files: StagedFiles,
     /// The files that are deleted once the service has its copies.
     pub(crate) obsolete: Vec<PathBuf>,
+    /// What the user needs once the service runs.
+    pub(crate) last_notes: Vec<String>,
 }
 
 /// What [`install_without_password`] has done.
@@ -160,7 +168,7 @@ pub fn run(
     environment: &Environment,
     output: &Output,
 ) -> Exit {
-    if dynflare_report::container::current().is_some() {
+    if Installation::current().container().is_some() {
         let text = "error: a container has no service\n  hint: on the host, use `docker restart`, `docker logs` and `docker rm`";
         return output.fail(text, Exit::Failed);
     }

@@ -61,7 +61,7 @@ fn the_own_server_confirms_the_port_forwarding_and_the_ipv6_firewall_rule() {
     let doctor = || combined_output(&crate::lab::dynflare(&site.lab, LabHost::HOME, &arguments));
 
     let before = doctor();
-    assert_eq!(before.matches("the link `outside` is broken").count(), 2, "{before}");
+    assert_eq!(before.matches("the step `outside` fails").count(), 2, "{before}");
 
     run(&site.lab, LabHost::ROUTER, OPEN_THE_PORT);
     let after = doctor();

@@ -6,18 +6,16 @@ mod secrets;
 use super::EditError;
 use dynflare_command::exit::Exit;
 use dynflare_command::output_file::{self, FileToWrite, StagedFiles};
-use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{
-    self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, MAX_CONFIG_SIZE,
-    SecretsToRead, Settings, default_config_paths,
+    self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, Installation,
+    MAX_CONFIG_SIZE, SecretsToRead, Settings, default_config_paths,
 };
 use dynflare_core::encoding::decode_text;
 use dynflare_core::quantity::format_size;
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_net::error::os_error_text;
 use dynflare_net::secret::Secret;
-use dynflare_report::container;
 use dynflare_report::human::error_text;
 use parking_lot::Mutex;
 pub(crate) use secrets::BackupPolicy;
@@ -244,8 +242,7 @@ impl ConfigDraft {
 
     /// Whether this is the configuration of the service. A container has none.
     pub(crate) fn is_of_service(&self) -> bool {
-        std::path::absolute(&self.path).is_ok_and(|path| path == Path::new(SERVICE_CONFIG))
-            && container::current().is_none()
+        Installation::current().is_service_config(&self.path)
     }
 
     fn cannot_change(&self) -> String {
@@ -302,7 +299,7 @@ impl ConfigDraft {
 
     /// `denied` is the file that cannot be written, with the reason.
     fn read_only_error(&self, cause: &str, denied: Option<(&Path, ErrorKind)>) -> EditError {
-        let remedy = match (container::current(), denied) {
+        let remedy = match (Installation::current().container(), denied) {
             (Some(container), Some((path, ErrorKind::PermissionDenied))) => Some(container.file_hint(path)),
             (Some(_), Some(_)) => Some("mount a volume or a folder there: no single file, and without `:ro`".to_owned()),
             (Some(_), None) => Some("to make changes with commands or in a browser, start the container with DYNFLARE_PAGE_PASSWORD in place of RECORDS".to_owned()),

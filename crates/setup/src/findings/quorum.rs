@@ -1,6 +1,7 @@
 //! Judges the quorum: whether enough operators agree, and how many more may fail.
 
 use super::{Finding, FindingLevel, FindingSubject};
+use dynflare_config::Installation;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::FamilyRequirement;
@@ -29,7 +30,7 @@ pub fn judge(
         };
         return Some(match need {
             FamilyRequirement::IfPresent => {
-                let remedy = match container::current() {
+                let remedy = match Installation::current().container() {
                     Some(_) if report.family() == Family::V6 => container::HOST_NETWORK,
                     _ => "check the router and the connection",
                 };

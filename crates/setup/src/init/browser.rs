@@ -14,6 +14,7 @@ use crate::web::add;
 use crate::web::form::FormData;
 use crate::web::layout::{self, FormPage};
 use dynflare_command::exit::Exit;
+use dynflare_config::Installation;
 use dynflare_config::SecretsToRead;
 use dynflare_daemon::status_server::status_pages::form_limits;
 use dynflare_net::encoding::percent;
@@ -112,7 +113,7 @@ async fn next_request(events: &mut mpsc::Receiver<SetupEvent>) -> Result<link::P
 fn invitation(address: SocketAddr, name: Option<&str>, link: &str) -> String {
     let port = address.port();
     let (host, note) = if address.ip().is_loopback() {
-        let remedy = match dynflare_report::container::current() {
+        let remedy = match Installation::current().container() {
             Some(_) => "DYNFLARE_SETUP_LISTEN=0.0.0.0:9154",
             None => "--listen 0.0.0.0:9154",
         };

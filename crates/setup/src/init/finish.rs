@@ -15,14 +15,14 @@ use dynflare_command::options::{OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::output_file::FileMode;
 use dynflare_command::output_file::{self, FileToWrite, WrittenFiles};
-use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::{self as config, ConfigArguments, Origin, SecretsToRead};
+use dynflare_net::own_machine::link_address;
 use dynflare_report::shell;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-const PRIVACY_NOTE: &str = "note: to ask only your provider and your own devices for your address, set `privacy = \"provider-only\"`";
+const PRIVACY_NOTE: &str = "note: Dynflare asks public services for your address; to ask only your provider and your own devices, set `privacy = \"provider-only\"`";
 
 /// The error for a file that already exists.
 pub(super) fn file_exists_error(path: &Path) -> EditError {
@@ -88,10 +88,12 @@ pub(super) async fn write(
     terminal.say(&notes.join("\n"));
     let service = matches!(choices.start, StartMethod::Service(_)).then(|| {
         // The service gets a copy. Only a file that the user has named is kept next to it.
-        let is_kept =
-            terminal.invocation.arguments.file().is_some() || draft.path == Path::new(SERVICE_CONFIG);
+        let is_kept = terminal.invocation.arguments.file().is_some() || draft.is_of_service();
         let obsolete = files.iter().filter(|_| !is_kept).map(|file| file.path.clone()).collect();
-        NewServiceConfig { path: draft.path.clone(), files: saved, obsolete }
+        let pages = settings.page_addresses().into_iter();
+        let last_notes =
+            pages.map(|address| format!("\nThe page is at http://{}/", link_address(address))).collect();
+        NewServiceConfig { path: draft.path.clone(), files: saved, obsolete, last_notes }
     });
     if output.format == OutputFormat::Text && service.is_none() {
         check::print_summary(&settings, output);

@@ -11,10 +11,9 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::runtime::block_on;
-use dynflare_config::{self as config, Environment, SETUP_LISTEN, default_config_paths};
+use dynflare_config::{self as config, Environment, Installation, SETUP_LISTEN, default_config_paths};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::state_file;
-use dynflare_report::container;
 use dynflare_report::human::error_text;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -72,8 +71,9 @@ fn find_request(
         Err(error_text("cannot create a configuration", cause, Some(hint), NOTHING_WRITTEN))
     };
     // The image has none of these directories, so an existing one was mounted for the configuration.
-    let is_mounted =
-        |path: &&PathBuf| container::current().is_some() && path.parent().is_some_and(Path::is_dir);
+    let is_mounted = |path: &&PathBuf| {
+        Installation::current().container().is_some() && path.parent().is_some_and(Path::is_dir)
+    };
     let Some(path) = paths.iter().find(is_mounted).or(paths.first()).cloned() else {
         return fail(
             "there is no directory for the configuration",

@@ -64,6 +64,9 @@ pub struct RemoveArgs {
     /// Keep their DNS records with the last address
     #[arg(long)]
     pub keep_records: bool,
+    /// Do not ask; keeps the DNS records unless --delete-records is set
+    #[arg(short, long)]
+    pub yes: bool,
 }
 
 /// The options of `dynflare login`.

@@ -10,7 +10,7 @@ use crate::edit::{EditError, login};
 use crate::prompt;
 use crate::terminal::TerminalSession;
 use dynflare_config::{RecordSelector, SecretsToRead};
-use dynflare_net::suggest::quoted_list;
+use dynflare_net::suggest::{quoted_alternatives, quoted_list};
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use dynflare_report::shell::quote;
 use itertools::Itertools as _;
@@ -66,6 +66,7 @@ async fn choose_account(
     };
 
     let names = quoted_list(accounts.iter().map(|(name, _)| name.as_str()));
+    let choices = quoted_alternatives(accounts.iter().map(|(name, _)| name.as_str()));
     let mut wanted = wanted.map(str::to_owned);
     loop {
         let selector = RecordSelector::parse(wanted.as_deref().unwrap_or_default());
@@ -86,6 +87,11 @@ async fn choose_account(
                 Some(&hint),
             ));
         }
-        wanted = Some(prompt::line(&format!("Account ({names}): ")).await?.trim().to_owned());
+        wanted = Some(
+            prompt::line(&format!("Which account gets new credentials, {choices}? "))
+                .await?
+                .trim()
+                .to_owned(),
+        );
     }
 }

@@ -17,7 +17,7 @@ pub(super) async fn prepare(
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
     let names = split_records(arguments.names.iter().map(String::as_str));
-    let mut edit = match (arguments.delete_records, arguments.keep_records) {
+    let mut edit = match (arguments.delete_records, arguments.keep_records || arguments.yes) {
         (true, _) => removal::remove(draft, &names, RemovalKind::DeleteRecords)?,
         (_, true) => removal::remove(draft, &names, RemovalKind::KeepRecords)?,
         (false, false) => ask_about_records(draft, &names, terminal).await?,
@@ -26,7 +26,7 @@ pub(super) async fn prepare(
     // A script can run at a terminal, too. The only account is probably needed for the next name.
     let may_ask = terminal.is_interactive
         && terminal.invocation.steps == StepMode::Apply
-        && !(arguments.delete_records || arguments.keep_records)
+        && !(arguments.delete_records || arguments.keep_records || arguments.yes)
         && accounts::all(&edit.draft)?.len() > 1;
     let mut forgotten = Vec::new();
     for account in removal::emptied_accounts(&edit)? {

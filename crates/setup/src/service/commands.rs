@@ -3,7 +3,7 @@
 use super::configuration::{self, with_service_rights};
 use super::init_system::{InitSystem, succeeds, wait_until};
 use super::install::{self, StartPolicy};
-use super::{ServiceCommand, uninstall, upgrade};
+use super::{ServiceCommand, systemd, uninstall, upgrade};
 use crate::generate::absolute_path;
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
@@ -11,6 +11,7 @@ use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::runtime::block_on;
 use dynflare_command::sandbox::is_root;
+use dynflare_command::service_secrets;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
 use dynflare_config::{Environment, Setting};
@@ -43,6 +44,10 @@ pub(super) fn run(
             install(init_system, *yes, (invocation, environment), output).err().unwrap_or(Exit::Success)
         }
         ServiceCommand::Refresh => upgrade::start_in_own_unit(),
+        ServiceCommand::Repair => {
+            service_secrets::repair();
+            Exit::Success
+        }
         ServiceCommand::Upgrade => upgrade::run(init_system, invocation, output)
             .map_or_else(|exit| exit, |(steps, notes)| install::report(&steps, &notes, output)),
         ServiceCommand::Uninstall { purge } => {
@@ -60,6 +65,14 @@ fn install(
     (invocation, environment): (&Invocation, &Environment),
     output: &Output,
 ) -> Result<(), Exit> {
+    // A restored configuration can only be checked by the user that may have written it.
+    if invocation.steps == StepMode::Apply && dynflare_config::is_handed_over() {
+        systemd::create_user().map_err(|cause| {
+            let hint = Some("create a system user `dynflare` with a group of the same name");
+            output.fail(&error_text("cannot create the user of the service", &cause, hint, ""), Exit::Failed)
+        })?;
+    }
+
     let change = configuration::change(is_confirmed, (invocation, environment), output)?;
     let (steps, notes) =
         install::run(init_system, change.draft.as_ref(), StartPolicy::Enable, invocation, output)?;

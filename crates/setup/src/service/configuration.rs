@@ -17,9 +17,8 @@ use dynflare_command::output_file::{FileMode, FileToWrite};
 use dynflare_command::runtime::try_block_on;
 use dynflare_command::service_identity::{IdentityScope, with_rights_for};
 use dynflare_config::{
-    self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, Origin,
-    SERVICE_CONFIG, SecretsToRead, SeparatedConfig, ServiceUser, Settings, default_config_paths,
-    separate_secrets,
+    self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, Installation,
+    Origin, SERVICE_CONFIG, SecretsToRead, SeparatedConfig, Settings, default_config_paths, separate_secrets,
 };
 use dynflare_core::record_notation::RecordNotation;
 use dynflare_daemon::status_server::control::{ControlRequest, ask};
@@ -421,7 +420,7 @@ fn note_unwritable_state(init_system: &InitSystem, settings: &Settings) -> Optio
         .filter(|directory| !directory.starts_with(init_system.state_dir()))?;
 
     let is_allowed =
-        has_additions() && ServiceUser::find(ServiceUser::NAME).is_some_and(|user| user.owns(directory));
+        has_additions() && Installation::current().service_user.is_some_and(|user| user.owns(directory));
 
     (is_set && init_system.is_systemd() && !is_allowed).then(|| {
         format!(

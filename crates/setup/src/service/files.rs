@@ -3,8 +3,9 @@
 use super::init_system::{InitSystem, wait_until};
 use dynflare_command::output_file::{self, FileToWrite, WrittenFiles, paths_in};
 use dynflare_command::service_access::can_share;
+use dynflare_command::service_secrets::SECRET_LIST;
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
-use dynflare_config::{MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR, ServiceUser};
+use dynflare_config::{Installation, MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR};
 use dynflare_engine::state_file;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -31,7 +32,7 @@ pub(super) fn lock() -> Option<fs::File> {
 /// The private files next to the configuration that another group than the service's can read. A backup from another
 /// machine has the group IDs of that one.
 pub(super) fn secrets_of_other_groups() -> impl Iterator<Item = PathBuf> {
-    let user = ServiceUser::find(ServiceUser::NAME);
+    let user = Installation::current().service_user;
     // A hard link can be another name of a file of the system, whose group must stay.
     let is_for_group = |metadata: fs::Metadata| {
         metadata.is_file() && metadata.nlink() == 1 && metadata.mode() & 0o044 == 0o040
@@ -61,7 +62,7 @@ impl CreatedFiles {
 
         // A configuration that stays needs the secrets that the page has saved.
         if paths.contains(Path::new(SERVICE_CONFIG)) {
-            paths.insert(MANAGED_DIR.into());
+            paths.extend([MANAGED_DIR.into(), SECRET_LIST.into()]);
         }
         Ok(Self { paths, state_dirs: init_system.state_dirs })
     }

@@ -14,8 +14,9 @@ use dynflare_command::output::Output;
 use dynflare_command::output_file::{FileError, WrittenFiles};
 use dynflare_command::sandbox::is_root;
 use dynflare_command::service_access::{hand_over, share};
+use dynflare_config::SERVICE_CONFIG_DIR;
 use dynflare_config::{
-    SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead, ServiceUser, credential_name,
+    Installation, SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead, credential_name,
     is_service_running,
 };
 use dynflare_daemon::status_server::control;
@@ -69,8 +70,13 @@ fn finish(mut config: NewServiceConfig, has_succeeded: bool, output: &Output) ->
     if has_succeeded {
         adopt(&config.files.written(), output);
         // What is left is named by `service uninstall --purge`.
-        for path in config.obsolete.iter().filter(|path| fs::remove_file(path).is_ok()) {
-            output.error(&format!("note: deleted {}, because the service has its own copy", path.display()));
+        if config.obsolete.iter().filter(|path| fs::remove_file(path).is_ok()).count() > 0 {
+            output.error(&format!(
+                "note: the configuration and its secrets have moved to {SERVICE_CONFIG_DIR}"
+            ));
+        }
+        for note in &config.last_notes {
+            output.error(note);
         }
         config.obsolete.first().and_then(|path| fs::remove_dir(path.parent()?).ok());
         return Ok(());
@@ -196,7 +202,7 @@ pub(crate) fn check_page_is_possible(draft: &ConfigDraft) -> Result<(), EditErro
         );
     }
 
-    if init_system.is_systemd() && Path::new(SERVICE_STATE_DIR).exists() {
+    if init_system.is_systemd() && Installation::current().system_state_dir.is_some() {
         systemd::link_drop_in().map_err(|cause| EditError::failed(NO_PAGE, &cause, None))?;
     }
 
@@ -219,7 +225,7 @@ pub(crate) fn let_page_save(draft: &ConfigDraft) -> Result<(), EditError> {
         hand_over(user, draft.referenced_secrets()).map_err(|reason| incomplete(&reason))?;
     }
 
-    let is_installed = draft.is_of_service() && Path::new(SERVICE_STATE_DIR).exists();
+    let is_installed = draft.is_of_service() && Installation::current().system_state_dir.is_some();
     if is_installed
         && InitSystem::find().is_some_and(InitSystem::is_systemd)
         && systemd::link_drop_in()
@@ -235,7 +241,7 @@ pub(crate) fn let_page_save(draft: &ConfigDraft) -> Result<(), EditError> {
 
 /// Lets the service read those of these new files that are in its directory.
 pub(crate) fn share_files(paths: &[PathBuf]) {
-    if let Some(user) = ServiceUser::find(ServiceUser::NAME).filter(|_| is_root()) {
+    if let Some(user) = Installation::current().service_user.filter(|_| is_root()) {
         share(user, paths);
     }
 }

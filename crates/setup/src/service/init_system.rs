@@ -38,7 +38,7 @@ pub(super) struct InitSystem {
 }
 
 /// A command of the init system.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub(super) struct InitSystemCommand {
     words: &'static [&'static str],
     failure: FailurePolicy,
@@ -87,6 +87,7 @@ const SYSTEMD: InitSystem = InitSystem {
     stop: &[
         // A request would start the service again.
         may(&["systemctl", "--quiet", "disable", "--now", "dynflare.socket"]),
+        may(&["systemctl", "stop", "dynflare-access.path"]),
         // Earlier versions have this unit.
         may(&["systemctl", "--quiet", "disable", "--now", "dynflare-secrets.path"]),
         may(&["systemctl", "--quiet", "disable", "dynflare.service"]),
@@ -224,6 +225,12 @@ impl InitSystemCommand {
             Err(reason) => Err(reason),
         }
     }
+}
+
+/// What a command prints, if it succeeds.
+pub(super) fn printed_text(words: &[&str]) -> Option<String> {
+    let output = output(words).ok().filter(|output| output.status.success())?;
+    Some(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
 /// Whether a command succeeds.

@@ -2,7 +2,7 @@
 
 use super::configuration::{self, ServiceConfig, daemon_status};
 use super::files::{self, CreatedFiles};
-use super::init_system::{InitSystem, InitSystemCommand, START_TIMEOUT, succeeds, wait_until};
+use super::init_system::{InitSystem, InitSystemCommand, START_TIMEOUT, printed_text, succeeds, wait_until};
 use super::steps::{EarlierFiles, InstallStep, undo_instructions};
 use super::{systemd, upgrade};
 use crate::edit::EditError;
@@ -15,9 +15,10 @@ use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{self, FileError, FileToWrite, StagedFiles, WrittenFiles};
 use dynflare_command::service_access::{hand_over, share};
-use dynflare_config::{Diagnostic, SERVICE_STATE_DIR, ServiceUser};
+use dynflare_config::{Diagnostic, Installation, SERVICE_STATE_DIR, ServiceUser};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_report::shell;
+use itertools::Itertools as _;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::fs;
@@ -29,6 +30,9 @@ pub(super) const INSTALLED_PROGRAMS: [&str; 2] = ["/usr/bin/dynflare", "/usr/loc
 
 /// The first line of a definition, after the line that names its interpreter or format.
 pub(super) const NOTE: &str = "Created by `dynflare service install`, which replaces this file.";
+
+/// How many lines of the log are shown after a failed start.
+const LOG_LINES: usize = 15;
 
 /// What happens after the files were written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -145,7 +149,16 @@ impl InstallPlan {
         let wrong_group: BTreeSet<_> = files::secrets_of_other_groups().filter(can_repair).collect();
         if init_system.is_systemd() {
             files.extend(systemd::link_drop_in().map_err(error)?);
-            files.extend(secrets.as_ref().and_then(|all| systemd::files_drop_in(&(all - &wrong_group))));
+            let passed = match secrets {
+                Some(all) => all
+                    .difference(&wrong_group)
+                    .filter(|path| systemd::needs_credential(path))
+                    .cloned()
+                    .collect(),
+                None => systemd::passed_files(),
+            };
+            files.extend(systemd::files_drop_ins(&passed));
+            files.extend(systemd::access_units(program));
         }
 
         files.retain(|file| !file.is_up_to_date());
@@ -153,7 +166,7 @@ impl InstallPlan {
     }
 
     fn needs_user(&self) -> bool {
-        self.init_system.is_systemd() && ServiceUser::find(ServiceUser::NAME).is_none()
+        self.init_system.is_systemd() && Installation::current().service_user.is_none()
     }
 
     /// The commands that start the service.
@@ -192,6 +205,8 @@ impl InstallPlan {
         let mut saved = saved.map_err(|error| error.report(&undo_instructions(&done, earlier), output))?;
 
         let Err(error) = self.prepare_start(&saved, &mut done).and_then(|()| self.start()) else {
+            // The other init systems have just created the user.
+            Installation::detect();
             self.finish(was_running, &mut done);
             return Ok(done);
         };
@@ -220,7 +235,7 @@ impl InstallPlan {
         }
 
         // A running service loads each file at once. The other init systems create the user when the service starts.
-        let user = ServiceUser::find(ServiceUser::NAME).zip(self.config.secrets.as_ref());
+        let user = Installation::current().service_user.zip(self.config.secrets.as_ref());
         let share_secrets = || user.inspect(|(user, secrets)| share(*user, *secrets));
         share_secrets();
 
@@ -243,7 +258,7 @@ impl InstallPlan {
 
     /// Corrects the groups of secrets, and completes the list of created files.
     fn prepare_start(&mut self, saved: &StagedFiles, done: &mut Vec<InstallStep>) -> Result<(), EditError> {
-        let group = ServiceUser::find(ServiceUser::NAME).map_or(0, |user| user.group);
+        let group = Installation::current().service_user.map_or(0, |user| user.group);
         for path in &self.wrong_group {
             let head = format!("cannot correct the group of {}", path.display());
             lchown(path, None, Some(group))
@@ -261,19 +276,43 @@ impl InstallPlan {
     }
 
     fn start(&self) -> Result<(), EditError> {
-        let hint = "`sudo dynflare service logs` may show the reason";
-        let failed = |cause: &str| EditError::failed("cannot start the service", cause, Some(hint));
         for command in self.start_commands() {
-            command.run().map_err(|reason| failed(&format!("`{}`: {reason}", command.text())))?;
+            let Err(reason) = command.run() else { continue };
+            let cause = format!("`{}`: {reason}", command.text());
+            if self.init_system.restart.contains(command) {
+                return Err(self.start_error(&cause));
+            }
+            return Err(EditError::failed("cannot start the service", &cause, None));
         }
 
         // Only systemd waits until the daemon is ready. Another definition may have another state directory.
         let must_wait =
             !self.init_system.is_systemd() && !self.is_foreign && self.policy != StartPolicy::KeepStopped;
         if must_wait && !wait_until(START_TIMEOUT, || daemon_status(self.init_system).is_some()) {
-            return Err(failed("it was started, but does not answer"));
+            return Err(self.start_error("it was started, but does not answer"));
         }
         Ok(())
+    }
+
+    /// The error with the end of the log, which has the reason.
+    fn start_error(&self, cause: &str) -> EditError {
+        let log = if self.init_system.is_systemd() {
+            systemd::log_of_last_start()
+        } else {
+            printed_text(self.init_system.show_log)
+        };
+        let log = log.unwrap_or_default();
+        if log.trim().is_empty() {
+            return EditError::failed("cannot start the service", cause, None);
+        }
+
+        // The service chooses these lines, and must not control root's terminal.
+        let lines =
+            log.lines().tail(LOG_LINES).map(|line| format!("    {}", line.replace(char::is_control, " ")));
+        // `systemctl` only refers to the log.
+        let cause = if self.init_system.is_systemd() { "it has failed" } else { cause };
+        EditError::failed("cannot start the service", &format!("{cause}; its log ends with:"), None)
+            .with_lines(&lines.collect_vec())
     }
 
     /// The steps that an earlier version could not work with, and that are therefore not undone.
@@ -295,7 +334,7 @@ impl InstallPlan {
         // With the other init systems, the service may have kept root.
         let runs_as =
             |user: &ServiceUser| self.init_system.is_systemd() || user.owns(Path::new(SERVICE_STATE_DIR));
-        let user = ServiceUser::find(ServiceUser::NAME).filter(|user| self.config.has_page && runs_as(user));
+        let user = Installation::current().service_user.filter(|user| self.config.has_page && runs_as(user));
         if let Some((user, secrets)) = user.zip(self.config.secrets.take()) {
             self.config.notes.extend(hand_over(user, secrets).err());
         }
@@ -315,7 +354,10 @@ fn definition(init_system: &InitSystem, program: &str) -> String {
     let (_, text) = init_system.kind.files_for(program).swap_remove(0);
     match init_system.kind {
         DeploymentKind::Systemd => {
-            format!("# {NOTE}\n# To change the service, run: systemctl edit dynflare\n#\n{text}")
+            format!(
+                "# {NOTE}\n# To change the service, run: systemctl edit dynflare\n#\n{text}\n{}",
+                systemd::WANTS_ACCESS
+            )
         }
         // The first line must stay the first one, and a comment of XML has no effect.
         DeploymentKind::Launchd => text.replacen('\n', &format!("\n<!-- {NOTE} -->\n"), 1),

@@ -1,12 +1,14 @@
 //! What only the service of systemd needs: its user, additions to a unit that is not ours, and credentials.
 
+use super::init_system::printed_text;
 use super::install::NOTE;
 use crate::generate::{is_hidden_from_service, quote_for_unit, steps::SYSTEMD_USER};
 use dynflare_command::output_file::FileToWrite;
 use dynflare_command::output_file::paths_in;
 use dynflare_command::service_access::can_share;
+use dynflare_config::MANAGED_DIR;
 use dynflare_config::{
-    SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, ServiceUser,
+    Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR,
     credential_name,
 };
 use itertools::Itertools as _;
@@ -22,8 +24,15 @@ const UNIT_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-insta
 /// The access to the target of a configuration that is a link.
 const LINK_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-install-link.conf";
 
-/// The secrets that systemd passes to the service.
-const FILES_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-install-files.conf";
+/// The secrets that systemd passes to the service. It comes after `zzz-lxc-service.conf`, which removes all credentials.
+const FILES_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/zzzz-service-install-files.conf";
+
+/// Its name in version 0.2.
+const EARLIER_FILES_DROP_IN: &str = "/etc/systemd/system/dynflare.service.d/service-install-files.conf";
+
+/// Lets the units from [`access_units`] start with the service.
+pub(super) const WANTS_ACCESS: &str =
+    "[Unit]\nWants=dynflare-access.path dynflare-access.service\nAfter=dynflare-access.service\n";
 
 /// Where packages install the unit.
 pub(super) const PACKAGED_UNITS: [&str; 2] =
@@ -46,7 +55,7 @@ pub(super) fn create_user() -> Result<(), String> {
     ];
 
     let mut errors = Vec::new();
-    for words in commands.into_iter().take_while(|_| ServiceUser::find(ServiceUser::NAME).is_none()) {
+    for words in commands.into_iter().take_while(|_| Installation::detect().service_user.is_none()) {
         // A running earlier version has a temporary user with the same name, which would count as existing.
         let mut command = Command::new(words[0]);
         let ended =
@@ -56,13 +65,16 @@ pub(super) fn create_user() -> Result<(), String> {
             Err(error) => format!("{}: {error}", words[0]),
         });
     }
-    ServiceUser::find(ServiceUser::NAME).map(drop).ok_or_else(|| errors.join("; "))
+    Installation::detect().service_user.map(drop).ok_or_else(|| errors.join("; "))
 }
 
 /// The files in which the user has added settings to the unit, such as with `systemctl edit`.
 fn additions() -> impl Iterator<Item = PathBuf> {
-    let is_own =
-        |path: &PathBuf| [UNIT_DROP_IN, LINK_DROP_IN, FILES_DROP_IN].iter().any(|own| path == Path::new(own));
+    let is_own = |path: &PathBuf| {
+        [UNIT_DROP_IN, LINK_DROP_IN, FILES_DROP_IN, EARLIER_FILES_DROP_IN]
+            .iter()
+            .any(|own| path == Path::new(own))
+    };
     paths_in("/etc/systemd/system/dynflare.service.d").filter(move |path| !is_own(path))
 }
 
@@ -101,28 +113,66 @@ pub(super) fn unit_drop_in(unit: &str, program: &str) -> FileToWrite {
             "DynamicUser=no\nUser=dynflare\nGroup=dynflare\nReadWritePaths=-{SERVICE_CONFIG_DIR}\n"
         ));
     }
+    lines.push(WANTS_ACCESS.to_owned());
     drop_in(UNIT_DROP_IN, &lines)
+}
+
+/// The units that let the service read a secret after root has replaced it.
+pub(super) fn access_units(program: &str) -> [FileToWrite; 2] {
+    [
+        ("dynflare-access.path", include_str!("../../../../etc/systemd/dynflare-access.path")),
+        ("dynflare-access.service", include_str!("../../../../etc/systemd/dynflare-access.service")),
+    ]
+    .map(|(name, text)| {
+        let text = format!("# {NOTE}\n{}", text.replace("/usr/bin/dynflare", program));
+        FileToWrite::installed(Path::new(UNIT).with_file_name(name), text, 0o644)
+    })
+}
+
+/// What the service and systemd have logged about its last start.
+pub(super) fn log_of_last_start() -> Option<String> {
+    let id = printed_text(&["systemctl", "show", "--property=InvocationID", "--value", "dynflare.service"])?;
+    let [own, of_systemd] =
+        ["_SYSTEMD_INVOCATION_ID", "INVOCATION_ID"].map(|field| format!("{field}={}", id.trim()));
+    printed_text(&["journalctl", "--sync"]);
+    printed_text(&["journalctl", "--quiet", "--output=cat", "--lines=50", &own, "+", &of_systemd])
 }
 
 /// Whether the service can only get this secret from systemd, which reads it as root when the service starts.
 pub(super) fn needs_credential(path: &Path) -> bool {
-    let user = ServiceUser::find(ServiceUser::NAME);
-    let is_own =
-        [SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR].iter().any(|directory| path.starts_with(directory))
-            || path.starts_with(SERVICE_CONFIG_DIR) && user.is_some_and(|user| user.owns(path));
-    path.is_file() && path != Path::new(SERVICE_CONFIG) && !is_own && !can_share(path, user)
+    let user = Installation::current().service_user;
+    path.is_file() && path != Path::new(SERVICE_CONFIG) && !is_of_service(path) && !can_share(path, user)
 }
 
-/// The lines for the secrets that need a credential.
-pub(super) fn files_drop_in(secrets: &BTreeSet<PathBuf>) -> Option<FileToWrite> {
+/// Whether the service can choose what is at this path. systemd would follow its link to any file.
+fn is_of_service(path: &Path) -> bool {
+    let user = Installation::current().service_user;
+    [MANAGED_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR]
+        .iter()
+        .any(|directory| path.starts_with(directory))
+        || path.starts_with(SERVICE_CONFIG_DIR) && user.is_some_and(|user| user.owns(path))
+}
+
+/// The files that an earlier installation lets systemd pass.
+pub(super) fn passed_files() -> BTreeSet<PathBuf> {
+    let text = [EARLIER_FILES_DROP_IN, FILES_DROP_IN]
+        .map(|path| std::fs::read_to_string(path).unwrap_or_default())
+        .concat();
+    let paths =
+        text.lines().filter_map(|line| Some(line.strip_prefix("LoadCredential=")?.split_once(':')?.1));
+    paths.map(|path| PathBuf::from(path.replace("%%", "%"))).filter(|path| !is_of_service(path)).collect()
+}
+
+/// The lines that pass these files.
+pub(super) fn files_drop_ins(passed: &BTreeSet<PathBuf>) -> Vec<FileToWrite> {
     // The second line keeps a deleted file from preventing the start. `%` starts a specifier (systemd.unit(5)).
     let credential = |path: &PathBuf| {
         let name = credential_name(path);
         format!("LoadCredential={name}:{}\nSetCredential={name}:\\n\n", path.display()).replace('%', "%%")
     };
 
-    let passed = secrets.iter().filter(|path| needs_credential(path));
-    optional_drop_in(FILES_DROP_IN, &passed.map(credential).collect_vec())
+    let current = optional_drop_in(FILES_DROP_IN, &passed.iter().map(credential).collect_vec());
+    current.into_iter().chain(optional_drop_in(EARLIER_FILES_DROP_IN, &[])).collect()
 }
 
 /// The line that lets the page save a configuration that is a link. Only root can change the link itself.

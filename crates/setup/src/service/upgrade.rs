@@ -11,7 +11,7 @@ use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::sandbox::is_root;
 use dynflare_config::{
-    self as config, Environment, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR, ServiceUser,
+    self as config, Environment, Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR,
 };
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
@@ -64,14 +64,14 @@ fn last_config_change() -> String {
 /// Upgrades the service before root changes its configuration, because an earlier one would not get new secrets.
 pub fn upgrade_before_task(invocation: &Invocation, environment: &Environment) {
     let has_temporary_user =
-        Path::new(SERVICE_STATE_DIR).is_symlink() && ServiceUser::find(ServiceUser::NAME).is_none();
+        Path::new(SERVICE_STATE_DIR).is_symlink() && Installation::current().service_user.is_none();
     let is_outdated = has_temporary_user || obsolete_units().next().is_some();
     let is_installed_program = std::env::current_exe()
         .is_ok_and(|program| INSTALLED_PROGRAMS.iter().any(|path| program == Path::new(path)));
     let changes_service = is_root()
         && invocation.steps == StepMode::Apply
         && config::config_path(environment, &invocation.arguments)
-            .is_some_and(|path| path == Path::new(SERVICE_CONFIG));
+            .is_some_and(|path| Installation::current().is_service_config(&path));
 
     // If this fails, the task may be what corrects the configuration.
     let output = Output::without_masking(OutputFormat::Text);
@@ -100,7 +100,7 @@ pub(super) fn run(
         fs::metadata(path).is_ok_and(|metadata| metadata.uid() != 0 || metadata.mode() & 0o022 != 0)
     };
     let shared = [SERVICE_CONFIG_DIR, SERVICE_CONFIG].into_iter().find(can_others_change);
-    if let Some(path) = shared.filter(|_| ServiceUser::required_for(Path::new(SERVICE_CONFIG)).is_none()) {
+    if let Some(path) = shared.filter(|_| !config::is_handed_over()) {
         let text = format!(
             "error: the service was not upgraded, because other users than root can change {path}\n  \
              hint: run `sudo dynflare service install`"

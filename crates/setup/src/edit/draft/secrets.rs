@@ -153,7 +153,7 @@ impl ConfigDraft {
     /// The user who must be able to read the secrets, if root changes the configuration of the service.
     #[cfg(unix)]
     pub(crate) fn service_user(&self) -> Option<config::ServiceUser> {
-        (self.is_of_service() && is_root()).then(|| config::ServiceUser::find(config::ServiceUser::NAME))?
+        if self.is_of_service() && is_root() { config::Installation::current().service_user } else { None }
     }
 
     /// The files with secrets that the draft refers to.
