@@ -70,17 +70,17 @@ enum ProcessOwner {
 /// Runs the command line and returns the exit code. `words` are the arguments, including the program name. The process
 /// is not confined.
 pub fn run(words: impl IntoIterator<Item = OsString>, environment: &Environment) -> Exit {
-    run_for(ProcessOwner::Caller, words.into_iter().collect(), environment)
+    run_for(ProcessOwner::Caller, &Vec::from_iter(words), environment)
 }
 
 /// Like [`run`], but protects the memory of the process, and confines it if the command allows that. That cannot be undone.
 #[doc(hidden)]
 pub fn run_as_program(words: impl IntoIterator<Item = OsString>, environment: &Environment) -> Exit {
     sandbox::protect_memory();
-    run_for(ProcessOwner::Dynflare, words.into_iter().collect(), environment)
+    run_for(ProcessOwner::Dynflare, &Vec::from_iter(words), environment)
 }
 
-fn run_for(owner: ProcessOwner, words: Vec<OsString>, environment: &Environment) -> Exit {
+fn run_for(owner: ProcessOwner, words: &[OsString], environment: &Environment) -> Exit {
     // A panic inside a task is not printed here: it is reported as an error of the source or record that the
     // task handles.
     let default_hook = std::panic::take_hook();
@@ -91,24 +91,24 @@ fn run_for(owner: ProcessOwner, words: Vec<OsString>, environment: &Environment)
     }));
 
     #[cfg(all(feature = "setup", target_os = "linux"))]
-    if let Some(input) = UnitInput::receive(&words, environment) {
+    if let Some(input) = UnitInput::receive(words, environment) {
         return continue_in_unit(input, environment);
     }
 
     read_surroundings(environment);
 
     #[cfg(feature = "setup")]
-    if let Some(candidates) = completions::candidates(&words, environment) {
+    if let Some(candidates) = completions::candidates(words, environment) {
         Output::without_masking(OutputFormat::Text).line(&candidates);
         return Exit::Success;
     }
 
-    let format = args::requested_format(&words);
-    match args::parse(words.clone()) {
+    let format = args::requested_format(words);
+    match args::parse(words.to_vec()) {
         Ok(ParsedArguments { command, invocation }) => {
             #[cfg(all(feature = "setup", target_os = "linux"))]
             if owner == ProcessOwner::Dynflare
-                && let Some(exit) = run_in_unit(&words, &command, &invocation, environment)
+                && let Some(exit) = run_in_unit(words, &command, &invocation, environment)
             {
                 return exit;
             }

@@ -81,7 +81,7 @@ impl FileEdit {
         }
         match self {
             Self::AddEntry(head, options) => {
-                draft.file.add_record(&with_options(&head.to_string(), &options.to_string()))
+                draft.file.add_record(&with_options(&head.to_string(), &options.to_string()));
             }
             Self::ChangeEntries(edits) => change_entries(&mut draft.file, edits),
             Self::RemoveRecords(texts) => draft.file.remove_records(|text| texts.contains(text)),

@@ -142,7 +142,7 @@ fn apply_event(records: &mut KnownRecords, event: &RecordEvent) {
         match change {
             RecordChange::Create { attributes, .. } => set.is_proxied |= attributes.proxied == Some(true),
             RecordChange::Update { attributes, .. } => {
-                set.is_proxied = attributes.proxied.unwrap_or(set.is_proxied)
+                set.is_proxied = attributes.proxied.unwrap_or(set.is_proxied);
             }
             RecordChange::Delete { .. } => {}
         }
