@@ -8,6 +8,7 @@ use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use hyper::Response;
 use hyper::body::Bytes;
 use std::future::ready;
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 pub(super) const NAME: &str = "home.example.org";
@@ -169,8 +170,12 @@ impl Provider {
     }
 }
 
-fn record_type(address: &str) -> &'static str {
-    if address.contains(':') { "AAAA" } else { "A" }
+fn record_type(value: &str) -> &'static str {
+    match value.parse() {
+        Ok(IpAddr::V4(_)) => "A",
+        Ok(IpAddr::V6(_)) => "AAAA",
+        Err(_) => "CNAME",
+    }
 }
 
 /// The lines for `nsupdate` that give a name these addresses.

@@ -139,7 +139,10 @@ async fn add_and_doctor_name_the_ipv6_address_of_a_web_host() {
         let warning = "also has the AAAA record 2001:db8::80";
         let added = home.run(&["add", NAME, "--yes"]);
         assert!(
-            added.code == 0 && added.text.contains(warning) && added.text.contains("198.51.100.80"),
+            added.code == 0
+                && added.text.contains(warning)
+                && added.text.contains("198.51.100.80")
+                && !added.text.contains("no longer leads to 198.51.100.80 and"),
             "{}",
             added.text
         );
@@ -148,4 +151,14 @@ async fn add_and_doctor_name_the_ipv6_address_of_a_web_host() {
         let doctor = home.run(&["doctor"]);
         assert!(doctor.code == 5 && doctor.text.contains(warning), "{}", doctor.text);
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn add_warns_about_an_alias_at_a_write_only_provider() {
+    let Some(home) = Home::new(HomeNetwork::OnlyIpv4, WriteOnly, Cron) else { return };
+    home.provider.add_record(FakeRecord::new("CNAME", NAME, "host.example.net"));
+    home.provider.publish(&home.lab);
+
+    let preview = home.run(&["add", NAME, "--dry-run"]);
+    assert!(preview.text.contains("is an alias for host.example.net"), "{}", preview.text);
 }

@@ -58,7 +58,7 @@ pub async fn run(command: EditCommand<'_>, terminal: &TerminalSession<'_>) -> Ex
                 if accounts == AccountChoice::Any && command.can_add_account(terminal) =>
             {
                 terminal.say(&format!(
-                    "{}\n\nThe name needs other credentials.",
+                    "{}\n\nIf the name is spelled correctly, it needs other credentials.",
                     text.replacen("error:", "note:", 1)
                 ));
                 accounts = AccountChoice::New;

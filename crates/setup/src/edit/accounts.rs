@@ -39,11 +39,32 @@ pub(crate) fn all(draft: &ConfigDraft) -> Result<BTreeMap<String, &'static Provi
 
 /// Whether two accounts are at the same provider and server, so that a name can be the same record in both.
 pub(super) fn may_share_records(draft: &ConfigDraft, first: &str, second: &str) -> bool {
-    let location = |account: &str| {
+    let server = |account: &str| {
         let setting = |key| draft.file.get(&["providers", account, key]).and_then(Item::as_str);
-        (provider_of(&draft.file, account).map(|info| info.id), ["base_url", "server"].map(setting))
+        ["base_url", "server"].map(setting)
     };
-    location(first) == location(second)
+
+    match [first, second].map(|account| provider_of(&draft.file, account)) {
+        // The two APIs of a provider have different addresses.
+        [Some(one), Some(other)] if one.id != other.id => main_id(one) == main_id(other),
+        [Some(_), Some(_)] | [None, None] => server(first) == server(second),
+        [Some(_), None] | [None, Some(_)] => false,
+    }
+}
+
+/// The ID without the ending that marks a provider's second API for the same zones.
+fn main_id(info: &ProviderInfo) -> &'static str {
+    let endings = ["-admin", "-dynamic", "-dyndns", "-dynhost"];
+    endings.iter().find_map(|ending| info.id.strip_suffix(ending)).unwrap_or(info.id)
+}
+
+/// The other accounts whose table has the same text for this secret.
+pub(super) fn with_same_secret(draft: &ConfigDraft, account: &str, key: &str) -> Vec<String> {
+    let secret = |account: &str| draft.file.get(&["providers", account, key]).and_then(Item::as_str);
+    let Some(own) = secret(account) else { return Vec::new() };
+
+    let accounts = draft.file.keys(&["providers"]).into_iter();
+    accounts.filter(|other| *other != account && secret(other) == Some(own)).map(str::to_owned).collect()
 }
 
 /// Lets the names without an account keep theirs if there is a further one.

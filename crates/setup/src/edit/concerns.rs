@@ -30,7 +30,7 @@ pub(crate) struct NameConcern {
 pub(crate) enum ConcernKind {
     /// DNS shows an address that the proxy has hidden.
     RevealsAddress,
-    /// The name leads elsewhere now: through a wildcard, or at a write-only provider.
+    /// The name leads elsewhere now: through a wildcard or an alias, or at a write-only provider.
     Redirects,
     /// A record of the other family stays. Contains its place and its values if the task can delete it.
     OtherFamily(Option<(RecordPlace, Vec<String>)>),
@@ -95,6 +95,7 @@ pub(super) fn find(
     let mut concerns = Vec::new();
     for change in changes {
         concerns.extend(facts.redirection(change));
+        concerns.extend(facts.remaining_alias(change));
         concerns.extend(facts.revealed_address(change));
         concerns.extend(facts.other_family(change));
     }
@@ -138,7 +139,7 @@ impl Facts<'_> {
             _ if self.edit.draft.is_for_browser => {
                 "to keep it hidden, cancel, and choose the proxy for this name".to_owned()
             }
-            _ => "to keep it hidden, give the name the option `proxied=true`".to_owned(),
+            _ => format!("to keep it hidden, give the name an option: `'{}?proxied=true'`", change.name()),
         };
         let message = format!("{} leaves Cloudflare's proxy, so its address becomes public", change.name());
         Some(NameConcern { kind: ConcernKind::RevealsAddress, message, hint: Some(hint) })
@@ -156,8 +157,24 @@ impl Facts<'_> {
             Some(wildcard) => !self.leads_here(change, wildcard, before, after),
             None => change.place.is_write_only() && self.loses_foreign_value(change, before, after),
         };
-        let message = format!("{} no longer leads to {before}", change.name());
+
+        let mut lost = before.clone();
+        lost.sets.retain(|rtype, set| after.sets.get(rtype).is_none_or(|kept| kept.values != set.values));
+        let message = format!("{} no longer leads to {lost}", change.name());
         is_redirected.then_some(NameConcern { kind: ConcernKind::Redirects, message, hint: None })
+    }
+
+    /// A write-only provider may accept an address for an alias, and never publish it.
+    fn remaining_alias(&self, change: &NameChange) -> Option<NameConcern> {
+        let alias = change.place.with_type(RecordType::Cname);
+        if !alias.is_write_only() || self.configured.contains_key(&alias.key) {
+            return None;
+        }
+
+        let target = change.after.as_ref()?.sets.get(&RecordType::Cname)?.values.first()?;
+        let message = format!("{} is an alias for {target}, so visitors may still go there", change.name());
+        let hint = Some("if it has a CNAME record of its own, delete that at the provider".to_owned());
+        Some(NameConcern { kind: ConcernKind::Redirects, message, hint })
     }
 
     /// Whether a wildcard has the new address, or follows a name of the configuration.

@@ -253,11 +253,19 @@ impl ConfigDraft {
     pub(crate) fn check_user(&self) -> Result<(), EditError> {
         let is_denied = output_file::check_writable(&self.path)
             .is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
-        if is_denied && self.is_of_service() && self.records_variable.is_none() {
-            let cause = "it is the configuration of the service, which only root can change";
-            return Err(EditError::failed(&self.cannot_change(), cause, Some("run the command with `sudo`")));
+        if !is_denied || !self.is_of_service() || self.records_variable.is_some() {
+            return Ok(());
         }
-        Ok(())
+
+        let (cause, hint) = if self.environment.is_for_service() {
+            ("the service's user may not write it", "allow that with `sudo chmod u+w`, or edit the file")
+        } else {
+            (
+                "it is the configuration of the service, which only root can change",
+                "run the command with `sudo`",
+            )
+        };
+        Err(EditError::failed(&self.cannot_change(), cause, Some(hint)))
     }
 
     /// Fails if the file was changed since it was read.

@@ -35,6 +35,11 @@ pub(crate) async fn replace(
                 "`{key}` comes from {origin}, and the new one would be saved in a file instead"
             ));
         }
+        for other in accounts::with_same_secret(&edit.draft, account, key) {
+            edit.notes.push(format!(
+                "the account `{other}` keeps the previous `{key}`; to replace that too, run `dynflare login {other}`"
+            ));
+        }
     }
     for (key, reference) in &references {
         let origin = if reference.starts_with("env:") { "this variable" } else { "this command" };

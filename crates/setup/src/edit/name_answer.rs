@@ -88,6 +88,9 @@ impl KnownRecords {
     ) -> Result<(), Fault> {
         let mut places = names.to_vec();
         places.extend(names.iter().flat_map(|place| ADDRESS_TYPES.map(|rtype| place.with_type(rtype))));
+        // Other providers report an alias themselves.
+        let write_only = names.iter().filter(|place| place.is_write_only());
+        places.extend(write_only.map(|place| place.with_type(RecordType::Cname)));
         let places = places.into_iter().unique_by(identity).collect_vec();
 
         self.0.extend(read_from_dns(&places, settings).await);

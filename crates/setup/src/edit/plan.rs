@@ -126,7 +126,7 @@ impl PreparedEdit {
     }
 
     pub(super) fn note_kept_proxy(&mut self, names: &[String]) {
-        let note = format!("set `proxied=true` for {}, so that the address stays hidden", list_names(names));
+        let note = format!("added `proxied=true` to {}, so that the address stays hidden", list_names(names));
         if !self.notes.contains(&note) {
             self.notes.push(note);
         }
