@@ -272,14 +272,16 @@ impl Lab {
     }
 }
 
-/// Binds a socket, and waits if its address is still in use. While another test starts a program, the new process
-/// briefly has copies of sockets that this one has closed.
+/// Binds a socket, and waits until its address is ready. While another test starts a program, the new process briefly
+/// has copies of sockets that this one has closed. And the kernel needs a moment to activate a new IPv6 address.
 #[track_caller]
 fn bind<T>(socket: impl Fn() -> io::Result<T>) -> T {
     let deadline = Instant::now() + Duration::from_secs(10);
+    let is_not_ready =
+        |error: &io::Error| matches!(error.kind(), ErrorKind::AddrInUse | ErrorKind::AddrNotAvailable);
     loop {
         match socket() {
-            Err(error) if error.kind() == ErrorKind::AddrInUse && Instant::now() < deadline => {
+            Err(error) if is_not_ready(&error) && Instant::now() < deadline => {
                 std::thread::sleep(Duration::from_millis(10));
             }
             result => return result.expect("the host has the address"),
