@@ -217,7 +217,7 @@ impl SecretReference {
                 let hint = if environment.is_for_service() {
                     "your own variables do not apply to the service's configuration; set it for the service, or use `file:PATH`"
                 } else {
-                    "set it wherever Dynflare is started, or save the secret in a file and use `file:PATH`"
+                    "set it wherever Dynflare is started (commands do not get the variables of a service), or save the secret in a file and use `file:PATH`"
                 };
                 self.error(&format!("the variable `{target}` is not set")).with_hint(hint)
             }),

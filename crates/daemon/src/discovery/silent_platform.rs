@@ -5,6 +5,9 @@ use dynflare_net::resource::Resource;
 use dynflare_report::status::DaemonProblem;
 use std::path::Path;
 
+/// What Linux shows for a group outside the user namespace of this process.
+const HIDDEN_GROUP: u32 = 65534;
+
 /// The problem of a platform that has failed for this reason.
 pub(crate) fn silent_platform(platform: &PlatformSettings, reason: &str) -> DaemonProblem {
     let id = platform.id();
@@ -20,6 +23,9 @@ pub(crate) fn silent_platform(platform: &PlatformSettings, reason: &str) -> Daem
 
 fn socket_hint(path: &Path) -> String {
     match refusing_group(path) {
+        Some(HIDDEN_GROUP) => {
+            "give Dynflare the socket's group; for the service, run `sudo systemctl edit dynflare`, and add for example `SupplementaryGroups=docker` below `[Service]`".to_owned()
+        }
         Some(group) => format!(
             "add Dynflare's user to the group {group}, which the socket belongs to; for a container, use `--group-add {group}`, or `group_add: [{group}]` in Compose"
         ),
