@@ -89,3 +89,25 @@ async fn commands_show_the_stored_records_and_events() {
         assert!(history.contains(text), "{text}: {history}");
     }
 }
+
+#[cfg(unix)]
+#[test]
+fn uses_a_state_in_a_directory_named_tilde_unless_the_home_directory_has_one() {
+    let folder = Folder::new();
+    folder.file("dynflare.toml", "version = 1\nstate_dir = \"~\"\n");
+    let has_events = || {
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
+        command.current_dir(folder.path()).env_clear().env("HOME", folder.path());
+        command.args(["history", "--json", "--config", "dynflare.toml"]);
+        let output = command.output().expect("the program starts");
+        String::from_utf8_lossy(&output.stdout).contains("example.")
+    };
+
+    std::fs::create_dir(folder.path().join("~")).expect("the test owns the folder");
+    folder.file("~/memory.json", STATE);
+    folder.file("~/history.jsonl", HISTORY);
+    assert!(has_events());
+
+    folder.file("memory.json", STATE);
+    assert!(!has_events());
+}

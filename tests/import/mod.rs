@@ -319,7 +319,7 @@ fn generates_a_systemd_configuration_with_credentials() {
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
     let original = folder.path().join("dynflare.toml");
     let expected = "wrote dynflare.toml\nwrote dynflare.secrets/noip-password\n\
-                    wrote dynflare.systemd/dynflare.toml\n\
+                    wrote dynflare.systemd/dynflare.toml\nwrote dynflare.systemd/credentials.conf\n\
                     wrote dynflare.systemd/dynflare.service\nwrote dynflare.systemd/dynflare.socket\n\n\
                     To run it with systemd, as root:\n  \
                     systemd-sysusers --inline 'u dynflare - Dynflare /var/lib/dynflare'\n  \
@@ -336,6 +336,9 @@ fn generates_a_systemd_configuration_with_credentials() {
     let read =
         |name: &str| fs::read_to_string(folder.path().join("dynflare.systemd").join(name)).expect("a file");
     assert!(read("dynflare.toml").contains("\npassword = \"file:noip-password\"\n"));
+
+    let drop_in = "[Service]\nDynamicUser=yes\nLoadCredential=noip-password:/etc/dynflare/noip-password\n";
+    assert!(read("credentials.conf").ends_with(drop_in));
 }
 
 #[test]

@@ -8,9 +8,10 @@ use super::origin::ConfigLocation;
 use super::pasted;
 use super::relative_path::{beside_config, expand_home};
 use super::value::{ConfigValue, LocatedValue, TableEntry};
+use dynflare_engine::state_file;
 use dynflare_net::error::os_error_text;
 use std::fs::File;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// A file that the configuration names.
 #[derive(Clone, Debug)]
@@ -111,6 +112,10 @@ impl PathVisitor<'_> {
 
     /// Returns a text with its complete path, if it contains one.
     fn text(&mut self, key: &str, text: &str, location: &ConfigLocation) -> String {
+        if key == "state_dir" && self.has_state_only_as_written(text) {
+            return text.to_owned();
+        }
+
         let (prefix, written) = match (key, text.trim_start().split_once(':')) {
             ("pool" | "spec", Some((kind @ ("command" | "file"), path))) => (format!("{kind}:"), path),
             ("ca_file" | "certificate" | "certificate_key" | "command" | "docker" | "state_dir", _) => {
@@ -139,6 +144,14 @@ impl PathVisitor<'_> {
             self.note_file(key, PathBuf::from(&path), location);
         }
         if path == written { text.to_owned() } else { prefix + &path }
+    }
+
+    /// Whether the state is in a directory that is really named `~`, and not in the home directory.
+    fn has_state_only_as_written(&self, written: &str) -> bool {
+        let has_state = |directory: &str| Path::new(directory).join(state_file::FILE_NAME).is_file();
+        let expanded = expand_home(written, self.environment);
+
+        expanded.is_none_or(|path| path != written && !has_state(&path)) && has_state(written)
     }
 
     fn note_file(&mut self, key: &str, path: PathBuf, location: &ConfigLocation) {

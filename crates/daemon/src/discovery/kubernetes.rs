@@ -3,10 +3,12 @@
 //! Each kind of objects is watched in its own task: first its list is read, and then the changes after it. If the server
 //! no longer has the changes (status 410), the list is read again. A kind that the cluster does not have, or that cannot be
 //! read, is missing in the answer, so that nothing happens to its records. The other kinds continue, except that
-//! routes need the Gateways.
+//! routes need the Gateways. With a role that does not include these, routes get their own hosts.
 
 mod gateways;
 mod objects;
+#[cfg(test)]
+mod tests;
 
 use super::{Service, ServiceGroup, ServiceListing, ServicePlatform};
 use crate::kubernetes::{ApiError, ApiServer};
@@ -53,7 +55,9 @@ enum KindState {
     Known(ClusterObjects),
     /// The cluster does not have this kind.
     Missing,
-    /// They cannot be read, for example without the permission or if the server does not answer.
+    /// The role does not allow reading them.
+    Forbidden(String),
+    /// They cannot be read, for example if the server does not answer.
     Unreadable(String),
 }
 
@@ -63,6 +67,8 @@ type KindStates = BTreeMap<&'static str, KindState>;
 /// The watched kinds.
 pub(super) struct Kubernetes {
     states: watch::Receiver<KindStates>,
+    /// Whether names may have come from Gateways. They must not end if the permission is lost.
+    has_read_gateways: bool,
     _tasks: JoinSet<()>,
 }
 
@@ -71,29 +77,39 @@ impl Kubernetes {
         let server = Arc::new(ApiServer::new(&cluster.clone()?, network, TIMEOUT)?);
         let (sender, states) = watch::channel(KindStates::new());
         let follow = |kind| KindFollower { server: Arc::clone(&server), kind, states: sender.clone() }.run();
-        Ok(Self { states, _tasks: KINDS.iter().chain([&GATEWAYS]).map(follow).collect() })
+        let tasks = KINDS.iter().chain([&GATEWAYS]).map(follow).collect();
+        Ok(Self { states, has_read_gateways: false, _tasks: tasks })
     }
 
     /// The groups of all kinds that are known. `None` if a kind was not read yet.
     fn groups(&mut self) -> Option<Result<Vec<ServiceGroup>, String>> {
         let (mut groups, mut problems) = (Vec::new(), Vec::new());
         let states = self.states.borrow_and_update();
+        self.has_read_gateways |= matches!(states.get(GATEWAYS.plural)?, KindState::Known(_));
+
         for kind in KINDS {
             let part = kind.plural;
             let (objects, gateways) = match (states.get(part)?, states.get(GATEWAYS.plural)?) {
                 (KindState::Missing, _) => continue,
-                (KindState::Unreadable(reason), _) => {
+                (KindState::Forbidden(reason) | KindState::Unreadable(reason), _) => {
                     problems.push(format!("cannot read {part}: {reason}"));
                     continue;
                 }
-                (KindState::Known(routes), KindState::Unreadable(reason))
+                (KindState::Known(routes), KindState::Forbidden(_))
+                    if kind.is_route() && !self.has_read_gateways =>
+                {
+                    let services = routes.values().flat_map(|route| gateways::own_services(kind, route));
+                    groups.push(ServiceGroup { part: part.to_owned(), services: services.collect() });
+                    continue;
+                }
+                (KindState::Known(routes), KindState::Forbidden(reason) | KindState::Unreadable(reason))
                     if kind.is_route() && !routes.is_empty() =>
                 {
                     problems.push(format!("cannot read the gateways of {part}: {reason}"));
                     continue;
                 }
                 (KindState::Known(objects), KindState::Known(gateways)) => (objects, Some(gateways)),
-                (KindState::Known(objects), KindState::Missing | KindState::Unreadable(_)) => (objects, None),
+                (KindState::Known(objects), _) => (objects, None),
             };
             let services = objects.values().flat_map(|object| gateways::services(kind, object, gateways));
             groups.push(ServiceGroup { part: part.to_owned(), services: services.collect() });
@@ -151,9 +167,13 @@ impl KindFollower {
                     self.publish(KindState::Missing);
                     MISSING_INTERVAL
                 }
-                status => {
+                Some(403) => {
+                    self.publish(KindState::Forbidden(error.to_string()));
+                    MISSING_INTERVAL
+                }
+                _ => {
                     self.publish(KindState::Unreadable(error.to_string()));
-                    if status == Some(403) { MISSING_INTERVAL } else { ERROR_INTERVAL }
+                    ERROR_INTERVAL
                 }
             };
             sleep_until(began + wait).await;

@@ -7,6 +7,7 @@ use super::secrets_folder;
 use crate::generate::{self, DeploymentKind};
 use dynflare_command::output_file::FileMode;
 use dynflare_command::output_file::FileToWrite;
+use dynflare_config::SERVICE_CONFIG_DIR;
 use dynflare_import::{ImportedConfig, SecretPlacement};
 use std::path::{Path, PathBuf};
 
@@ -15,15 +16,25 @@ pub(super) fn folder(path: &Path) -> PathBuf {
     path.with_extension("systemd")
 }
 
-/// The copy of the configuration at `path`, and the units.
+/// The copy of the configuration at `path`, the drop-in, and the units.
 pub(super) fn files(path: &Path, imported: &ImportedConfig) -> Vec<FileToWrite> {
     let folder = folder(path);
     let configuration = imported.configuration(&SecretPlacement::Files(String::new()));
     let mut files = vec![FileToWrite::new(folder.join("dynflare.toml"), configuration, FileMode::Private)];
+    files.push(FileToWrite::usual(folder.join("credentials.conf"), drop_in(imported)).without_backup());
     for (name, text) in DeploymentKind::Systemd.files_for(&generate::current_program()) {
         files.push(FileToWrite::usual(folder.join(name), text).without_backup());
     }
     files
+}
+
+/// The drop-in for scripts that create no user, and install the secrets only for root.
+fn drop_in(imported: &ImportedConfig) -> String {
+    let mut text = "# Only needed without the user `dynflare`.\n[Service]\nDynamicUser=yes\n".to_owned();
+
+    let names = imported.secrets.iter().map(|secret| &secret.file);
+    text.extend(names.map(|name| format!("LoadCredential={name}:{SERVICE_CONFIG_DIR}/{name}\n")));
+    text
 }
 
 /// The remaining steps for the user.

@@ -103,12 +103,15 @@ pub(super) fn is_lost_at_restart(path: &Path) -> bool {
 
 /// The lines that the unit of a package or of the user lacks.
 pub(super) fn unit_drop_in(unit: &str, program: &str) -> FileToWrite {
-    let has_line = |wanted: &str| unit.lines().any(|line| line.trim() == wanted);
+    let has_line = |text: &str, wanted: &str| text.lines().any(|line| line.trim() == wanted);
+    let has_dynamic_user = |text: &str| has_line(text, "DynamicUser=yes");
+    let mut added_texts = additions().filter_map(|path| std::fs::read_to_string(path).ok());
+
     let mut lines = Vec::new();
-    if !has_line(&format!("ExecStart={program} run")) {
+    if !has_line(unit, &format!("ExecStart={program} run")) {
         lines.push(format!("ExecStart=\nExecStart={program} run\n"));
     }
-    if has_line("DynamicUser=yes") {
+    if has_dynamic_user(unit) || added_texts.any(|text| has_dynamic_user(&text)) {
         lines.push(format!(
             "DynamicUser=no\nUser=dynflare\nGroup=dynflare\nReadWritePaths=-{SERVICE_CONFIG_DIR}\n"
         ));

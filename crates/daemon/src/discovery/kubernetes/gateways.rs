@@ -42,6 +42,12 @@ pub(super) fn services(
     services
 }
 
+/// The names that a route requests if its Gateways must not be read. Its status still shows whether one has accepted it.
+pub(super) fn own_services(kind: &ObjectKind, route: &ClusterObject) -> Vec<Service> {
+    let is_accepted = route.parents.as_ref().is_some_and(|parents| !parents.is_empty());
+    if is_accepted { read(route, None, route.hosts.clone()) } else { services(kind, route, None) }
+}
+
 /// Reads the annotations of an object. Its own target replaces that of the Gateway.
 fn read(object: &ClusterObject, gateway: Option<&ClusterObject>, hosts: Vec<String>) -> Vec<Service> {
     let inherited = gateway.into_iter().flat_map(|gateway| &gateway.annotations);
