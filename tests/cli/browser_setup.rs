@@ -161,7 +161,7 @@ async fn other_browsers_sites_and_hosts_have_no_access() {
     let page = setup.open().await;
     let policy = page.header("content-security-policy").expect("a policy");
     assert!(policy.starts_with("default-src 'none'; style-src 'sha256-"), "{policy}");
-    assert!(policy.contains("frame-ancestors 'none'") && !page.body.contains("<script"), "{policy}");
+    assert!(policy.contains("frame-ancestors 'none'") && policy.contains("script-src 'sha256-"), "{policy}");
     for (name, value) in
         [("referrer-policy", "no-referrer"), ("x-frame-options", "DENY"), ("cache-control", "no-store")]
     {

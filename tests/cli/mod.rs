@@ -63,6 +63,8 @@ mod other_client;
 mod ownership;
 #[cfg(unix)]
 mod page;
+#[cfg(target_os = "linux")]
+mod page_forms;
 #[cfg(unix)]
 mod paused;
 mod prefix;

@@ -140,7 +140,7 @@ async fn a_name_server_shows_wildcards_aliases_and_the_other_family() {
 }
 
 /// The hidden field that says which change a form confirms.
-fn question_id(page: &Response) -> String {
+pub(super) fn question_id(page: &Response) -> String {
     let rest = page.body.split("name=\"id\" value=\"").nth(1).expect(&page.body);
     format!("id={}", rest.split('"').next().expect("a value"))
 }

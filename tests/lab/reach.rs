@@ -85,7 +85,7 @@ fn names_a_program_that_is_missing_or_listens_at_the_wrong_address() {
 
 #[test]
 fn names_a_port_that_is_closed_from_outside_or_from_inside() {
-    let Some(site) = Site::new(LabTopology::Plain) else { return };
+    let Some(mut site) = Site::new(LabTopology::Plain) else { return };
     site.publish("home", &[WAN, HOME6]);
     let _service = site.listen("[::]:8000");
     site.lab.block(LabHost::ROUTER, "iifname wan0 tcp dport 8000", PacketAction::Drop);
@@ -94,6 +94,12 @@ fn names_a_port_that_is_closed_from_outside_or_from_inside() {
     result.hints("in the router's IPv6 firewall, allow TCP port 8000 to 2001:db8:1:100::50");
 
     site.lab.unblock(LabHost::ROUTER);
+    site.has_key = false;
+    let result = site.doctor("home", "home.example.org:8000");
+    result.shows("visitors probably cannot connect").hints("over mobile data");
+    result.shows("your router probably does not forward TCP port 8000 to 192.168.77.50");
+
+    site.has_key = true;
     site.forward_by_upnp(8000, HOME, 8000);
     let result = site.doctor("home", "home.example.org:8000");
     result.reports(1, ["`inside` fails", WORKS]).shows("(NAT loopback)");

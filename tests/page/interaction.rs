@@ -49,6 +49,11 @@ async fn shows_that_the_daemon_is_gone_and_reconnects_when_it_is_back() {
     let at = stage.server.address();
     drop(stage);
     browser.wait_until("document.getElementById('live').textContent.startsWith('Disconnected')").await;
+    let look =
+        browser.evaluate("[document.title, getComputedStyle(document.querySelector('main')).filter]").await;
+    assert_eq!(look, json!(["Disconnected · Dynflare", "grayscale(1)"]));
+    browser.picture("disconnected").await;
+
     let _again = Stage::at(at, troubled(now()), &[]).await;
     browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
     browser.wait_until("document.title === '3 problems · Dynflare'").await;
@@ -180,7 +185,7 @@ async fn rejects_rebound_host_names_and_requests_from_other_origins() {
         assert_eq!(answer["status"], 421, "{path}");
         let text = browser.text("body").await.join(" ");
         assert!(
-            !text.contains("203.0.113.77") && text.contains("DYNFLARE_LISTEN_NAMES=rebound.example.org"),
+            !text.contains("203.0.113.77") && text.contains("DYNFLARE_LISTEN_NAMES: rebound.example.org"),
             "{text}"
         );
         assert_eq!(

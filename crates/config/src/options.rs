@@ -117,7 +117,8 @@ pub const OPTIONS: &[RecordOption] = &[
         key: "ttl",
         description: "time to live: seconds, 0 to 2147483647, or a duration such as `5m`; at Cloudflare, also `auto` or 1",
         set: |options, value| {
-            options.is_ttl_automatic = value.text().is_ok_and(|text| text.trim() == "auto");
+            options.is_ttl_automatic =
+                value.text().is_ok_and(|text| text.trim().eq_ignore_ascii_case("auto"));
             store(
                 &mut options.ttl,
                 if options.is_ttl_automatic { Ok(AUTOMATIC_TTL) } else { parse_ttl(value) },

@@ -12,3 +12,11 @@ pub fn to_ascii(text: &str) -> Option<Cow<'_, str>> {
     }
     Uts46::new().to_ascii(text.as_bytes(), AsciiDenyList::EMPTY, Hyphens::Allow, DnsLength::Ignore).ok()
 }
+
+/// The name as people write it. Any other text stays as it is.
+pub fn to_unicode(text: &str) -> Cow<'_, str> {
+    match Uts46::new().to_unicode(text.as_bytes(), AsciiDenyList::EMPTY, Hyphens::Allow) {
+        (name, Ok(())) if text.contains("xn--") => name,
+        _ => Cow::Borrowed(text),
+    }
+}

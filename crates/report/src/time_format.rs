@@ -34,6 +34,12 @@ impl TimeFormatter {
         self.format(at).chars().take("2026-11-23 05:49".len()).collect()
     }
 
+    /// The time zone at this time: `UTC` or `UTC+01:00`.
+    pub fn format_zone(&self, at: u64) -> String {
+        let offset: String = self.format(at).chars().skip("2026-11-23 05:49:08".len()).collect();
+        if offset == "+00:00" { "UTC".to_owned() } else { format!("UTC{offset}") }
+    }
+
     /// Formats seconds since 1970-01-01 UTC for programs: `2026-11-23T05:49:08Z` (RFC 3339).
     pub fn format_rfc3339(at: u64) -> String {
         let timestamp = Timestamp::from_second(i64::try_from(at).unwrap_or(i64::MAX));

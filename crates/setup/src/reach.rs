@@ -21,7 +21,7 @@ use dynflare_core::address::Family;
 use dynflare_report::block::Block;
 use dynflare_report::human::DetailLevel;
 use gather::VisitorFacts;
-use link::{LINKS, LinkOutcome, LinkState};
+use link::{LINKS, LinkOutcome, LinkRelevance, LinkState};
 use serde_json::{Value, json};
 
 /// The way of a visitor over one address family.
@@ -88,6 +88,11 @@ impl VisitorPath {
         LINKS.into_iter().zip(&self.outcomes)
     }
 
+    /// The same without those that do not apply.
+    pub(crate) fn used_links(&self) -> impl Iterator<Item = (&'static str, &LinkOutcome)> {
+        self.links().filter(|(_, outcome)| outcome.relevance != LinkRelevance::Nobody)
+    }
+
     pub(crate) fn first_broken(&self) -> Option<(&'static str, &LinkOutcome)> {
         self.links().find(|(_, outcome)| outcome.state == LinkState::Broken)
     }
@@ -103,7 +108,11 @@ impl VisitorPath {
         let untested: Vec<&str> = untested.map(|(name, _)| name).collect();
         match self.first_broken() {
             Some((name, outcome)) => {
-                format!("{}, because the step `{name}` fails: {}", link::consequence(name), outcome.message)
+                format!(
+                    "{}, because the step `{name}` fails: {}",
+                    link::consequence(name, outcome),
+                    outcome.message
+                )
             }
             None if !self.is_tested() => format!("not tested: {}", self.outcomes[0].message),
             None if untested.is_empty() => "all links work".to_owned(),
@@ -126,7 +135,7 @@ impl VisitorPath {
             vec![name.to_owned(), outcome.state.paint(), outcome.message.clone()]
         };
         let headings = vec![self.family.as_str(), "result", "details"];
-        self.is_tested().then(|| Block::Table(headings, self.links().map(row).collect()))
+        self.is_tested().then(|| Block::Table(headings, self.used_links().map(row).collect()))
     }
 
     fn value(&self) -> Value {

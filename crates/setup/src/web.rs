@@ -18,6 +18,7 @@ pub(crate) mod notification_fields;
 mod notifications;
 pub(crate) mod password;
 mod reach;
+mod second_click;
 pub(crate) mod sessions;
 mod tasks;
 
@@ -38,7 +39,7 @@ use login::PageLogin;
 use maud::html;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tasks::TaskPages;
 pub(crate) use tasks::ttl_choice;
 use tokio::time::{sleep, timeout};
@@ -152,17 +153,19 @@ impl BrowserTasks {
 
         let headline =
             if checks.wait_for_next().await { "The check has ended" } else { "The check is still running" };
-        self.confirmations.redirect(page.return_address("./"), headline, &html! {})
+        // The page itself shows the result, which can be a failure.
+        self.confirmations.redirect_with(page.return_address("./"), html! { p { (headline) } })
     }
 
     /// Runs a task in a thread of its own. It reads files and can run the programs of secrets, and it must be completed
     /// even if the browser disconnects.
     async fn run_task(&self, page: FormPage) -> ServerResponse {
         let frame = page.frame.clone();
+        let arrival = Instant::now();
         let mut pages = Arc::clone(&self.pages).lock_owned().await;
         let task = move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
-            let response = runtime.block_on(pages.answer(&page));
+            let response = runtime.block_on(pages.answer(&page, arrival));
             runtime.shutdown_background();
             Some(response)
         };

@@ -52,7 +52,8 @@ impl PageAction {
         Self::link("Accounts", "credentials")
     }
 
-    pub(super) fn replace_credentials(account: &str) -> Self {
+    /// Opens the form for the credentials of an account.
+    pub fn replace_credentials(account: &str) -> Self {
         Self::link("Replace the credentials", format!("credentials?account={}", percent(account)))
     }
 

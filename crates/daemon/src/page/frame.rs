@@ -12,7 +12,7 @@ use ring::digest;
 use std::sync::LazyLock;
 
 pub(super) const STYLE: &str = include_str!("style.css");
-pub(super) const SCRIPT: &str = include_str!("live.js");
+pub(super) const SCRIPT: &str = concat!(include_str!("forms.js"), include_str!("live.js"));
 
 /// The name of the form field with the token of the session.
 pub const TOKEN_FIELD: &str = "form_token";
@@ -112,7 +112,7 @@ impl PageFrame {
                         @if let Some(confirmation) = &self.confirmation { div.confirmation role="status" { (confirmation) } }
                         (body.main)
                     }
-                    @if body.reload_offer.is_some() { script { (PreEscaped(SCRIPT)) } }
+                    @if self.viewer != PageViewer::Outsider { script { (PreEscaped(SCRIPT)) } }
                 }
             }
         };

@@ -3,6 +3,7 @@
 // selection and opened details are kept.
 (() => {
   const live = document.getElementById("live");
+  if (!live) return;
   const show = (text) => { if (live.textContent !== text) live.textContent = text; };
 
   function update(old, fresh) {
@@ -54,6 +55,14 @@
   let status = null;
   let timer = null;
   let events = null;
+
+  function showDisconnected() {
+    show("Disconnected: Dynflare does not respond, so this page may be out of date");
+    document.body.classList.add("disconnected");
+    document.title = "Disconnected · Dynflare";
+    status = null;
+  }
+
   function listen() {
     events?.close();
     events = new EventSource("events");
@@ -61,11 +70,12 @@
       clearTimeout(timer);
       timer = null;
       show("Live");
+      document.body.classList.remove("disconnected");
       // The first event can already be newer than the page.
       if (status !== data) load();
       status = data;
     };
-    events.onerror = () => { timer ??= setTimeout(() => show("Disconnected: the daemon does not respond"), TIMEOUT); };
+    events.onerror = () => { timer ??= setTimeout(showDisconnected, TIMEOUT); };
   }
   listen();
   setInterval(() => {

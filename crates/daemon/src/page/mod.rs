@@ -24,6 +24,7 @@ pub use recent_events::RecentEvents;
 pub use records::name_address;
 
 use dynflare_core::quantity::pluralize;
+use dynflare_net::idn::to_unicode;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::history_event::{HistoryEvent, RecordIdentity};
 use dynflare_report::shell::adapt_commands;
@@ -87,7 +88,7 @@ pub fn name_page(page: PageContent<'_>, account: &str, name: &str) -> PageBody {
     let of_name = PageContent { status: &status, ..page };
 
     let main = html! {
-        h1 { (text(name)) }
+        h1 { (text(&to_unicode(name))) }
         (records::render_name(of_name, account))
         (problems::render_problems(of_name, &problems::find_record_problems(&status)))
         (history::render_recent_events(page, is_of_name))
@@ -124,9 +125,9 @@ fn section(id: &str, title: &str, content: &Markup) -> Markup {
     html! { section id=(id) aria-labelledby=(title_id) { h2 id=(title_id) { (title) } (content) } }
 }
 
-/// A point in time, in the local time zone.
+/// A point in time, in the daemon's time zone, which the browser may not have.
 fn time(page: PageContent<'_>, at: u64) -> Markup {
-    html! { time datetime=(TimeFormatter::format_rfc3339(at)) title=(page.clock.format(at)) { (page.clock.format_minute(at)) } }
+    html! { time datetime=(TimeFormatter::format_rfc3339(at)) title=(page.clock.format(at)) { (page.clock.format_minute(at)) " " small { (page.clock.format_zone(at)) } } }
 }
 
 /// The time since an event. A tooltip shows the point in time.

@@ -3,6 +3,7 @@
 use super::icon::StatusIcon;
 use super::{PageContent, ago, capitalize, section, table, text, value};
 use dynflare_net::encoding::percent;
+use dynflare_net::idn::to_unicode;
 use dynflare_report::status::text::evidence_text;
 use dynflare_report::status::{DaemonStatus, RecordCondition, RecordStatus, confirmation_text};
 use dynflare_report::words::{self, group};
@@ -72,7 +73,9 @@ impl<'a> NameRow<'a> {
     fn all(status: &'a DaemonStatus) -> Vec<Self> {
         let records = status.shown_records().into_iter();
         let by_name = group(records.map(|record| ((&record.record.account, &record.record.name), record)));
-        by_name.into_iter().map(|(_, records)| Self(records)).collect()
+        let sorted =
+            by_name.into_iter().sorted_by_cached_key(|&((account, name), _)| (to_unicode(name), account));
+        sorted.map(|(_, records)| Self(records)).collect()
     }
 
     fn worst(&self) -> &'a RecordStatus {
@@ -85,8 +88,8 @@ impl<'a> NameRow<'a> {
             tr role="row" {
                 th.name role="rowheader" scope="row" {
                     @if page.frame.is_for_owner() && service.is_none() {
-                        a href=(name_address(&record.account, &record.name)) { (text(&record.name)) }
-                    } @else { (text(&record.name)) }
+                        a href=(name_address(&record.account, &record.name)) { (text(&to_unicode(&record.name))) }
+                    } @else { (text(&to_unicode(&record.name))) }
                     @if let Some(service) = service { " " small.quiet { (text(&service.title)) } }
                 }
                 td.values role="cell" { (self.render_values()) }

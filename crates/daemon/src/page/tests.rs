@@ -440,9 +440,9 @@ fn the_timeline_only_has_changes_of_the_address() {
     ];
 
     let text = visible_text(&shown_to(PageViewer::Reader, &checked(Vec::new()), &events, history_page));
-    let addresses = "Addresses 1970-01-01 00:01 203.0.113.1 10 s so far a.example.org \
-                     1970-01-01 00:00 203.0.113.2 lasted 50 s 2 names \
-                     1970-01-01 00:00 203.0.113.1 lasted 30 s 2 names Tasks and other changes";
+    let addresses = "Addresses 1970-01-01 00:01 UTC 203.0.113.1 10 s so far a.example.org \
+                     1970-01-01 00:00 UTC 203.0.113.2 lasted 50 s 2 names \
+                     1970-01-01 00:00 UTC 203.0.113.1 lasted 30 s 2 names Tasks and other changes";
     assert!(text.contains(addresses), "{text}");
     assert!(
         text.contains("Changed b") && text.contains("198.51.100.9 → 192.168.1.5 c.example.org"),

@@ -196,8 +196,8 @@ pub fn unknown_host(host: &str) -> ServerResponse {
         p { "This page does not answer to " b { (name) } ", because another web site could use such a name to reach it." }
         p { "Use the IP address of the machine. Or, if this name is yours, allow it in the first lines of the configuration:" }
         pre { "listen_names = [\"" (name) "\"]" }
-        p { "In a container, set this variable instead, and start the container again:" }
-        pre { "DYNFLARE_LISTEN_NAMES=" (name) }
+        p { "In a Compose file, add this variable to the environment instead, and start the container again:" }
+        pre { "DYNFLARE_LISTEN_NAMES: " (name) }
     };
     PageFrame::new(PageViewer::Outsider, "").message(421, "Unknown host name", &content)
 }

@@ -20,8 +20,9 @@ pub(crate) fn title(link: &str) -> &'static str {
 }
 
 /// What it means for visitors if a link is broken.
-pub(crate) fn consequence(link: &str) -> &'static str {
+pub(crate) fn consequence(link: &str, outcome: &LinkOutcome) -> &'static str {
     match link {
+        _ if outcome.relevance == LinkRelevance::AllVisitors => "visitors probably cannot connect",
         "record" | "resolver" => "the name does not lead here",
         "listener" => "visitors cannot connect",
         "inside" => "visitors in your own network cannot connect",
@@ -56,6 +57,16 @@ impl LinkState {
     }
 }
 
+/// Whom the result for a link concerns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum LinkRelevance {
+    /// Nobody uses the link, so only `--json` lists it.
+    Nobody,
+    OwnVisitors,
+    /// The likely cause also stops those who use another link.
+    AllVisitors,
+}
+
 /// The result for one link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkOutcome {
@@ -63,19 +74,39 @@ pub(crate) struct LinkOutcome {
     pub(crate) message: String,
     /// How to fix the link, or how to test it in another way.
     pub(crate) hint: Option<String>,
+    pub(super) relevance: LinkRelevance,
 }
 
 impl LinkOutcome {
     pub(super) fn ok(message: impl Into<String>) -> Self {
-        Self { state: LinkState::Ok, message: message.into(), hint: None }
+        Self {
+            state: LinkState::Ok,
+            message: message.into(),
+            hint: None,
+            relevance: LinkRelevance::OwnVisitors,
+        }
     }
 
     pub(super) fn broken(message: impl Into<String>, fix: impl Into<String>) -> Self {
-        Self { state: LinkState::Broken, message: message.into(), hint: Some(fix.into()) }
+        Self {
+            state: LinkState::Broken,
+            message: message.into(),
+            hint: Some(fix.into()),
+            relevance: LinkRelevance::OwnVisitors,
+        }
     }
 
     pub(super) fn not_tested(message: impl Into<String>) -> Self {
-        Self { state: LinkState::NotTested, message: message.into(), hint: None }
+        Self {
+            state: LinkState::NotTested,
+            message: message.into(),
+            hint: None,
+            relevance: LinkRelevance::OwnVisitors,
+        }
+    }
+
+    pub(super) fn concerning(self, relevance: LinkRelevance) -> Self {
+        Self { relevance, ..self }
     }
 
     pub(super) fn with_hint(self, hint: impl Into<String>) -> Self {

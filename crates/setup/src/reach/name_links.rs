@@ -2,7 +2,7 @@
 
 use super::ServiceTarget;
 use super::gather::{VisitorFacts, is_proxy};
-use super::link::LinkOutcome;
+use super::link::{LinkOutcome, LinkRelevance};
 use dynflare_net::port_probe::PortProtocol;
 use dynflare_report::words::{format_duration, join_and};
 use std::net::IpAddr;
@@ -112,7 +112,7 @@ fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
     if facts.addresses().is_empty() {
         LinkOutcome::not_tested("no address of the name is known")
     } else if !facts.is_proxied() {
-        LinkOutcome::ok("the name does not use Cloudflare's proxy")
+        LinkOutcome::ok("the name does not use Cloudflare's proxy").concerning(LinkRelevance::Nobody)
     } else if target.protocol == PortProtocol::Tcp && PROXY_PORTS.contains(&target.port) {
         LinkOutcome::ok(format!("Cloudflare's proxy passes {port}, for web traffic only"))
     } else {

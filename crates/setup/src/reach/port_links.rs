@@ -5,7 +5,7 @@
 
 use super::ServiceTarget;
 use super::gather::{PortFacts, VisitorFacts};
-use super::link::LinkOutcome;
+use super::link::{LinkOutcome, LinkRelevance};
 use dynflare_core::address::Family;
 use dynflare_net::port_probe::PortState;
 use dynflare_report::nat::Reachability;
@@ -173,6 +173,7 @@ fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) 
             ),
             format!("turn on NAT loopback in the router, or {loopback_fix}"),
         ),
+        PortState::Closed if may_lack_forwarding(port) => missing_forwarding(target, port),
         PortState::Closed => LinkOutcome::broken(
             closed,
             format!(
@@ -182,4 +183,24 @@ fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) 
             ),
         ),
     }
+}
+
+/// Whether the program answers behind a router, and nothing shows that the router forwards the port.
+fn may_lack_forwarding(port: &PortFacts) -> bool {
+    let (device, state) = port.device;
+    state == PortState::Open && device.ip() != port.address && !port.is_forwarded && !port.is_private
+}
+
+fn missing_forwarding(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
+    let device = port.device.0;
+    let message = format!("your router probably does not forward {} to {}", target.port_text(), device.ip());
+    let fix = format!(
+        "add this port forwarding in the router. Then turn off Wi-Fi on your phone, and connect to {}:{} over mobile \
+         data. If that works, visitors can connect; use {device} at home if the name does not work there. If it fails, \
+         allow the port in this machine's firewall; {}",
+        target.name,
+        target.port,
+        shared_address_test(port)
+    );
+    LinkOutcome::broken(message, fix).concerning(LinkRelevance::AllVisitors)
 }

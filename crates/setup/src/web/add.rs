@@ -3,17 +3,17 @@
 //! Each form repeats the earlier answers in hidden fields, so the server keeps nothing between them.
 
 use super::address_fields::{TYPES, source_field};
-use super::layout::{FormField, FormPage, choice, label, select};
+use super::layout::{FormField, FormPage, choice, label, note, select};
 use crate::edit::EditError;
 use crate::edit::accounts::NewAccount;
-use crate::edit::add::{self, AddError, AddOptions};
+use crate::edit::add::{self, AddError, AddOptions, MissingAccount};
 use crate::edit::draft::ConfigDraft;
 use crate::edit::entries::{parse_address_types, split_records};
 use crate::edit::file_edit::is_reference;
 use crate::edit::prepared::PreparedEdit;
 use crate::providers::{self, asked_fields};
 use dynflare_config::{Environment, secret_from_prompt_answer};
-use dynflare_daemon::page::{hidden, prose};
+use dynflare_daemon::page::{PageAction, hidden, prose, text};
 use dynflare_net::encoding::percent;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::secret::Secret;
@@ -39,23 +39,25 @@ pub(crate) async fn answer(
         }
         name
     };
-    options.records =
-        split_records(form.text("names").split_whitespace()).into_iter().map(with_options).collect();
+    options.records = split_records(form.text("names").split_whitespace().map(without_url))
+        .into_iter()
+        .map(with_options)
+        .collect();
     options.types = parse_address_types(form.text("types")).ok().or(options.types);
     if !page.is_submitted || options.records.is_empty() {
         return Err(names_page(page, None));
     }
     if form.get("other").is_some() {
-        return Err(provider_page(page, None, &[]));
+        return Err(provider_page(page, None, &html! {}));
     }
     // Without a provider, the accounts are tried again, because the user may have corrected the name.
     if let Some(text) = form.get("provider").filter(|text| !text.trim().is_empty()) {
-        let info = providers::find(text).map_err(|reason| provider_page(page, Some(&reason), &[]))?;
+        let info = providers::find(text).map_err(|reason| provider_page(page, Some(&reason), &html! {}))?;
         if form.get("has_credentials").is_none() {
-            return Err(credentials_page(page, info, None, &[]));
+            return Err(credentials_page(page, info, None, &html! {}));
         }
         let values = read_credentials(page, "", info)
-            .map_err(|error| credentials_page(page, info, Some(&error.text()), &[]))?;
+            .map_err(|error| credentials_page(page, info, Some(&error.text()), &html! {}))?;
         options.has_credentials = true;
         (options.provider, options.account) = (Some(info), Some(NewAccount { info, values }));
     }
@@ -66,7 +68,7 @@ pub(crate) async fn answer(
     };
 
     if let Some(account) = options.account {
-        return Err(credentials_page(page, account.info, Some(&missing.error().text()), &[]));
+        return Err(credentials_page(page, account.info, Some(&missing.error().text()), &html! {}));
     }
 
     // A further domain is a normal step, and not a problem.
@@ -74,8 +76,10 @@ pub(crate) async fn answer(
         options.needs_new_account.then(|| format!("The saved credentials may not change {}.", missing.name));
     let similar = add::similar_name(&draft, &missing.name)
         .map(|similar| format!("Did you mean `{similar}`? Then correct the name below, and continue."));
-    let notes: Vec<String> =
-        missing.explanation().into_iter().chain(refusal).chain(similar.clone()).collect();
+    let notes = html! {
+        (failed_accounts(page, &missing))
+        @for note in missing.zone_note().iter().chain(&refusal).chain(&similar) { p { (prose(note)) } }
+    };
     let provider = match missing.provider {
         Some(info) => Some(info),
         None if similar.is_some() => None,
@@ -85,6 +89,44 @@ pub(crate) async fn answer(
         Some(info) => credentials_page(page, info, None, &notes),
         None => provider_page(page, None, &notes),
     })
+}
+
+/// The form that was sent, after its change has failed.
+pub(super) fn form_again(page: &FormPage, problem: &str) -> ServerResponse {
+    match registry::find(page.form.text("provider")) {
+        Some(info) => credentials_page(page, info, Some(problem), &html! {}),
+        None => names_page(page, Some(problem)),
+    }
+}
+
+/// The host of an address that was copied from the browser. Any other text stays as it is.
+fn without_url(text: &str) -> &str {
+    let Some(rest) = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://")) else {
+        return text;
+    };
+
+    // An update URL or a list has other names than its first host.
+    if rest.trim_end_matches(',').contains(['@', '?', ',']) {
+        return text;
+    }
+    rest.split(['/', ':', '#']).next().unwrap_or(rest)
+}
+
+/// The accounts that may have the name, but do not work.
+fn failed_accounts(page: &FormPage, missing: &MissingAccount) -> Markup {
+    html! {
+        @for refusal in missing.refusals.iter().filter(|refusal| !refusal.lacks_zone) {
+            div.problem {
+                @if matches!(refusal.error, EditError::Denied(_)) {
+                    p { "The credentials of the account " b { (text(&refusal.account)) } " were rejected. If this name belongs to it, replace them first." }
+                    (page.frame.buttons(&[PageAction::replace_credentials(&refusal.account)]))
+                } @else {
+                    p { "The account " b { (text(&refusal.account)) } " cannot update this name." }
+                }
+                details { summary { "Details" } @for line in refusal.error.text().lines() { (note(line)) } }
+            }
+        }
+    }
 }
 
 fn names_field(page: &FormPage, has_focus: bool) -> Markup {
@@ -110,15 +152,15 @@ fn names_page(page: &FormPage, problem: Option<&str>) -> ServerResponse {
 }
 
 /// The answers of the first page. The name stays visible, because a typing error in it can be why no account has it.
-fn earlier_answers(page: &FormPage, notes: &[String]) -> Markup {
+fn earlier_answers(page: &FormPage, notes: &Markup) -> Markup {
     html! {
-        @for note in notes { p { (prose(note.trim_start_matches("note: "))) } }
+        (notes)
         (names_field(page, false))
         @for name in &NAME_FIELDS[1..] { @if let Some(value) = page.form.get(name) { (hidden(name, value)) } }
     }
 }
 
-fn provider_page(page: &FormPage, problem: Option<&str>, notes: &[String]) -> ServerResponse {
+fn provider_page(page: &FormPage, problem: Option<&str>, notes: &Markup) -> ServerResponse {
     let mut all = providers::all();
     all.sort_by_key(|info| info.name.to_lowercase());
     let mut offered = providers::similar(page.form.text("provider"));
@@ -149,7 +191,7 @@ fn credentials_page(
     page: &FormPage,
     info: &ProviderInfo,
     problem: Option<&str>,
-    notes: &[String],
+    notes: &Markup,
 ) -> ServerResponse {
     let fields = html! {
         (earlier_answers(page, notes))

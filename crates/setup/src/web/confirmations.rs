@@ -15,19 +15,32 @@ const KEY: &str = "done";
 /// How many confirmations can wait for their browsers.
 const MAX_WAITING: usize = 16;
 
-/// The confirmations that were not shown yet, with their IDs. Clones share them.
+/// The last confirmations. Clones share them.
 #[derive(Clone, Default)]
-pub(super) struct PendingConfirmations(Arc<Mutex<VecDeque<(String, Markup)>>>);
+pub(super) struct PendingConfirmations(Arc<Mutex<VecDeque<TaskConfirmation>>>);
+
+struct TaskConfirmation {
+    id: String,
+    /// The response that leads to it.
+    redirect: ServerResponse,
+    content: Markup,
+    was_shown: bool,
+}
 
 impl PendingConfirmations {
-    /// Leads to the page with this relative address, which then shows the confirmation.
+    /// Leads to the page with this relative address, which then shows the success.
     pub(super) fn redirect(&self, address: &str, headline: &str, details: &Markup) -> ServerResponse {
+        self.redirect_with(address, html! { p { (StatusIcon::Good.with_text(headline)) } (details) })
+    }
+
+    /// The same for any other message.
+    pub(super) fn redirect_with(&self, address: &str, content: Markup) -> ServerResponse {
         let id = sessions::random_text().expose().to_owned();
         let separator = if address.contains('?') { '&' } else { '?' };
         let response = layout::redirect(&format!("{address}{separator}{KEY}={id}"));
 
         let mut waiting = self.0.lock();
-        waiting.push_front((id, html! { p { (StatusIcon::Good.with_text(headline)) } (details) }));
+        waiting.push_front(TaskConfirmation { id, redirect: response.clone(), content, was_shown: false });
         waiting.truncate(MAX_WAITING);
         response
     }
@@ -35,7 +48,15 @@ impl PendingConfirmations {
     /// The confirmation that a query names.
     pub(super) fn take(&self, query: &FormData) -> Option<Markup> {
         let mut waiting = self.0.lock();
-        let index = waiting.iter().position(|(id, _)| id == query.text(KEY))?;
-        waiting.remove(index).map(|(_, confirmation)| confirmation)
+        let found = waiting.iter_mut().find(|one| one.id == query.text(KEY) && !one.was_shown)?;
+        found.was_shown = true;
+        Some(found.content.clone())
+    }
+
+    /// Shows the confirmation to which this response leads once more.
+    pub(super) fn show_again(&self, redirect: &ServerResponse) {
+        if let Some(found) = self.0.lock().iter_mut().find(|one| one.redirect == *redirect) {
+            found.was_shown = false;
+        }
     }
 }

@@ -6,7 +6,7 @@ use dynflare_net::http_server::IncomingRequest;
 use hyper::Method;
 
 /// Names and values, in the order of the form.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct FormData(Vec<(String, String)>);
 
 impl FormData {

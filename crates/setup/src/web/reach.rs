@@ -55,8 +55,8 @@ fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
     }
 
     let first_broken = path.first_broken().map(|(link, _)| link);
-    let (icon, result) = match first_broken {
-        Some(link) => (StatusIcon::Bad, consequence(link)),
+    let (icon, result) = match path.first_broken() {
+        Some((link, outcome)) => (StatusIcon::Bad, consequence(link, outcome)),
         None if path.links().all(|(_, outcome)| outcome.state == LinkState::Ok) => {
             (StatusIcon::Good, "visitors can connect")
         }
@@ -65,7 +65,7 @@ fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
     html! {
         div.card.panel {
             h2 { (icon.with_text(&format!("{}: {result}", path.family))) }
-            ol.chain { @for (link, outcome) in path.links() { (render_link(link, outcome, first_broken, page)) } }
+            ol.chain { @for (link, outcome) in path.used_links() { (render_link(link, outcome, first_broken, page)) } }
         }
     }
 }

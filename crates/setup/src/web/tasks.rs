@@ -3,6 +3,7 @@
 use super::checks::DaemonChecks;
 use super::confirmations::PendingConfirmations;
 use super::layout::{self, FormPage, choice};
+use super::second_click::AnsweredForm;
 use super::{PageLog, accounts, add, findings, name, notifications, reach, sessions};
 use crate::edit::EditError;
 use crate::edit::add::AddOptions;
@@ -20,6 +21,7 @@ use dynflare_daemon::trigger::{Trigger, TriggerSender};
 use dynflare_engine::round::Interrupt;
 use dynflare_net::http_server::ServerResponse;
 use maud::{Markup, html};
+use std::time::Instant;
 
 /// The paths of the pages.
 pub(super) const PATHS: [&str; 7] =
@@ -58,6 +60,7 @@ pub(super) struct TaskPages {
     environment: Environment,
     arguments: ConfigArguments,
     pending: Option<PendingTask>,
+    last_form: Option<AnsweredForm>,
     /// The sessions at the providers. Each request has its own runtime, so they end with it.
     adapters: OpenAdapters,
     confirmations: PendingConfirmations,
@@ -78,6 +81,7 @@ impl TaskPages {
             environment,
             arguments,
             pending: None,
+            last_form: None,
             adapters: OpenAdapters::default(),
             confirmations,
             log,
@@ -86,7 +90,21 @@ impl TaskPages {
         }
     }
 
-    pub(super) async fn answer(&mut self, page: &FormPage) -> ServerResponse {
+    /// `arrival` is the time before the request has waited for earlier ones.
+    pub(super) async fn answer(&mut self, page: &FormPage, arrival: Instant) -> ServerResponse {
+        if let Some(response) = self.last_form.as_ref().and_then(|last| last.response_for(page, arrival)) {
+            self.confirmations.show_again(&response);
+            return response;
+        }
+
+        let response = self.answer_new_request(page).await;
+        if page.is_submitted {
+            self.last_form = Some(AnsweredForm::new(page, response.clone(), Instant::now()));
+        }
+        response
+    }
+
+    async fn answer_new_request(&mut self, page: &FormPage) -> ServerResponse {
         // This also works with an invalid configuration.
         if page.frame.path == "/doctor" {
             return Box::pin(findings::answer((&self.environment, &self.arguments), page)).await;
@@ -160,7 +178,8 @@ impl TaskPages {
                 Err(EditError::NameNotAllowed(_)) if !options.needs_new_account => {
                     options.needs_new_account = true;
                 }
-                result => return result,
+                result @ (Ok(_) | Err(EditError::Incomplete(_))) => return result,
+                Err(error) => return Ok(add::form_again(page, &format!("{}\n{NOT_CHANGED}", error.text()))),
             }
         }
     }
@@ -211,9 +230,13 @@ impl TaskPages {
 
     async fn confirm(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
         let pending = self.pending.take_if(|pending| page.is_submitted && pending.id == page.form.text("id"));
-        let cause = "it was already made, or another one followed it";
-        let PendingTask { mut task, shown, .. } =
-            pending.ok_or_else(|| EditError::failed("cannot make this change", cause, None))?;
+        let Some(PendingTask { mut task, shown, .. }) = pending else {
+            let content = html! {
+                p { "It was already answered, or another question has replaced it." }
+                p { a href="history" { "The history" } " shows what was changed." }
+            };
+            return Ok(page.respond("This question is no longer open", None, &content));
+        };
 
         // The question may have been open for long, and the user has only agreed to what it showed.
         task.edit.draft.check_unchanged()?;

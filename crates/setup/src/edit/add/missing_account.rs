@@ -32,17 +32,20 @@ pub(crate) struct AccountRefusal {
 impl MissingAccount {
     /// Why a further account is necessary, if there are others. It is normal that they lack the zone.
     pub(crate) fn explanation(&self) -> Vec<String> {
-        let (normal, problems): (Vec<_>, Vec<_>) =
-            self.refusals.iter().partition(|refusal| refusal.lacks_zone);
-        let accounts = quoted_alternatives(normal.iter().map(|refusal| refusal.account.as_str()));
-        let normal = (!normal.is_empty())
-            .then(|| format!("{} is not in the account {accounts}, so it needs another one.", self.name));
-
+        let problems = self.refusals.iter().filter(|refusal| !refusal.lacks_zone);
         problems
-            .iter()
             .map(|refusal| refusal.error.text().replacen("error:", "note:", 1))
-            .chain(normal)
+            .chain(self.zone_note())
             .collect()
+    }
+
+    /// The sentence about the accounts that only lack the zone, if there are any.
+    pub(crate) fn zone_note(&self) -> Option<String> {
+        let mut refusals = self.refusals.iter().filter(|refusal| refusal.lacks_zone).peekable();
+        refusals.peek()?;
+
+        let accounts = quoted_alternatives(refusals.map(|refusal| refusal.account.as_str()));
+        Some(format!("{} is not in the account {accounts}, so it needs another one.", self.name))
     }
 
     /// Whether the last account that was tried does not work at all.
