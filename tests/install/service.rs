@@ -176,11 +176,13 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
         "/etc/dynflare/cloudflare-token",
         "/etc/dynflare/dynflare.toml",
         "/etc/systemd/system/dynflare.service",
+        "/etc/systemd/system/dynflare-access.path",
+        "/etc/systemd/system/dynflare-access.service",
     ];
     let expected: Vec<String> = created.iter().map(|path| format!("created {path}")).collect();
-    assert_eq!((&steps[..4], steps[4].as_str()), (&expected[..], STARTED));
+    assert_eq!((&steps[..6], steps[6].as_str()), (&expected[..], STARTED));
     assert_eq!(notes[1..], [format!("home.example.org {UNTESTED}")]);
-    assert_eq!(planned[..4], created.map(|path| format!("create {path}")));
+    assert_eq!(planned[..6], created.map(|path| format!("create {path}")));
 
     let config = system.read("etc/dynflare/dynflare.toml");
     assert!(config.contains("\"home.example.org\""), "{config}");
@@ -212,6 +214,8 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
             "stopped the service",
             "deleted /usr/local/bin/dynflare",
             "deleted /etc/systemd/system/dynflare.service",
+            "deleted /etc/systemd/system/dynflare-access.service",
+            "deleted /etc/systemd/system/dynflare-access.path",
         ]
     );
     assert_eq!(
@@ -252,7 +256,7 @@ fn keeps_the_configuration_and_the_unit_that_the_user_has_created() {
     assert_eq!(system.read("etc/dynflare/dynflare.toml"), extended);
     system.write("etc/dynflare/dynflare.toml", config);
     assert!(
-        system.read(drop_in).ends_with("[Service]\nExecStart=\nExecStart=/usr/local/bin/dynflare run\n"),
+        system.read(drop_in).contains("[Service]\nExecStart=\nExecStart=/usr/local/bin/dynflare run\n[Unit]"),
         "{}",
         system.read(drop_in)
     );

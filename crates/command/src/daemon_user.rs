@@ -4,9 +4,10 @@
 //! again as the user. If that user can change the configuration, root does not load it before.
 
 use crate::exit::Exit;
+use crate::handover::hand_over;
 use crate::output::Output;
 use crate::sandbox::{PathAccess, SandboxPolicy};
-use crate::service_access::{EXECUTE, READ, WRITE, grant, hand_over};
+use crate::service_access::{EXECUTE, READ, WRITE, grant};
 use dynflare_config::{
     self as config, ConfigArguments, Environment, Installation, SERVICE_STATE_DIR, SecretsToRead,
     ServiceUser, Settings,

@@ -16,6 +16,8 @@ pub mod detection;
 pub mod event_logger;
 pub mod exit;
 pub mod failure;
+#[cfg(unix)]
+pub mod handover;
 pub mod options;
 pub mod output;
 pub mod output_file;

@@ -151,14 +151,12 @@ mod tests {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let path = |name: &str| folder.path().join(name);
         let mode = |name: &str| fs::metadata(path(name)).expect("a file").permissions().mode() & 0o777;
-        write(&["config", "other"].map(|name| FileToWrite::installed(path(name), "old", 0o644)))
-            .expect("files");
+        let file = |name, text: &str, mode| FileToWrite::installed(path(name), text, mode);
+        write(&["config", "other"].map(|name| file(name, "old", 0o644))).expect("files");
         symlink(path("other"), path("program")).expect("a link");
 
-        let files = [
-            FileToWrite::new(path("config"), "new", FileMode::Private),
-            FileToWrite::installed(path("program"), "new", 0o755),
-        ];
+        let files =
+            [FileToWrite::new(path("config"), "new", FileMode::Private), file("program", "new", 0o755)];
         let mut written = write(&files).expect("files");
         assert_eq!(["config", "config.backup", "program", "other"].map(mode), [0o600, 0o600, 0o755, 0o644]);
         assert_eq!(fs::read(path("other")).expect("a file"), b"old");

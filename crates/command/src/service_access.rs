@@ -3,9 +3,8 @@
 //! `/etc/dynflare` stays root's, so the service can neither create nor replace anything in it. With the page, the service
 //! owns the configuration and its secrets, overwrites them in place, and saves new files in a directory of its own.
 
-use dynflare_config::{MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR, ServiceUser};
+use dynflare_config::{SERVICE_CONFIG_DIR, SERVICE_STATE_DIR, ServiceUser};
 use dynflare_net::atomic_file;
-use dynflare_net::error::os_error_text;
 use std::fs::{self, Metadata, Permissions};
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, lchown};
@@ -55,24 +54,7 @@ pub fn can_share(path: &Path, user: Option<ServiceUser>) -> bool {
     is_in_config_dir(path) && path.metadata().is_ok_and(has_free_group)
 }
 
-/// Lets the service change its configuration, and these secrets if they are next to it. From then on, root no longer
-/// loads the configuration.
-pub fn hand_over(user: ServiceUser, secrets: impl IntoIterator<Item = PathBuf>) -> Result<(), String> {
-    let secrets = secrets.into_iter().filter(|path| path.is_file() && is_in_config_dir(path));
-    let files: Vec<PathBuf> = secrets.chain([SERVICE_CONFIG.into()]).collect();
-
-    let error = |error| format!("cannot let the service change {SERVICE_CONFIG}: {}", os_error_text(&error));
-    atomic_file::make_directory(Path::new(MANAGED_DIR)).map_err(error)?;
-    for path in files.iter().map(PathBuf::as_path).chain([Path::new(MANAGED_DIR)]) {
-        chown(path, Some(user.id), Some(user.group)).map_err(error)?;
-    }
-
-    // This adds them to root's list.
-    crate::service_secrets::repair();
-    Ok(())
-}
-
-fn is_in_config_dir(path: &Path) -> bool {
+pub(crate) fn is_in_config_dir(path: &Path) -> bool {
     let directory = Path::new(SERVICE_CONFIG_DIR).canonicalize();
     path.canonicalize().is_ok_and(|path| directory.is_ok_and(|directory| path.starts_with(directory)))
 }

@@ -52,7 +52,7 @@ pub fn with_rights_for<T: Send>(
     crate::service_secrets::repair();
     if is_handed_over() && !user.owns(Path::new(SERVICE_CONFIG)) {
         // It is a link, whose target only a command of root hands over.
-        crate::service_access::hand_over(user, []).ok();
+        crate::handover::hand_over(user, []).ok();
     }
     crate::service_access::grant(user, Path::new(SERVICE_STATE_DIR), 0).ok();
 

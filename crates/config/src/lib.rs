@@ -16,6 +16,8 @@ mod accounts;
 mod arguments;
 pub mod calendar;
 mod cluster;
+#[cfg(unix)]
+mod config_owner;
 mod credential_source;
 mod default_paths;
 pub mod diagnostic;
@@ -76,6 +78,8 @@ mod variables;
 pub use accounts::{ACCOUNT_KEYS, account_keys};
 pub use arguments::ConfigArguments;
 pub use cluster::{ClusterSettings, SERVICE_ACCOUNT, cluster};
+#[cfg(unix)]
+pub use config_owner::{is_forbidden_for_root, is_handed_over};
 pub use default_paths::{
     MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR,
     is_service_running,
@@ -113,7 +117,7 @@ pub use selector::RecordSelector;
 pub use separate_secrets::{SeparatedConfig, separate_secrets};
 pub use serve::ServeSettings;
 #[cfg(unix)]
-pub use service_user::{ServiceUser, is_forbidden_for_root, is_handed_over};
+pub use service_user::ServiceUser;
 pub use settings::Settings;
 pub use shown_value::EffectiveSetting;
 pub use source_settings::SOURCE_KEYS;

@@ -117,7 +117,7 @@ fn keeps_variables_for_credentials_and_reports_the_others() {
     let nameless = read(text, &[]);
     assert_eq!(nameless.records, 0);
     let lost = found(&nameless, ImportFindingKind::Lost);
-    assert!(lost.iter().any(|why| why.contains("`--zone CF_DDNS_ZONE_ID=example.org`")), "{lost:?}");
+    assert!(lost.iter().any(|why| why.contains("`--zone ID=example.org`")), "{lost:?}");
 }
 
 #[test]

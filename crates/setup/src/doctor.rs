@@ -8,7 +8,7 @@ mod write_test;
 
 use crate::findings::FindingSubject::{OtherClients, Record, Service, Sources};
 use crate::findings::{Finding, FindingLevel, configuration, sorted, worst};
-use crate::other_instances::{self, OtherInstance};
+pub use crate::machine_report::MachineReport;
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
@@ -31,26 +31,6 @@ pub struct Args {
     /// Do not ask before writing
     #[arg(long, requires = "write")]
     pub yes: bool,
-}
-
-/// What only root can find out about this machine. It is read before the command gives up its rights.
-#[derive(Debug, Default, serde::Deserialize, serde::Serialize)]
-pub struct MachineReport {
-    runs_replaced_program: bool,
-    other_instances: Vec<OtherInstance>,
-}
-
-impl MachineReport {
-    /// Looks at the processes and the crontabs.
-    pub fn new(invocation: &Invocation) -> Self {
-        Self {
-            runs_replaced_program: other_instances::runs_replaced_program(),
-            other_instances: other_instances::find(
-                &invocation.command_names,
-                &other_instances::service_names(),
-            ),
-        }
-    }
 }
 
 /// The configuration, as far as it can be loaded, and the findings about it.

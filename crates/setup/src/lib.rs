@@ -12,6 +12,7 @@ pub mod findings;
 pub mod generate;
 pub mod import;
 pub mod init;
+mod machine_report;
 pub mod manage;
 mod other_instances;
 mod prompt;

@@ -5,7 +5,7 @@ use super::dns_change::is_among;
 use super::file_edit::provider_of;
 use super::lookup::RecordPlace;
 use super::name_answer::{ADDRESS_TYPES, ANSWERING_TYPES, NameAnswer};
-use super::name_change::NameChange;
+use super::name_change::AnswerChange;
 use super::prepared::PreparedEdit;
 use dynflare_config::{RecordSettings, SecretsToRead};
 use dynflare_core::dns_finding::has_only_local_addresses;
@@ -77,7 +77,7 @@ struct Facts<'f> {
 /// The concerns about these names. `events` are the planned steps.
 pub(super) fn find(
     edit: &PreparedEdit,
-    changes: &[NameChange],
+    changes: &[AnswerChange],
     events: &[RecordEvent],
     state: &SavedState,
 ) -> Result<Vec<NameConcern>, EditError> {
@@ -108,7 +108,7 @@ pub(super) fn find(
 }
 
 impl Facts<'_> {
-    fn revealed_address(&self, change: &NameChange) -> Option<NameConcern> {
+    fn revealed_address(&self, change: &AnswerChange) -> Option<NameConcern> {
         let keys = ANSWERING_TYPES.map(|rtype| change.place.with_type(rtype).key);
         let is_requested =
             keys.iter().filter_map(|key| self.edit.named.get(key)).any(|named| named.turns_proxy_off);
@@ -146,7 +146,7 @@ impl Facts<'_> {
     }
 
     /// The plan of the round shows all other redirections.
-    fn redirection(&self, change: &NameChange) -> Option<NameConcern> {
+    fn redirection(&self, change: &AnswerChange) -> Option<NameConcern> {
         let before = change.before.as_ref()?;
         let after = change.after.as_ref()?;
         if self.edit.moved.contains_key(change.name()) || after.wildcard.is_some() {
@@ -165,7 +165,7 @@ impl Facts<'_> {
     }
 
     /// A write-only provider may accept an address for an alias, and never publish it.
-    fn remaining_alias(&self, change: &NameChange) -> Option<NameConcern> {
+    fn remaining_alias(&self, change: &AnswerChange) -> Option<NameConcern> {
         let alias = change.place.with_type(RecordType::Cname);
         if !alias.is_write_only() || self.configured.contains_key(&alias.key) {
             return None;
@@ -180,7 +180,7 @@ impl Facts<'_> {
     /// Whether a wildcard has the new address, or follows a name of the configuration.
     fn leads_here(
         &self,
-        change: &NameChange,
+        change: &AnswerChange,
         wildcard: &DomainName,
         before: &NameAnswer,
         after: &NameAnswer,
@@ -196,7 +196,7 @@ impl Facts<'_> {
         is_configured(wildcard) || before.values().iter().any(is_own)
     }
 
-    fn loses_foreign_value(&self, change: &NameChange, before: &NameAnswer, after: &NameAnswer) -> bool {
+    fn loses_foreign_value(&self, change: &AnswerChange, before: &NameAnswer, after: &NameAnswer) -> bool {
         before.sets.iter().any(|(rtype, set)| {
             let own =
                 [after.values(), self.state.managed_values(&change.place.with_type(*rtype).key)].concat();
@@ -204,7 +204,7 @@ impl Facts<'_> {
         })
     }
 
-    fn other_family(&self, change: &NameChange) -> Option<NameConcern> {
+    fn other_family(&self, change: &AnswerChange) -> Option<NameConcern> {
         let after = change.after.as_ref().filter(|after| after.wildcard.is_none())?;
         let is_updated = |place: &RecordPlace| {
             let is_skipped =

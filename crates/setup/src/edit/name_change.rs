@@ -15,14 +15,14 @@ use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// One name in one account. An answer is `None` if neither the provider nor DNS can tell.
-pub(super) struct NameChange {
+pub(super) struct AnswerChange {
     /// One of its record sets.
     pub(super) place: RecordPlace,
     pub(super) before: Option<NameAnswer>,
     pub(super) after: Option<NameAnswer>,
 }
 
-impl NameChange {
+impl AnswerChange {
     pub(super) fn name(&self) -> &DomainName {
         &self.place.key.key.name
     }
@@ -47,7 +47,7 @@ pub(super) async fn find(
     edit: &PreparedEdit,
     events: &[RecordEvent],
     deletions: &[RecordDeletion],
-) -> Result<Vec<NameChange>, EditError> {
+) -> Result<Vec<AnswerChange>, EditError> {
     let settings = match &edit.deletion {
         _ if edit.updates_records() => edit.round_settings()?,
         Some(request) => request.settings.clone(),
@@ -72,7 +72,7 @@ pub(super) async fn find(
     before.read_wildcards(&uncovered, &edit.draft).await.map_err(error)?;
 
     let after = with_steps(before.clone(), events, deletions);
-    let change = |place: RecordPlace| NameChange {
+    let change = |place: RecordPlace| AnswerChange {
         before: edit.moved.get(&place.key.key.name).cloned().unwrap_or_else(|| before.answer(&place)),
         after: after.answer(&place),
         place,

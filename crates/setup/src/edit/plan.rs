@@ -8,7 +8,7 @@ use super::entries::{ConfigEntries, list_names};
 use super::entry_parts::{EntryEdit, EntryOptions};
 use super::file_edit::FileEdit;
 use super::name_answer::ANSWERING_TYPES;
-use super::name_change::{self, NameChange};
+use super::name_change::{self, AnswerChange};
 use super::prepared::{NamedRecord, PreparedEdit};
 use dynflare_config::{RecordSelector, SecretsToRead};
 use dynflare_core::saved_state::SavedState;
@@ -53,12 +53,12 @@ impl PreparedEdit {
         }
 
         let cleaner = Cleaner::new(self.draft.settings(SecretsToRead::None)?.secrets());
-        effect.lines.extend(changes.iter().filter_map(NameChange::line).map(|line| cleaner.clean(&line)));
+        effect.lines.extend(changes.iter().filter_map(AnswerChange::line).map(|line| cleaner.clean(&line)));
         effect.concerns = concerns::find(self, &changes, &effect.events, &self.saved_state()?.lock())?;
         Ok(effect)
     }
 
-    async fn plan_records(&self) -> Result<(DnsEffect, Vec<NameChange>), EditError> {
+    async fn plan_records(&self) -> Result<(DnsEffect, Vec<AnswerChange>), EditError> {
         let state = self.saved_state()?;
         let mut effect = DnsEffect::default();
 
@@ -88,7 +88,7 @@ impl PreparedEdit {
     }
 
     /// Passes the proxy of a deleted record to the entries that stay. Returns whether there are any.
-    fn keep_proxy(&mut self, changes: &[NameChange]) -> Result<bool, EditError> {
+    fn keep_proxy(&mut self, changes: &[AnswerChange]) -> Result<bool, EditError> {
         let settings = self.draft.settings(SecretsToRead::None)?;
         let entries = ConfigEntries::new(&settings);
 

@@ -9,11 +9,12 @@ use crate::edit::draft::ConfigDraft;
 use crate::generate::{DeploymentKind, absolute_path};
 use dynflare_command::daemon_user::{is_privileged_port, need_for_root};
 use dynflare_command::exit::Exit;
+use dynflare_command::handover::hand_over;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{FileError, WrittenFiles};
 use dynflare_command::sandbox::is_root;
-use dynflare_command::service_access::{hand_over, share};
+use dynflare_command::service_access::share;
 use dynflare_config::SERVICE_CONFIG_DIR;
 use dynflare_config::{
     Installation, SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead, credential_name,

@@ -103,21 +103,28 @@ pub(super) fn is_lost_at_restart(path: &Path) -> bool {
 
 /// The lines that the unit of a package or of the user lacks.
 pub(super) fn unit_drop_in(unit: &str, program: &str) -> FileToWrite {
+    let added: Vec<String> = additions().filter_map(|path| std::fs::read_to_string(path).ok()).collect();
+
+    let mut lines = missing_lines(unit, &added.join("\n"), program);
+    lines.push(WANTS_ACCESS.to_owned());
+    drop_in(UNIT_DROP_IN, &lines)
+}
+
+/// `added` is the text of the user's drop-ins.
+fn missing_lines(unit: &str, added: &str, program: &str) -> Vec<String> {
     let has_line = |text: &str, wanted: &str| text.lines().any(|line| line.trim() == wanted);
     let has_dynamic_user = |text: &str| has_line(text, "DynamicUser=yes");
-    let mut added_texts = additions().filter_map(|path| std::fs::read_to_string(path).ok());
 
     let mut lines = Vec::new();
     if !has_line(unit, &format!("ExecStart={program} run")) {
         lines.push(format!("ExecStart=\nExecStart={program} run\n"));
     }
-    if has_dynamic_user(unit) || added_texts.any(|text| has_dynamic_user(&text)) {
+    if has_dynamic_user(unit) || has_dynamic_user(added) {
         lines.push(format!(
             "DynamicUser=no\nUser=dynflare\nGroup=dynflare\nReadWritePaths=-{SERVICE_CONFIG_DIR}\n"
         ));
     }
-    lines.push(WANTS_ACCESS.to_owned());
-    drop_in(UNIT_DROP_IN, &lines)
+    lines
 }
 
 /// The units that let the service read a secret after root has replaced it.
@@ -210,14 +217,12 @@ mod tests {
 
     #[test]
     fn a_unit_of_a_package_or_of_the_user_only_gets_what_it_lacks() {
-        let additions = |unit: &str, program: &str| {
-            let text = String::from_utf8(unit_drop_in(unit, program).content).expect("UTF-8");
-            text.split_once("[Service]\n").expect("a section").1.to_owned()
-        };
+        let additions = |unit: &str, program: &str| missing_lines(unit, "", program).concat();
         let unit = include_str!("../../../../etc/systemd/dynflare.service");
         assert_eq!(additions(unit, "/usr/bin/dynflare"), "");
         assert_eq!(additions(unit, "/opt/dynflare"), "ExecStart=\nExecStart=/opt/dynflare run\n");
         let earlier = additions("ExecStart=/usr/bin/dynflare run\nDynamicUser=yes\n", "/usr/bin/dynflare");
         assert_eq!(earlier, "DynamicUser=no\nUser=dynflare\nGroup=dynflare\nReadWritePaths=-/etc/dynflare\n");
+        assert_eq!(missing_lines(unit, "DynamicUser=yes\n", "/usr/bin/dynflare"), [earlier]);
     }
 }

@@ -5,8 +5,8 @@
 //! command line.
 
 use super::init_system::{InitSystem, printed_text, succeeds};
-use crate::doctor::MachineReport;
 use crate::generate::is_hidden_from_service;
+use crate::machine_report::MachineReport;
 use crate::terminal::wait_for_interrupt;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
