@@ -127,7 +127,7 @@ fn section(id: &str, title: &str, content: &Markup) -> Markup {
 
 /// A point in time, in the daemon's time zone, which the browser may not have.
 fn time(page: PageContent<'_>, at: u64) -> Markup {
-    html! { time datetime=(TimeFormatter::format_rfc3339(at)) title=(page.clock.format(at)) { (page.clock.format_minute(at)) " " small { (page.clock.format_zone(at)) } } }
+    html! { time datetime=(TimeFormatter::format_rfc3339(at)) title=(page.clock.format(at)) { (page.clock.format_minute(at)) " " (page.clock.format_zone(at)) } }
 }
 
 /// The time since an event. A tooltip shows the point in time.
