@@ -105,7 +105,13 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
         !shell(machine, "dynflare status").1.contains("ntfy-topic")
     });
     succeed(&machine, "echo other | install -m 640 -g dynflare /dev/stdin /etc/dynflare/ntfy-topic");
-    assert_eq!(succeed(&machine, "runuser -u dynflare cat /etc/dynflare/ntfy-topic"), "other\n");
+    assert_eq!(
+        succeed(
+            &machine,
+            "setpriv --reuid dynflare --regid dynflare --clear-groups cat /etc/dynflare/ntfy-topic"
+        ),
+        "other\n"
+    );
     assert_eq!(machine.property("dynflare.service", "MainPID"), process, "{}", machine.journal());
 
     // systemd passes a secret from a home directory, so a new one needs a restart. One from a drop-in of the user does not.

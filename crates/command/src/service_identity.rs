@@ -38,7 +38,8 @@ pub fn with_rights_for<T: Send>(
     if !is_forbidden_for_root(config) {
         return Ok(work(environment));
     }
-    let Some(user) = Installation::current().service_user.filter(|user| user.id != 0) else {
+    // An upgrade may have created the user since this process has started.
+    let Some(user) = Installation::detect().service_user.filter(|user| user.id != 0) else {
         return Err(format!(
             "error: root does not load {SERVICE_CONFIG}, because a service could change it\n  \
              hint: run `sudo dynflare service install`, which creates the user {}",

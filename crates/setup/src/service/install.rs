@@ -75,6 +75,8 @@ pub(super) fn run(
         Some(_) | None => ConfigLock::default(),
     };
     let _lock = files::lock();
+    // Another installation may have created the user in the meantime.
+    Installation::detect();
 
     if let Some(draft) = draft {
         draft.check_unchanged().map_err(|error| error.report("nothing was changed", output))?;
