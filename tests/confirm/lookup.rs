@@ -15,7 +15,7 @@ const PRIVATE: &str = "192.168.1.2";
 
 /// The values at a zone's only server, which responds like this.
 async fn look_up(respond: fn(&[u8]) -> Vec<Vec<u8>>) -> Result<String, DnsObstacle> {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place.play(move |query, _| respond(query)).await;
 
     let record = question(&[NEW], &[]);

@@ -107,19 +107,16 @@ pub(crate) struct Place {
     port: u16,
     next: u8,
     names: Arc<Mutex<Vec<(String, Ipv4Addr)>>>,
-    /// Reserves the port, so that no other process gets it.
-    _held: Option<(UdpSocket, TcpListener)>,
 }
 
 impl Place {
     pub(crate) fn at(port: u16) -> Self {
-        Self { port, next: 2, names: Arc::default(), _held: None }
+        Self { port, next: 2, names: Arc::default() }
     }
 
-    pub(crate) async fn anywhere() -> Self {
-        let held = bound("127.0.0.1:0".parse().expect("an address")).await;
-        let port = held.0.local_addr().expect("a bound socket has an address").port();
-        Self { _held: Some(held), ..Self::at(port) }
+    /// The port stays reserved, because the servers can run longer than this value exists.
+    pub(crate) fn anywhere() -> Self {
+        Self::at(dynflare_testkit::port::free().expect("a free port"))
     }
 
     /// Lists a server for the zone without starting it.
@@ -215,7 +212,7 @@ fn state_and_clause(confirmation: &Confirmation) -> (ConfirmationState, String) 
 
 #[tokio::test(start_paused = true)]
 async fn confirms_a_change_once_all_servers_return_the_new_values() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     for _ in 0..4 {
         place.play(right).await;
     }
@@ -236,7 +233,7 @@ async fn confirms_a_change_once_all_servers_return_the_new_values() {
 
 #[tokio::test(start_paused = true)]
 async fn asks_a_lagging_server_again_at_growing_intervals() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place.play(right).await;
     let began = Instant::now();
     let times = Arc::new(Mutex::new(Vec::new()));
@@ -258,7 +255,7 @@ async fn asks_a_lagging_server_again_at_growing_intervals() {
 
 #[tokio::test(start_paused = true)]
 async fn names_the_servers_with_old_values_after_the_deadline() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place.play(right).await;
     place.play(|message, _| vec![answer(message, &[a(OLD)])]).await;
     let began = Instant::now();
@@ -276,7 +273,7 @@ async fn names_the_servers_with_old_values_after_the_deadline() {
 
 #[tokio::test(start_paused = true)]
 async fn a_server_that_does_not_answer_prevents_the_confirmation() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place.play(right).await;
     place.list(Ipv4Addr::new(127, 0, 53, 99));
     place.play(|_, _| Vec::new()).await;
@@ -291,7 +288,7 @@ async fn a_server_that_does_not_answer_prevents_the_confirmation() {
 
 #[tokio::test(start_paused = true)]
 async fn ignores_answers_from_a_resolver_cache() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place.play(right).await;
     place
         .play(|message, _| {
@@ -310,7 +307,7 @@ async fn ignores_answers_from_a_resolver_cache() {
 
 #[tokio::test(start_paused = true)]
 async fn explains_that_the_zone_delegates_the_name() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place.play(|message, _| vec![delegation(message)]).await;
     let confirmation = place.confirming().await.confirm(question(&[NEW], &[]), |_| {}).await;
     assert_eq!(
@@ -322,7 +319,7 @@ async fn explains_that_the_zone_delegates_the_name() {
 
 #[tokio::test(start_paused = true)]
 async fn repeats_a_truncated_query_over_tcp() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place
         .play(|message, tcp| {
             if tcp {
@@ -349,12 +346,12 @@ async fn ignores_forged_responses_with_another_id_or_letter_case() {
         vec![id, case, count]
     };
     // Forged responses alone count as no response. Nobody can forge them over TCP.
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place.play(move |message, tcp| if tcp { Vec::new() } else { forged(message) }).await;
     let confirmation = place.confirming().await.confirm(question(&[NEW], &[]), |_| {}).await;
     assert_eq!(confirmation.state, ConfirmationState::NotPossible, "{confirmation:?}");
     // Forged responses before the real one change nothing.
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place.play(move |message, _| [forged(message), vec![answer(message, &[a(OLD)])]].concat()).await;
     let confirmation = place.confirming().await.confirm(question(&[NEW], &[]), |_| {}).await;
     assert!(confirmation_text(&confirmation).ends_with("does not return the new values"), "{confirmation:?}");
@@ -362,7 +359,7 @@ async fn ignores_forged_responses_with_another_id_or_letter_case() {
 
 #[tokio::test(start_paused = true)]
 async fn accepts_another_letter_case_over_tcp() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place
         .play(|message, _| {
             let mut octets = answer(message, &[a(NEW)]);
@@ -378,7 +375,7 @@ async fn accepts_another_letter_case_over_tcp() {
 async fn repeats_a_query_without_edns_if_the_server_does_not_support_it() {
     // Some servers repeat the question, others only send a header.
     for length in [12, usize::MAX] {
-        let mut place = Place::anywhere().await;
+        let mut place = Place::anywhere();
         place
             .play(move |message, tcp| {
                 let has_edns = message[11] > 0;
@@ -400,7 +397,7 @@ async fn repeats_a_query_without_edns_if_the_server_does_not_support_it() {
 
 #[tokio::test(start_paused = true)]
 async fn queries_disable_recursion_and_have_random_ids() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     let seen = Arc::new(Mutex::new(Vec::new()));
     let noted = Arc::clone(&seen);
     place
@@ -424,7 +421,7 @@ async fn queries_disable_recursion_and_have_random_ids() {
 
 #[tokio::test(start_paused = true)]
 async fn accepts_values_of_other_clients_but_no_old_ones() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place.play(|message, _| vec![answer(message, &[a(NEW), a("203.0.113.99")])]).await;
     let confirming = place.confirming().await;
     let confirmation = confirming.confirm(question(&[NEW], &[]), |_| {}).await;
@@ -438,7 +435,7 @@ async fn accepts_values_of_other_clients_but_no_old_ones() {
 
 #[tokio::test(start_paused = true)]
 async fn a_deleted_rrset_is_confirmed_by_its_absence() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place
         .play(|message, _| {
             let mut octets = answer(message, &[]);
@@ -489,7 +486,7 @@ async fn compares_texts_and_names_as_data_and_not_as_strings() {
         ),
     ];
     for (rtype, value, data, same) in table {
-        let mut place = Place::anywhere().await;
+        let mut place = Place::anywhere();
         place.play(move |message, _| vec![answer(message, &[(rtype.code(), data.clone())])]).await;
         let question =
             ConfirmationRequest { key: RrSetKey { name: name(HOME), rtype }, ..question(&[value], &[]) };
@@ -504,7 +501,7 @@ async fn compares_texts_and_names_as_data_and_not_as_strings() {
 
 #[tokio::test(start_paused = true)]
 async fn also_asks_the_accounts_own_server_unless_it_requires_a_key() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     let public = place.play(right).await;
     let refused = |message: &[u8], _: bool| {
         let mut octets = answer(message, &[]);
@@ -532,7 +529,7 @@ async fn also_asks_the_accounts_own_server_unless_it_requires_a_key() {
 
 #[tokio::test(start_paused = true)]
 async fn reports_that_a_zone_without_known_servers_cannot_be_confirmed() {
-    let place = Place::anywhere().await;
+    let place = Place::anywhere();
     let confirming = place.confirming().await;
     let began = Instant::now();
     let confirmation = confirming.confirm(question(&[NEW], &[]), |_| {}).await;
@@ -556,7 +553,7 @@ async fn reports_that_a_zone_without_known_servers_cannot_be_confirmed() {
 
 #[tokio::test(start_paused = true)]
 async fn retries_a_failing_resolver_and_uses_the_others() {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place.play(right).await;
     let asked = Arc::new(AtomicUsize::new(0));
     let true_one = place.resolver().await;
@@ -588,7 +585,7 @@ async fn retries_a_failing_resolver_and_uses_the_others() {
 
 #[tokio::test]
 async fn only_some_of_many_changes_are_confirmed_at_the_same_time() {
-    let (mut place, names) = (Place::anywhere().await, Arc::new(Mutex::new(BTreeSet::new())));
+    let (mut place, names) = (Place::anywhere(), Arc::new(Mutex::new(BTreeSet::new())));
     let seen = Arc::clone(&names);
     let count = move || seen.lock().expect("the mutex is not poisoned").len();
     let has_arrived = Arc::new(AtomicBool::new(false));

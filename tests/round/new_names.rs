@@ -46,7 +46,7 @@ async fn does_not_examine_names_with_records() {
 #[tokio::test(start_paused = true)]
 async fn explains_that_the_zone_delegates_a_new_name() {
     let notes = async |answer: fn(&[u8]) -> Vec<u8>| {
-        let mut place = Place::anywhere().await;
+        let mut place = Place::anywhere();
         place.play(move |message, _| vec![answer(message)]).await;
         let name_servers = Some(place.confirming().await);
         let finished = Play { name_servers, ..Play::new(&Account::default()) }.sets(&both()[..1]).await;

@@ -409,7 +409,7 @@ async fn an_outage_directly_after_an_update_is_no_failure() {
 
 /// A name server of example.org that returns these addresses for each name, or nothing.
 async fn name_server(addresses: Option<&'static [&'static str]>) -> Confirmer {
-    let mut place = Place::anywhere().await;
+    let mut place = Place::anywhere();
     place
         .play(move |message, _| {
             let records = |addresses: &[&str]| addresses.iter().map(|address| a(address)).collect::<Vec<_>>();
