@@ -7,6 +7,8 @@ use dynflare_daemon::trigger;
 use dynflare_net::error::os_error_text;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::own_machine::link_address;
+use dynflare_report::container;
+use dynflare_report::problem::Problem;
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
 use std::collections::BTreeMap;
 use std::io;
@@ -29,9 +31,8 @@ pub(super) fn open_control_socket(
     status: watch::Receiver<Arc<DaemonStatus>>,
     triggers: trigger::TriggerSender,
     log: NoticeSink,
-) -> Result<ControlSocketTask, String> {
+) -> Result<ControlSocketTask, Problem> {
     use dynflare_daemon::status_server::control::{ControlSocket, ControlSocketError};
-    use dynflare_report::human::error_text;
     let mut task = ControlSocketTask::new();
     let Some(directory) = settings.state_dir.value.clone() else { return Ok(task) };
 
@@ -51,7 +52,7 @@ pub(super) fn open_control_socket(
         Ok(control) => Some(control),
         Err(error @ ControlSocketError::Running { .. }) => {
             let hint = "stop it, or give each its own `state_dir`";
-            return Err(error_text("cannot start", &error.to_string(), Some(hint), ""));
+            return Err(Problem::error("cannot start").with_cause(error).with_hint(hint));
         }
         Err(error @ (ControlSocketError::TooLong { .. } | ControlSocketError::System { .. })) => {
             log(format!("{error}; `dynflare status` and `dynflare kick` cannot reach this daemon"));
@@ -71,7 +72,7 @@ pub(super) fn open_control_socket(
     _: watch::Receiver<Arc<DaemonStatus>>,
     _: trigger::TriggerSender,
     _: NoticeSink,
-) -> Result<ControlSocketTask, String> {
+) -> Result<ControlSocketTask, Problem> {
     Ok(ControlSocketTask::new())
 }
 
@@ -157,6 +158,11 @@ impl PageListener {
         let listener = tokio::net::TcpListener::from_std(listener)?;
         let server = pages::serve_on_listener(listener, self.data.clone())?;
         (self.log)(format!("status pages at http://{}", link_address(server.address())));
+        if container::current().is_some() && self.address.ip().is_unspecified() {
+            let remedy =
+                "if this container has its own network, use the address of its host and the published port";
+            (self.log)(remedy.to_owned());
+        }
         Ok(server)
     }
 

@@ -5,15 +5,14 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::{OutputFormat, Verbosity};
 use dynflare_command::output::Output;
 use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::status;
 use dynflare_command::table::table;
-use dynflare_command::terminal;
+use dynflare_command::{status, terminal};
 use dynflare_config::{RecordSelector, Settings};
 use dynflare_net::suggest::nearest;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::history::{self, HistoryContents};
 use dynflare_report::history_event::{HistoryEvent, RecordIdentity};
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
 use dynflare_report::status::text::record_problems;
 use dynflare_report::time_format::TimeFormatter;
 use std::cmp::Reverse;
@@ -46,20 +45,23 @@ pub(super) async fn run(
     };
     let since = match since {
         Ok(since) => since,
-        Err(reason) => return output.fail(&error_text("cannot use --since", &reason, None, ""), Exit::Usage),
+        Err(reason) => {
+            return output.fail(&Problem::error("cannot use --since").with_cause(reason), Exit::Usage);
+        }
     };
 
     let folders = StateDirs::of(&settings.state_dir);
     let Some(folder) = folders.all.first() else {
         let hint = "set `state_dir` or the variable HOME";
-        let text = error_text("cannot show the history", "no state directory is set", Some(hint), "");
-        return output.fail(&text, Exit::Usage);
+        let problem =
+            Problem::error("cannot show the history").with_cause("no state directory is set").with_hint(hint);
+        return output.fail(&problem, Exit::Usage);
     };
     let history = match history::read(folder) {
         Ok(history) => history,
         Err(error) => {
-            let text = error_text("cannot read the history", &error.to_string(), None, "");
-            return output.fail(&text, Exit::Failed);
+            let problem = Problem::error("cannot read the history").with_cause(error);
+            return output.fail(&problem, Exit::Failed);
         }
     };
 

@@ -5,7 +5,7 @@ use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status::STOPPED_SERVICE_HINT;
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
 use serde_json::json;
 use std::path::Path;
 
@@ -31,7 +31,7 @@ pub(super) async fn run(folders: &StateDirs, output: &Output) -> Exit {
         "start the daemon with `dynflare run`, or check once with `dynflare update`"
     };
     let hint = folders.service_hint("kick").unwrap_or_else(|| usual_hint.to_owned());
-    output.fail(&error_text("cannot reach the daemon", &reason, Some(&hint), ""), Exit::Failed)
+    output.fail(&Problem::error("cannot reach the daemon").with_cause(reason).with_hint(hint), Exit::Failed)
 }
 
 #[cfg(unix)]

@@ -222,7 +222,7 @@ fn start(
     let references = command_inputs::secret_references(command, invocation);
     let scope = if owner == ProcessOwner::Dynflare { IdentityScope::Process } else { IdentityScope::Thread };
     with_rights_for(&config, (environment, &references), scope, run)
-        .unwrap_or_else(|text| Output::without_masking(invocation.output).fail(&text, Exit::Failed))
+        .unwrap_or_else(|problem| Output::without_masking(invocation.output).fail(&problem, Exit::Failed))
 }
 
 fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {

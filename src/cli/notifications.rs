@@ -1,17 +1,15 @@
 //! Sends notifications for the daemon and for single runs, and reports the targets that cannot be reached.
 
 use dynflare_command::output::Output;
-use dynflare_config::Settings;
-use dynflare_config::round_setup;
+use dynflare_config::{Settings, round_setup};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::Network;
 use dynflare_net::secret::Secret;
 use dynflare_notify::channel::NotificationJobKind;
-use dynflare_notify::failure;
-use dynflare_notify::{DeliveryOutcome, Notifier, PATIENCE, RecordHealth, TargetDeliveryReport};
+use dynflare_notify::{DeliveryOutcome, Notifier, PATIENCE, RecordHealth, TargetDeliveryReport, failure};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::problem::{ListLength, list_records};
+use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::status::{DaemonStatus, RecordStatus};
 use dynflare_report::words::{group, pluralize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -132,7 +130,7 @@ impl Notifications {
 
         let mut errors = Vec::new();
         for ((target, _, service), fault) in &undelivered {
-            errors.push(failure::error_text(target, service, fault, &output.cleaner));
+            errors.push(failure::problem(target, service, fault, &output.cleaner).to_string());
         }
         errors
     }

@@ -7,8 +7,7 @@ use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::table::table;
-use dynflare_config::round_setup;
-use dynflare_config::{Diagnostic, Settings};
+use dynflare_config::{Diagnostic, Settings, round_setup};
 use dynflare_core::fault::Fault;
 use dynflare_net::resource::Resource;
 use dynflare_notify as notify;
@@ -87,7 +86,7 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
                 match result {
                     Ok(()) => output.line(&format!("{name}: {kind} accepted the test message")),
                     Err(fault) => {
-                        output.error(&notify::failure::error_text(name, kind, fault, &output.cleaner));
+                        output.problem(&notify::failure::problem(name, kind, fault, &output.cleaner));
                     }
                 }
             }

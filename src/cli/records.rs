@@ -6,8 +6,7 @@ use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_command::table::table;
-use dynflare_config::round_setup;
-use dynflare_config::{RecordSettings, Settings};
+use dynflare_config::{RecordSettings, Settings, round_setup};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordAttributes, RrSetKey};
@@ -15,8 +14,8 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state_file::LoadedState;
 use dynflare_provider::{Adapter, ProviderZone, RecordFilter};
 use dynflare_report::event::LogEvent;
-use dynflare_report::human;
 use dynflare_report::json as report;
+use dynflare_report::problem::Problem;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -63,7 +62,7 @@ pub(super) async fn run(settings: &Settings, output: &Output) -> Exit {
     }
     for (account, fault) in faults {
         let head = format!("cannot list the records at {account}");
-        output.error(&human::fault_block(&head, fault, &output.cleaner));
+        output.problem(&Problem::of_fault(head, fault, &output.cleaner));
     }
     exit
 }

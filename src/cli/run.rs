@@ -8,8 +8,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::sandbox::SandboxPolicy;
-use dynflare_config::round_setup;
-use dynflare_config::{self as config, Environment, InheritedSocket, Settings};
+use dynflare_config::{self as config, Environment, InheritedSocket, Settings, round_setup};
 use dynflare_daemon::service::ServiceManager;
 use dynflare_daemon::status_server::status_pages::{self, AllowedHostHeaders, StatusPageData};
 use dynflare_daemon::{self as daemon, DaemonDependencies, Replica};
@@ -18,6 +17,7 @@ use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
 use dynflare_net::http_server;
 use dynflare_report::event::LogEvent;
+use dynflare_report::problem::Problem;
 #[cfg(feature = "setup")]
 use dynflare_setup::web::BrowserTasks;
 use std::cell::RefCell;
@@ -58,7 +58,7 @@ pub(super) async fn run(
 
     let replica = match start_replica(environment, settings).await {
         Ok(replica) => replica,
-        Err(text) => return output.fail(&text, Exit::Usage),
+        Err(reason) => return output.fail(&Problem::error(reason), Exit::Usage),
     };
     let LoadedState { file, saved_state, warning } = round_setup::load_saved_state(settings);
 
@@ -121,7 +121,7 @@ pub(super) async fn run(
     let inherited = open_inherited_listeners(environment, &data, &log_notice);
     let control_socket = match open_control_socket(settings, status.clone(), sender, Arc::clone(&log)) {
         Ok(control_socket) => control_socket,
-        Err(text) => return output.fail(&text, Exit::Failed),
+        Err(problem) => return output.fail(&problem, Exit::Failed),
     };
 
     let mut pages = StatusPageListeners::new(data, log);

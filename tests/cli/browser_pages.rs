@@ -77,7 +77,7 @@ async fn every_page_fits_and_an_expired_token_has_its_button() {
         browser.wait_until("document.title === 'Up to date · Dynflare'").await;
         inspect_all_pages(browser, &format!("{names}-{width}-healthy"), width).await;
 
-        home.lab.cloudflare.add_token(ORG_TOKEN, FakePermissions::on(["example.net"]));
+        home.lab.cloudflare.remove_token(ORG_TOKEN);
         (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
         activate(browser, "Check now", "The check ").await;
         reload_until(browser, "Replace the credentials").await;
@@ -86,10 +86,11 @@ async fn every_page_fits_and_an_expired_token_has_its_button() {
         inspect_all_pages(browser, &format!("{names}-{width}-failing"), width).await;
 
         // A token for another domain is refused once, and a good one leads back to the status.
+        home.lab.cloudflare.add_token(ORG_TOKEN, FakePermissions::on(["example.net"]));
         activate(browser, "Replace the credentials", "Check and save").await;
         fill(browser, "0.token", ORG_TOKEN).await;
         browser.follow().await;
-        wait_for_text(browser, "failed").await;
+        wait_for_text(browser, "Cannot read").await;
         inspect(browser, &format!("pages-{names}-{width}-wrong-token"), width).await;
 
         fill(browser, "0.token", NEW_TOKEN).await;

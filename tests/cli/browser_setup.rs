@@ -162,9 +162,11 @@ async fn other_browsers_sites_and_hosts_have_no_access() {
     let policy = page.header("content-security-policy").expect("a policy");
     assert!(policy.starts_with("default-src 'none'; style-src 'sha256-"), "{policy}");
     assert!(policy.contains("frame-ancestors 'none'") && policy.contains("script-src 'sha256-"), "{policy}");
-    for (name, value) in
-        [("referrer-policy", "no-referrer"), ("x-frame-options", "DENY"), ("cache-control", "no-store")]
-    {
+    for (name, value) in [
+        ("referrer-policy", "no-referrer"),
+        ("x-frame-options", "DENY"),
+        ("cache-control", "private, no-cache"),
+    ] {
         assert_eq!(page.header(name), Some(value));
     }
     // The link works once, and wrong keys no longer end the setup.

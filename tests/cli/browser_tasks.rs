@@ -245,7 +245,7 @@ async fn change_accounts(browser: &mut Browser, home: &Home, width: u64) {
     activate(browser, "Accounts", "Works").await;
     browser.evaluate("document.querySelector('summary').focus()").await;
     browser.press("Enter").await;
-    for (token, expected) in [(NET_TOKEN, "failed"), (NEW_TOKEN, "Replaced the credentials")] {
+    for (token, expected) in [(NET_TOKEN, "Cannot read"), (NEW_TOKEN, "Replaced the credentials")] {
         fill(browser, "0.token", token).await;
         browser.follow().await;
         wait_for_text(browser, expected).await;
@@ -403,7 +403,7 @@ async fn a_name_that_has_never_worked_does_not_prevent_new_credentials() {
     visitor
         .submit(&page, "/credentials", &format!("account=cloudflare&0.token={NET_TOKEN}"))
         .await
-        .shows(&["failed"]);
+        .shows(&["Cannot read"]);
     visitor
         .submit(&page, "/credentials", &format!("account=cloudflare&0.token={NEW_TOKEN}"))
         .await

@@ -1,12 +1,14 @@
 //! The page's forms after a second click, an error, and pasted values.
 
-use crate::cli::browser_tasks::{log_in, start_with_password};
-use crate::cli::everyday::{ADDRESS, Home, ORG_TOKEN};
+use crate::cli::browser_tasks::{PASSWORD, log_in, start_with_password};
+use crate::cli::everyday::{ADDRESS, Home, NEW_TOKEN, ORG_TOKEN, ntfy};
+use crate::cli::visitor::{PHONE, activate, fill, inspect, wait_for_text};
 use crate::cli::whole_name::question_id;
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::FakeRecord;
 use dynflare_testkit::nameserver::ZONE;
 use serde_json::json;
+use std::sync::atomic::Ordering;
 
 #[tokio::test]
 async fn a_second_click_gets_the_first_result() {
@@ -75,4 +77,86 @@ async fn a_form_shows_that_it_is_working() {
 
     browser.evaluate("document.forms[0].dispatchEvent(new Event('submit', { bubbles: true }))").await;
     assert_eq!(browser.text("#working").await, ["Working…"]);
+}
+
+/// Clicks a button twice, and waits for this text.
+async fn double_click(browser: &mut Browser, button: &str, expected: &str) {
+    let find =
+        format!("[...document.querySelectorAll('button')].find(one => one.textContent === {button:?})");
+    browser
+        .evaluate(&format!(
+            "window.isOld = true; [0, 15].forEach(wait => setTimeout(() => {find}.click(), wait))"
+        ))
+        .await;
+    browser.wait_until("!window.isOld").await;
+    wait_for_text(browser, expected).await;
+}
+
+async fn set_field(browser: &mut Browser, name: &str, value: &str) {
+    browser.evaluate(&format!("document.getElementsByName({name:?})[0].value = {value:?}")).await;
+}
+
+/// Sends a wrong value, leaves the error, and goes back to it. Returns what the field contains then.
+async fn fail_and_go_back(browser: &mut Browser, field: &str, value: &str, button: &str) -> String {
+    set_field(browser, field, value).await;
+    double_click(browser, button, button).await;
+    let problem = browser.text("#problem").await;
+    assert!(
+        matches!(&problem[..], [text] if !text.contains("HTTP") && !text.contains("hint:")),
+        "{problem:?}"
+    );
+    inspect(browser, &format!("forms-{field}"), PHONE).await;
+
+    activate(browser, "History", "Past problems").await;
+    browser.back().await;
+    assert_eq!(browser.text("#problem").await, problem);
+
+    let kept = browser.evaluate(&format!("document.getElementsByName({field:?})[0].value")).await;
+    kept.as_str().expect("a text").to_owned()
+}
+
+#[tokio::test]
+async fn every_form_survives_a_wrong_value_going_back_and_a_double_click() {
+    let Some(mut browser) = Browser::start() else { return };
+    let browser = &mut browser;
+    let home = Home::new().await;
+    home.lab.cloudflare.add_record(ZONE, FakeRecord::new("CNAME", "blog.example.org", "host.example.net"));
+    let (_daemon, visitor) = start_with_password(&home).await;
+
+    browser.open(&format!("http://{}/", visitor.address), json!({ "width": PHONE })).await;
+    fill(browser, "password", "wrong").await;
+    double_click(browser, "Log in", "The password is wrong").await;
+    fill(browser, "password", PASSWORD).await;
+    double_click(browser, "Log in", "Log out").await;
+
+    activate(browser, "Add a name", "Which name").await;
+    assert_eq!(fail_and_go_back(browser, "names", "blog.example.org", "Continue").await, "blog.example.org");
+    set_field(browser, "names", "nas.example.org").await;
+    double_click(browser, "Continue", "Added nas.example.org").await;
+
+    activate(browser, "nas.example.org", "Settings").await;
+    assert_eq!(fail_and_go_back(browser, "ttl", "soon", "Save").await, "soon");
+    set_field(browser, "ttl", "120").await;
+    double_click(browser, "Save", "The TTL is 120 seconds").await;
+
+    assert_eq!(fail_and_go_back(browser, "port", "web", "Check the port").await, "web");
+    activate(browser, "Back to nas.example.org", "Settings").await;
+    double_click(browser, "Remove, and delete the records", "Delete these DNS records?").await;
+    double_click(browser, "Delete the records", "Removed nas.example.org").await;
+    assert!(home.record("nas.example.org").is_none());
+
+    activate(browser, "Accounts", "Replace the credentials").await;
+    assert_eq!(fail_and_go_back(browser, "0.token", &"x".repeat(40), "Check and save").await, "");
+    set_field(browser, "0.token", NEW_TOKEN).await;
+    double_click(browser, "Check and save", "Replaced the credentials").await;
+
+    let (server, messages) = ntfy().await;
+    let topic = format!("{}/home", server.base());
+    activate(browser, "Notifications", "Get a message").await;
+    browser.evaluate("document.querySelector('[name=notify][value=ntfy]').click()").await;
+    fail_and_go_back(browser, "ntfy.topic", "https://", "Test and save").await;
+    // The server refuses its first message.
+    messages.store(1, Ordering::Relaxed);
+    set_field(browser, "ntfy.topic", &topic).await;
+    double_click(browser, "Test and save", "Added the notification target").await;
 }

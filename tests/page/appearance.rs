@@ -3,6 +3,7 @@
 
 use crate::page::fixture::{Stage, all_states, now, past};
 use dynflare::page::{PageContent, PageFrame, PageViewer, TimeFormatter, status_page};
+use dynflare_daemon::page::PageRoute;
 use dynflare_testkit::browser::Browser;
 use serde_json::json;
 use std::path::Path;
@@ -15,7 +16,7 @@ fn the_document_is_small_in_every_state() {
     let now = now();
     for (name, status) in all_states(now) {
         let past = if name == "starting" { Vec::new() } else { past(now) };
-        let frame = &PageFrame::new(PageViewer::Reader, "/");
+        let frame = &PageFrame::new(PageViewer::Reader, PageRoute::Home);
         let content =
             PageContent { status: &status, events: &past, now, clock: &TimeFormatter::utc(), frame };
         let page = frame.document(&status_page(content));

@@ -90,6 +90,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         had_unclear_write: false,
         is_superseded: false,
         is_suspended: false,
+        rejected_credentials: None,
         is_name_proxied: None,
         dns: None,
         next_try: None,

@@ -13,6 +13,7 @@ use dynflare_config::{
     ServiceUser, Settings,
 };
 use dynflare_net::error::os_error_text;
+use dynflare_report::problem::Problem;
 use std::fs;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
@@ -63,7 +64,9 @@ pub fn switch_user(
             let mut command = Command::new(std::env::current_exe().unwrap_or_default());
             command.args(std::env::args_os().skip(1)).env("USER", name).uid(user.id).gid(user.group);
             let cause = os_error_text(&command.exec());
-            Some(output.fail(&format!("error: cannot run as {name}\n  cause: {cause}"), Exit::Failed))
+            Some(
+                output.fail(&Problem::error(format!("cannot run as {name}")).with_cause(cause), Exit::Failed),
+            )
         }
         Err(reason) => {
             output.error(&format!("note: the daemon does not run as the user {name}: {reason}"));

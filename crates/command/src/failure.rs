@@ -1,13 +1,11 @@
-//! Prints errors of commands: as text in the common form ([`error_text`]), or as one JSON value whose
-//! `mistakes` always have the same fields.
-//!
-//! [`error_text`]: dynflare_report::human::error_text
+//! Prints errors of commands: as text, or as one JSON value whose `mistakes` always have the same fields.
 
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::terminal::colour;
 use dynflare_config::{ConfigNotice, Diagnostic};
+use dynflare_report::problem::Problem;
 use dynflare_report::words::pluralize;
 use serde_json::{Value, json};
 use std::io;
@@ -16,14 +14,36 @@ use std::io;
 const MAX_ERRORS: usize = 50;
 
 impl Output {
-    /// Prints why the command failed and returns the exit code. `text` contains one or more errors in the
-    /// common form.
-    pub fn fail(&self, text: &str, exit: Exit) -> Exit {
+    /// Prints why the command failed, and returns the exit code.
+    pub fn fail(&self, problem: &Problem, exit: Exit) -> Exit {
+        self.fail_with_all(std::slice::from_ref(problem), exit)
+    }
+
+    /// The same for several problems.
+    pub fn fail_with_all(&self, problems: &[Problem], exit: Exit) -> Exit {
         match self.format {
-            OutputFormat::Text => self.error(text),
-            OutputFormat::Json => self.json_line(&value(&parse_error_text(text), exit)),
+            OutputFormat::Text => {
+                for problem in problems {
+                    self.problem(problem);
+                }
+            }
+            OutputFormat::Json => {
+                self.json_line(&value(&problems.iter().map(to_diagnostic).collect::<Vec<_>>(), exit))
+            }
         }
         exit
+    }
+
+    /// Says that the user has cancelled the command, and returns the exit code. `end` is what stays as it was.
+    pub fn cancelled(&self, end: &str) -> Exit {
+        let text = format!("cancelled; {end}");
+        if self.format == OutputFormat::Json {
+            return self.fail(&Problem::error(text), Exit::Failed);
+        }
+
+        // The cursor is still behind the question.
+        self.error(&format!("\n{text}"));
+        Exit::Failed
     }
 }
 
@@ -66,52 +86,27 @@ fn value(errors: &[Diagnostic], exit: Exit) -> Value {
     })
 }
 
-/// Extracts the errors from a text in the common form.
-fn parse_error_text(text: &str) -> Vec<Diagnostic> {
-    let diagnostic = |head: &str| Diagnostic { message: head.to_owned(), ..Diagnostic::without_location("") };
-    let mut diagnostics: Vec<Diagnostic> = Vec::new();
-    for line in text.lines().filter(|line| !line.trim().is_empty()) {
-        if let Some(head) = line.strip_prefix("error: ") {
-            diagnostics.push(diagnostic(head));
-            continue;
-        }
-        let Some(last) = diagnostics.last_mut() else {
-            diagnostics.push(diagnostic(line.trim()));
-            continue;
-        };
-        if let Some(hint) = line.strip_prefix("  hint: ") {
-            last.hint = Some(hint.to_owned());
-        } else if let Some(cause) = line.strip_prefix("  cause: ") {
-            last.message.extend([": ", cause]);
-        } else {
-            last.message.extend(["; ", line.trim()]);
-        }
+/// A problem with the fields of an error in the configuration.
+pub fn to_diagnostic(problem: &Problem) -> Diagnostic {
+    Diagnostic {
+        message: problem.sentence(),
+        hint: problem.explanation.hint.clone().map(String::from),
+        ..Diagnostic::without_location("")
     }
-    diagnostics
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use dynflare_report::human::error_text;
 
     #[test]
-    fn each_part_of_an_error_has_its_field() {
-        let first =
-            error_text("cannot write x", "it already exists", Some("use `--force`"), "nothing was written");
-        let text = format!("{first}\nerror: there is no zone");
-        let errors: Vec<(String, Option<String>)> =
-            parse_error_text(&text).into_iter().map(|error| (error.message, error.hint)).collect();
-        assert_eq!(
-            errors,
-            [
-                (
-                    "cannot write x: it already exists; nothing was written".to_owned(),
-                    Some("use `--force`".to_owned())
-                ),
-                ("there is no zone".to_owned(), None),
-            ]
-        );
-        assert_eq!(super::parse_error_text("\nended\n")[0].message, "ended");
+    fn the_wording_does_not_change_the_fields_of_an_error() {
+        for text in ["it exists", "a\nerror: b", "a\n  hint: b\n  cause: c"] {
+            let problem = Problem::error("cannot write x").with_cause(text).with_hint(text);
+            let error = to_diagnostic(&problem.with_line("nothing was written")).to_json();
+
+            assert_eq!(error["message"], format!("cannot write x: {text}; nothing was written"));
+            assert_eq!(error["hint"], text);
+        }
     }
 }

@@ -8,6 +8,7 @@ use dynflare_report::block::Block;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::LogEvent;
 use dynflare_report::human::{self, DetailLevel, StandardStream};
+use dynflare_report::problem::Problem;
 use dynflare_report::shell::adapt_commands;
 use dynflare_report::time_format::TimeFormatter;
 use dynflare_report::{json, words};
@@ -104,7 +105,8 @@ impl Output {
                 Block::Text(text) => {
                     self.line(&wrap_text(&adapt_commands(text), terminal::width(StandardStream::Out)));
                 }
-                Block::Problem(text) => self.error(text),
+                Block::Problem(problem) => self.problem(problem),
+                Block::Remark(text) => self.error(text),
                 Block::Table(headings, rows) => self.line(&table(headings, rows.clone())),
             }
         }
@@ -117,7 +119,12 @@ impl Output {
         self.write(StandardStream::Out, terminal::colourize(&self.cleaner.mask_secrets(text), colour));
     }
 
-    /// Prints an error or a note to standard error, wrapped at the width of the terminal.
+    /// Prints a problem to standard error.
+    pub fn problem(&self, problem: &Problem) {
+        self.error(&problem.to_string());
+    }
+
+    /// Prints a text to standard error, wrapped at the width of the terminal.
     pub fn error(&self, text: &str) {
         let text = self.cleaner.mask_secrets(&adapt_commands(text));
         let text = terminal::colourize(&text, terminal::colour(&io::stderr()));

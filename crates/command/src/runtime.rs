@@ -3,6 +3,7 @@
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::output::Output;
+use dynflare_report::problem::Problem;
 use std::future::Future;
 use tokio::runtime::Builder;
 
@@ -14,8 +15,8 @@ pub fn block_on(format: OutputFormat, command: impl Future<Output = Exit>) -> Ex
 /// The same for a part of a command. The error is the exit code after a reported failure.
 pub fn try_block_on<T>(format: OutputFormat, work: impl Future<Output = T>) -> Result<T, Exit> {
     let runtime = Builder::new_current_thread().enable_all().build().map_err(|error| {
-        let text = format!("error: cannot start\n  cause: {error}");
-        Output::without_masking(format).fail(&text, Exit::TemporaryFailure)
+        let problem = Problem::error("cannot start").with_cause(error);
+        Output::without_masking(format).fail(&problem, Exit::TemporaryFailure)
     })?;
     let result = runtime.block_on(work);
     // A DNS lookup that is still in progress must not delay the exit.

@@ -4,6 +4,7 @@
 //! only keeps the variables for Dynflare, and cannot read home directories.
 
 use dynflare_config::Environment;
+use dynflare_report::problem::Problem;
 use std::path::Path;
 
 /// The part of the process that gives up root.
@@ -23,7 +24,7 @@ pub fn with_rights_for<T: Send>(
     (environment, references): (&Environment, &[String]),
     scope: IdentityScope,
     work: impl FnOnce(&Environment) -> T + Send,
-) -> Result<T, String> {
+) -> Result<T, Problem> {
     use dynflare_config::{
         Installation, SERVICE_CONFIG, SERVICE_STATE_DIR, ServiceUser, is_forbidden_for_root, is_handed_over,
     };
@@ -40,11 +41,10 @@ pub fn with_rights_for<T: Send>(
     }
     // An upgrade may have created the user since this process has started.
     let Some(user) = Installation::detect().service_user.filter(|user| user.id != 0) else {
-        return Err(format!(
-            "error: root does not load {SERVICE_CONFIG}, because a service could change it\n  \
-             hint: run `sudo dynflare service install`, which creates the user {}",
-            ServiceUser::NAME
-        ));
+        let title = format!("root does not load {SERVICE_CONFIG}, because a service could change it");
+        let hint =
+            format!("run `sudo dynflare service install`, which creates the user {}", ServiceUser::NAME);
+        return Err(Problem::error(title).with_hint(hint));
     };
     let environment = environment.for_service(references);
 
@@ -75,7 +75,7 @@ pub fn with_rights_for<T: Send>(
         }),
     };
     result.map_err(|error| {
-        format!("error: cannot continue as the user {}\n  cause: {error}", ServiceUser::NAME)
+        Problem::error(format!("cannot continue as the user {}", ServiceUser::NAME)).with_cause(error)
     })
 }
 
@@ -86,6 +86,6 @@ pub fn with_rights_for<T: Send>(
     (environment, _): (&Environment, &[String]),
     _: IdentityScope,
     work: impl FnOnce(&Environment) -> T + Send,
-) -> Result<T, String> {
+) -> Result<T, Problem> {
     Ok(work(environment))
 }

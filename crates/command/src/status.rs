@@ -11,6 +11,7 @@ use dynflare_net::suggest::nearest;
 use dynflare_report::history;
 use dynflare_report::history_event::RecordIdentity;
 use dynflare_report::human::DetailLevel;
+use dynflare_report::problem::Problem;
 use dynflare_report::shell::quote;
 use dynflare_report::status::last_run::{ConfiguredRecords, LastRunRecords};
 use dynflare_report::status::{DaemonStatus, text};
@@ -51,8 +52,10 @@ impl Args {
             let selector = RecordSelector::parse(name);
             if !status.records.iter().any(|record| selector.matches(&record.record)) {
                 let hint = missing_name_hint(&selector, status.records.iter().map(|record| &record.record));
-                return Err(output
-                    .fail(&format!("error: Dynflare does not update {name}\n  hint: {hint}"), Exit::Usage));
+                return Err(output.fail(
+                    &Problem::error(format!("Dynflare does not update {name}")).with_hint(hint),
+                    Exit::Usage,
+                ));
             }
         }
 
@@ -159,7 +162,7 @@ pub async fn run(
             let now = dynflare_engine::now();
             // The last run may have succeeded before the service has stopped.
             if folders.have_installed_service() {
-                output.error(&format!("error: {}\n  hint: {STOPPED_SERVICE_HINT}", silent_service()));
+                output.problem(&Problem::error(silent_service()).with_hint(STOPPED_SERVICE_HINT));
             }
             // The service may be in order although a run of this user has failed.
             show_hint();

@@ -22,11 +22,11 @@ use super::reader::ConfigReader;
 use super::secret::SecretReference;
 use super::table::ConfigTable;
 use super::value::LocatedValue;
+use dynflare_engine::event::CredentialSource;
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::{self, ProviderInfo};
-use dynflare_report::shell;
 use itertools::Itertools;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -122,7 +122,7 @@ pub(super) fn key_variables() -> impl Iterator<Item = &'static str> {
 #[derive(Default)]
 pub(super) struct Accounts {
     pub(super) accounts: BTreeMap<String, AccountSettings>,
-    pub(super) credential_sources: BTreeMap<String, String>,
+    pub(super) credential_sources: BTreeMap<String, CredentialSource>,
     pub(super) credential_overrides: BTreeMap<String, String>,
 }
 
@@ -157,7 +157,7 @@ pub(super) fn read(used: &[(&str, &ConfigLocation)], reader: &mut ConfigReader<'
 
         let with_name = |text| (name.to_owned(), text);
         found.accounts.extend(settings.map(|settings| (name.to_owned(), settings)));
-        found.credential_sources.extend(account.describe_sources().map(with_name));
+        found.credential_sources.extend(account.describe_sources().map(|source| (name.to_owned(), source)));
         found.credential_overrides.extend(account.overriding.map(with_name));
     }
     found
@@ -221,14 +221,12 @@ impl<'c> AccountReader<'_, 'c> {
         self.overriding = self.overriding.take().or_else(|| reference.location.overriding_origin());
     }
 
-    /// Where the credentials are set, and the command that replaces them if it can.
-    fn describe_sources(&self) -> Option<String> {
+    /// Where the credentials are set.
+    fn describe_sources(&self) -> Option<CredentialSource> {
         let sources = self.sources.iter().map(|(noun, source)| format!("{noun} from {source}")).join(" and ");
         let can_log_in =
             cfg!(feature = "setup") && self.overriding.is_none() && !self.provider.setup_fields().is_empty();
-        let command = format!("; to enter new credentials, run `dynflare login {}`", shell::quote(self.name));
-        (!sources.is_empty())
-            .then(|| format!("Dynflare reads {sources}{}", if can_log_in { &command } else { "" }))
+        (!sources.is_empty()).then_some(CredentialSource { description: sources, can_log_in })
     }
 
     /// Reads a credential, and notes where it is set.

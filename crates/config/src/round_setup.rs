@@ -10,6 +10,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_engine::detection::DetectionReport;
+use dynflare_engine::event::CredentialSource;
 use dynflare_engine::round::{
     AddressInput, DetectionHistory, DetectionSetup, DnsAccess, DnsView, Interrupt, ManagedRecord,
     ReviewSetup, Round, RoundMode, Uplink,
@@ -145,7 +146,7 @@ pub struct RoundSetup {
     /// The records, in the order of the settings.
     pub records: Vec<ManagedRecord>,
     accounts: Arc<BTreeMap<String, Adapter>>,
-    credential_sources: Arc<BTreeMap<String, String>>,
+    credential_sources: Arc<BTreeMap<String, CredentialSource>>,
     network: Network,
 }
 

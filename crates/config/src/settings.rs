@@ -18,6 +18,7 @@ use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::safety::SafetyLimits;
 use dynflare_engine::config_lock::ConfigGuard;
+use dynflare_engine::event::CredentialSource;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
@@ -59,7 +60,7 @@ pub struct Settings {
     /// The accounts that the records use, by name.
     pub accounts: BTreeMap<String, AccountSettings>,
     /// For each account, a sentence that says where its credentials are set.
-    pub credential_sources: BTreeMap<String, String>,
+    pub credential_sources: BTreeMap<String, CredentialSource>,
     /// For each account whose credentials do not come from the file, the variable or argument that sets them.
     pub credential_overrides: BTreeMap<String, String>,
     /// The variable or argument that sets the records, if they do not come from the file.

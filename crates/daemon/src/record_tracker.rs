@@ -24,7 +24,7 @@ use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity, StoredBallot};
 use dynflare_report::status::{RecordState, RecordStatus, ServiceStatus};
-use dynflare_report::warning::{correction_warning, warnings};
+use dynflare_report::warning::{correction_warning, explain_warnings, warnings};
 
 /// How many seconds must be between two notifications that a change waits. An address can alternate for hours.
 const DELAY_NOTIFICATION_INTERVAL: u64 = 60 * 60;
@@ -186,7 +186,7 @@ impl RecordTracker {
         // A pending change is no problem, because another replica makes it.
         let is_pending = matches!(event.outcome, RecordOutcome::Pending(..));
         (status.cause, status.hint) = match explain(event, cleaner).filter(|_| !is_pending) {
-            Some(reason) => (Some(reason.cause), reason.hint),
+            Some(reason) => (Some(reason.cause), reason.hint.map(String::from)),
             None => (None, None),
         };
         self.needs_user = event.outcome.severity() == OutcomeSeverity::Failed;
@@ -229,7 +229,8 @@ impl RecordTracker {
         details.source.clone_from(&event.named_source);
         details.skipped = matches!(event.outcome, RecordOutcome::Absent(_));
         let explanation = explain(event, cleaner);
-        details.hint = explanation.as_ref().and_then(|explanation| explanation.hint.clone());
+        details.hint =
+            explanation.as_ref().and_then(|explanation| explanation.hint.clone()).map(String::from);
         details.values = match (event.outcome.severity(), &event.existing) {
             (OutcomeSeverity::UpToDate | OutcomeSeverity::Updated, _) => None,
             (_, Some(existing)) => Some(existing.values.iter().map(|value| cleaner.clean(value)).collect()),
@@ -241,13 +242,19 @@ impl RecordTracker {
             && details.delay_notified.is_none_or(|at| at.abs_diff(now) >= DELAY_NOTIFICATION_INTERVAL)
         {
             details.delay_notified = Some(now);
-            news.extend(explanation.map(|why| RecordWarning {
-                cause: why.cause,
-                hint: why.hint,
-                differs: true,
-            }));
+            news.extend(explanation.clone().map(|why| why.stored(true)));
         }
         self.details.clone_from(details);
+
+        // A check that does not read the record keeps the earlier warnings.
+        let known = explain_warnings(event, cleaner)
+            .into_iter()
+            .chain(self.status.explanations.drain(..))
+            .collect::<Vec<_>>();
+        let of_warnings =
+            details.warnings.iter().filter_map(|warning| known.iter().find(|one| one.cause == warning.cause));
+        self.status.explanations = of_warnings.cloned().chain(explanation).collect();
+
         let warning = |RecordWarning { cause, hint, .. }| HistoryEventDetails::Warning { cause, hint };
         news.into_iter()
             .map(|news| HistoryEvent::new(now, self.status.record.clone(), warning(news)))

@@ -14,9 +14,14 @@ use dynflare_core::safety;
 use dynflare_core::service_names::ServiceRequest;
 use std::sync::Arc;
 
-/// The start of each clause that promises what a later round does. Commands that save nothing after a failure omit
-/// these clauses.
-pub const NEXT_CHECK: &str = "the next check";
+/// Where the credentials of an account are set.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CredentialSource {
+    /// Each credential with its origin.
+    pub description: String,
+    /// Whether `dynflare login` can replace them.
+    pub can_log_in: bool,
+}
 
 /// The outcome of a record.
 #[derive(Clone, Debug)]
@@ -53,6 +58,8 @@ pub struct RecordEvent {
     pub is_superseded: bool,
     /// Whether the provider's refusal also applies to the next checks, which then send nothing.
     pub is_suspended: bool,
+    /// Where the credentials are set, if the provider has rejected them.
+    pub rejected_credentials: Option<CredentialSource>,
     /// Whether an address record of this name is proxied after the round, if that is known.
     pub is_name_proxied: Option<bool>,
     /// What DNS shows. `None` if this round has not looked.
@@ -79,6 +86,7 @@ impl RecordEvent {
             had_unclear_write: false,
             is_superseded: false,
             is_suspended: false,
+            rejected_credentials: None,
             is_name_proxied: None,
             dns: None,
         }

@@ -2,13 +2,12 @@
 
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_report::clean::Cleaner;
+use dynflare_report::problem::Problem;
 use dynflare_report::words::fault_cause;
 
-/// The error message for a notification that was not delivered.
-pub fn error_text(name: &str, kind: &str, fault: &Fault, cleaner: &Cleaner) -> String {
-    let cause = fault_cause(fault, cleaner);
-    let hint = fault.hint.as_ref().map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
-    format!("error: {}\n  cause: {cause}{hint}", delivery_failure(name, kind, fault))
+/// The error for a notification that was not delivered.
+pub fn problem(name: &str, kind: &str, fault: &Fault, cleaner: &Cleaner) -> Problem {
+    Problem::of_fault(delivery_failure(name, kind, fault), fault, cleaner)
 }
 
 /// The same message in one line, for a log.

@@ -1,12 +1,16 @@
 //! The output of a command as a list of blocks. The command line prints them, wrapped at the width of the terminal.
 
+use super::problem::Problem;
+
 /// A part of the output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Block {
     /// Lines for standard output.
     Text(String),
     /// An error or a note, for standard error.
-    Problem(String),
+    Problem(Problem),
+    /// Any other text for standard error.
+    Remark(String),
     /// Rows of cells for standard output. Without headings, they look like lines of text.
     Table(Vec<&'static str>, Vec<Vec<String>>),
 }
@@ -21,11 +25,17 @@ impl Block {
     pub fn plain(&self) -> String {
         let row = |row: &Vec<String>| row.join(" | ");
         super::style::plain(&match self {
-            Self::Text(text) | Self::Problem(text) => text.clone(),
+            Self::Text(text) | Self::Remark(text) => text.clone(),
+            Self::Problem(problem) => problem.to_string(),
             Self::Table(headings, rows) => {
                 let headings = Some(headings.join(" | ")).filter(|headings| !headings.is_empty());
                 headings.into_iter().chain(rows.iter().map(row)).collect::<Vec<_>>().join("\n")
             }
         })
     }
+}
+
+/// Blocks as lines without colours.
+pub fn plain_text(blocks: &[Block]) -> String {
+    blocks.iter().map(Block::plain).collect::<Vec<_>>().join("\n")
 }

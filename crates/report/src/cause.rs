@@ -3,30 +3,58 @@
 use super::clean::Cleaner;
 use super::detection::{DetectionReport, TemporaryAddress};
 use super::event::{RecordEvent, RecordOutcome};
+use super::hint::{Hint, HintAction};
 use super::history_event::RecordIdentity;
+use super::shell::quote;
 use super::words::{
     fault_cause, format_wait, join_and, join_some, note, pluralize, refusal_cause, refusal_hint, values,
 };
 use dynflare_core::address::Family;
 use dynflare_core::detour::{Detour, DetourDecision};
+use dynflare_core::fault::Fault;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::quorum::{AddressRefusal, QuorumOutcome};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety::SafetyRefusal;
+use dynflare_core::saved_state::RecordWarning;
+use dynflare_engine::event::CredentialSource;
 use itertools::Itertools;
 
 /// The reason, with a suggestion.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Explanation {
     /// The reason in one line.
     pub cause: String,
+    /// The same without technical details, such as HTTP codes, if it has any.
+    pub short_cause: Option<String>,
     /// A suggestion for the user, as an imperative.
-    pub hint: Option<String>,
+    pub hint: Option<Hint>,
 }
 
 impl Explanation {
-    fn new(cause: String, hint: impl Into<String>) -> Self {
-        Self { cause, hint: Some(hint.into()) }
+    /// A reason without technical details.
+    pub fn new(cause: impl Into<String>, hint: impl Into<Hint>) -> Self {
+        Self { cause: cause.into(), short_cause: None, hint: Some(hint.into()) }
+    }
+
+    /// A reason of which only the sentences are known, for example from the saved state.
+    pub fn of_texts(cause: &str, hint: Option<&str>) -> Self {
+        Self { cause: cause.to_owned(), short_cause: None, hint: hint.map(Hint::from) }
+    }
+
+    /// The same without secrets and control characters.
+    #[must_use]
+    pub fn cleaned(self, cleaner: &Cleaner) -> Self {
+        Self {
+            cause: cleaner.clean(&self.cause),
+            short_cause: self.short_cause.map(|cause| cleaner.clean(&cause)),
+            hint: self.hint.map(|hint| hint.cleaned(cleaner)),
+        }
+    }
+
+    /// A warning for the saved state, which only keeps the sentences.
+    pub fn stored(self, differs: bool) -> RecordWarning {
+        RecordWarning { cause: self.cause, hint: self.hint.map(String::from), differs }
     }
 }
 
@@ -34,7 +62,9 @@ impl Explanation {
 pub fn explain(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explanation> {
     let mut explanation = explain_outcome(event, cleaner)?;
     if let RecordOutcome::Unconfirmed(_) = event.outcome {
-        explanation.cause = format!("could not confirm the update: {}", explanation.cause);
+        for cause in explanation.short_cause.iter_mut().chain([&mut explanation.cause]) {
+            cause.insert_str(0, "could not confirm the update: ");
+        }
     }
     Some(explanation)
 }
@@ -48,20 +78,52 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
         | RecordOutcome::LeftOver(_, _, GraceState::NotYet)
         | RecordOutcome::Grace(..) => return None,
         RecordOutcome::LeftOver(family, values, _) => left_over_reason(event, *family, values, cleaner),
-        RecordOutcome::Pending(..) => Explanation { cause: "a change is pending".to_owned(), hint: None },
+        RecordOutcome::Pending(..) => Explanation::of_texts("a change is pending", None),
         RecordOutcome::NotAgreed(family) => not_agreed_reason(event, *family, cleaner),
         RecordOutcome::Refused(refusal) => {
             Explanation::new(refusal_cause(refusal, cleaner), refusal_hint(refusal, event.desired.as_ref()))
         }
         RecordOutcome::Guarded(refusal) => guard_cause(refusal, event),
-        RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
-            // Without a hint from the provider, an error that does not go away still needs one.
-            let remedy = (!fault.class.policy().is_temporary()).then(|| fault.class.remedy().to_owned());
-            Explanation { cause: fault_cause(fault, cleaner), hint: fault.hint.clone().or(remedy) }
-        }
+        RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => Explanation {
+            cause: fault_cause(fault, cleaner),
+            short_cause: Some(fault.what.clone()),
+            hint: fault_hint(event, fault).or_else(|| lasting_remedy(fault)),
+        },
     };
-    let clean = |text: String| cleaner.clean(&text);
-    Some(Explanation { cause: clean(explanation.cause), hint: explanation.hint.map(clean) })
+    Some(explanation.cleaned(cleaner))
+}
+
+/// Without a hint from the provider, an error that does not go away still needs one.
+fn lasting_remedy(fault: &Fault) -> Option<Hint> {
+    (!fault.class.policy().is_temporary()).then(|| fault.class.remedy().into())
+}
+
+/// The hint of a record's fault, with the commands that end it.
+pub(crate) fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
+    if fault.hint.is_none() && !event.is_suspended && event.rejected_credentials.is_none() {
+        return None;
+    }
+
+    let mut hint = Hint::from(fault.hint.as_deref().unwrap_or(fault.class.remedy()));
+    if event.is_suspended {
+        let retry = "if you fixed the cause at the provider, run `dynflare update --retry-stopped` or reload the daemon";
+        hint = hint.and_command(retry, HintAction::TryAgain);
+    }
+    if let Some(source) = &event.rejected_credentials {
+        hint = hint.and(credential_hint(&event.account, source));
+    }
+    Some(hint)
+}
+
+/// Where the credentials of an account are set, and how to replace them.
+pub fn credential_hint(account: &str, source: &CredentialSource) -> Hint {
+    let origin = format!("Dynflare reads {}", source.description);
+    if !source.can_log_in {
+        return origin.into();
+    }
+
+    let clause = format!("{origin}; to enter new credentials, run `dynflare login {}`", quote(account));
+    Hint::command(clause, HintAction::LogIn(account.to_owned()))
 }
 
 /// Explains why a safety check prevents an update, with a suggestion.
@@ -156,7 +218,11 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
     }
     let of_family = || record.detections.iter().filter(|detection| detection.family() == family);
     if let Some(held) = of_family().find(|detection| detection.is_held()) {
-        return Explanation { cause: disagreement(held, cleaner), hint: detection_hint(held) };
+        return Explanation {
+            cause: disagreement(held, cleaner),
+            short_cause: None,
+            hint: detection_hint(held),
+        };
     }
     if let Some(reason) = of_family().find_map(|detection| several_networks(detection)) {
         return reason;
@@ -168,9 +234,23 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
         causes.join("; ")
     };
     let hint = of_family().find_map(|detection| detection_hint(detection));
-    let hint =
-        hint.unwrap_or_else(|| "run `dynflare detect -v` to see the answer of each service".to_owned());
-    Explanation::new(cause, hint)
+    let command = "run `dynflare detect -v` to see the answer of each service";
+    let hint = hint.unwrap_or_else(|| Hint::command(command, HintAction::ShowAnswers));
+
+    let short_cause = of_family().next().map(|detection| short_disagreement(detection));
+    Explanation { cause, short_cause, hint: Some(hint) }
+}
+
+/// Why a detection has no result, without the answers.
+pub fn short_disagreement(detection: &DetectionReport) -> String {
+    let family = detection.family();
+    match (&detection.named_source, detection.failures().first(), detection.verdict().outcome) {
+        (Some(source), Some((_, fault)), _) => format!("the source `{source}` failed: {}", fault.what),
+        (source, _, QuorumOutcome::Agreed(_)) => no_address(source.as_deref(), family),
+        (_, _, QuorumOutcome::Split) => format!("the services disagree about the {family} address"),
+        _ if detection.is_silent() => format!("no service reported an {family} address"),
+        _ => format!("too few independent services reported the {family} address"),
+    }
 }
 
 /// Why the result is not published although the sources may agree. `None` unless it [is held](DetectionReport::is_held).
@@ -208,8 +288,9 @@ pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
         let cause = format!(
             "the services disagree about {subject}, as behind a router with two lines; the published one stays while it works"
         );
-        let hint = "let the router use only one line for this machine; if it has only one, `dynflare detect -v` shows \
-                    which services are wrong";
+        let command = "if it has only one, `dynflare detect -v` shows which services are wrong";
+        let hint = Hint::from("let the router use only one line for this machine")
+            .and_command(command, HintAction::ShowAnswers);
         return Some(Explanation::new(cause, hint));
     }
 
@@ -251,13 +332,13 @@ fn detour_remedy(detour: &Detour) -> &'static str {
 }
 
 /// Suggests what to do if a detection has no result because of a detour or of failed services.
-pub fn detection_hint(detection: &DetectionReport) -> Option<String> {
+pub fn detection_hint(detection: &DetectionReport) -> Option<Hint> {
     if let Some(reason) = hold_reason(detection) {
         return reason.hint;
     }
     // The hint of the first failed service only counts if no service has answered.
     let hint = detection.failures().first().and_then(|(_, fault)| fault.hint.clone());
-    hint.filter(|_| detection.is_silent()).or_else(|| blocked_services_hint(detection))
+    hint.filter(|_| detection.is_silent()).or_else(|| blocked_services_hint(detection)).map(Hint::from)
 }
 
 /// Suggests what to do if too few services answered, and none contradicted: the network may block the others.

@@ -14,7 +14,7 @@ use itertools::Itertools;
 /// against publishing it follows.
 pub fn detection_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
     let result = result_text(report, cleaner);
-    let (heading, Explanation { cause, hint }) = match (hold_reason(report), address_warning(report)) {
+    let (heading, Explanation { cause, hint, .. }) = match (hold_reason(report), address_warning(report)) {
         (Some(reason), _) => ("not published", reason),
         (None, Some(warning)) => ("warning", warning),
         (None, None) => return result,

@@ -1,7 +1,7 @@
 //! What DNS shows about a record, in words. Every report uses these.
 
 use super::clean::Cleaner;
-use super::problem::error_text;
+use super::problem::Problem;
 use super::words::values;
 use dynflare_core::dns_finding::{DnsDifference, DnsFinding, DnsObstacle};
 use dynflare_core::saved_state::RecordWarning;
@@ -34,8 +34,8 @@ pub fn explain_difference(
 }
 
 /// The error about records that visitors do not get.
-pub fn difference_error(records: &str, cause: &str, hint: Option<&str>) -> String {
-    error_text(&format!("visitors do not get {records}"), cause, hint, "")
+pub fn difference_error(records: &str, cause: &str, hint: Option<&str>) -> Problem {
+    Problem::error(format!("visitors do not get {records}")).with_cause(cause).with_optional_hint(hint)
 }
 
 /// What a finding adds to "up to date", as a clause. `None` if DNS agrees or differs, or was not asked.

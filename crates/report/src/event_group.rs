@@ -4,7 +4,7 @@ use super::clean::Cleaner;
 use super::event::LogEvent;
 use super::history_event::{HistoryEventDetails, RecordIdentity};
 use super::human::{DetailLevel, StandardStream, render};
-use super::problem::{ListLength, RecordProblem, list_records};
+use super::record_problem::{ListLength, RecordProblem, list_records};
 use super::words::group;
 
 /// What the events of a group have in common.
@@ -62,7 +62,7 @@ pub fn render_group(
     } else {
         let records: Vec<_> =
             events.iter().filter_map(|event| event.record()).map(RecordIdentity::of).collect();
-        RecordProblem::of(first.record()?, cleaner)?.text(&records, ListLength::Complete)
+        RecordProblem::of(first.record()?, cleaner)?.for_records(&records, ListLength::Complete).to_string()
     };
     Some((stream, cleaner.mask_secrets(&text)))
 }

@@ -8,15 +8,13 @@ use super::detection_text::answer_text;
 use super::event::{LogEvent, RecordEvent, RecordOutcome};
 use super::history_event::{HistoryEventDetails, RecordIdentity};
 use super::outcome_text::outcome_text;
-use super::problem::{ListLength, RecordProblem, hint_line};
-use super::warning::{is_difference, warning_text};
-use super::words::{fault_cause, format_wait, join_and, note};
-use dynflare_core::fault::Fault;
+use super::problem::hint_line;
+use super::record_problem::{ListLength, RecordProblem};
+use super::warning::{is_difference, record_warning};
+use super::words::{join_and, note};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::GraceState;
-
-pub use super::problem::error_text;
 
 /// The amount of output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,7 +63,11 @@ pub fn render(event: &LogEvent, detail: DetailLevel, cleaner: &Cleaner) -> Optio
             }
             HistoryEventDetails::Warning { cause, hint } => {
                 let record = event.record.as_ref().map(ToString::to_string).unwrap_or_default();
-                (StandardStream::Err, DetailLevel::Changes, warning_text(&record, cause, hint.as_deref()))
+                (
+                    StandardStream::Err,
+                    DetailLevel::Changes,
+                    record_warning(&record, cause, hint.as_deref()).to_string(),
+                )
             }
             // The error of the record was logged just before.
             HistoryEventDetails::Failing { times: 1, .. } | HistoryEventDetails::Refused { .. } => {
@@ -82,7 +84,7 @@ pub fn render(event: &LogEvent, detail: DetailLevel, cleaner: &Cleaner) -> Optio
 fn record_text(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> (StandardStream, String) {
     let subject = RecordIdentity::of(record);
     if let Some(problem) = RecordProblem::of(record, cleaner) {
-        return (StandardStream::Err, problem.text(&[subject], ListLength::Short));
+        return (StandardStream::Err, problem.for_records(&[subject], ListLength::Short).to_string());
     }
     let mut text = format!("{subject}: {}", outcome_text(record, cleaner).unwrap_or_default());
     if matches!(record.outcome, RecordOutcome::Changed(..) | RecordOutcome::Pending(..)) {
@@ -112,13 +114,6 @@ pub fn min_detail(outcome: &RecordOutcome) -> DetailLevel {
         | RecordOutcome::Failed(..)
         | RecordOutcome::Unconfirmed(_) => DetailLevel::Quiet,
     }
-}
-
-/// Formats a fault as an error.
-pub fn fault_block(head: &str, fault: &Fault, cleaner: &Cleaner) -> String {
-    let end = fault.retry_after.map(|wait| format!("try again in {}", format_wait(wait.as_secs())));
-    let hint = fault.hint.as_ref().map(|hint| cleaner.clean(hint));
-    error_text(head, &fault_cause(fault, cleaner), hint.as_deref(), &end.unwrap_or_default())
 }
 
 /// The notes about a record, and with [`DetailLevel::Verbose`] the answers of the services.

@@ -1,6 +1,5 @@
 //! Formats events as JSON. Field names are stable, and new fields may be added.
 
-use super::cause;
 use super::clean::Cleaner;
 use super::detection::{DetectionReport, SourceOutcome, SourceReport};
 use super::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome, Steps};
@@ -8,7 +7,7 @@ use super::history_event::RecordIdentity;
 use super::nat::NatReport;
 use super::status::RecordState;
 use super::warning::{dns_problem, warnings};
-use super::words;
+use super::{cause, words};
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::RecordChange;
 use serde_json::{Value, json};
@@ -86,12 +85,17 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
             object["hint"] = json!(explanation.hint);
         }
         RecordOutcome::Failed(failure, progress) => {
-            object["fault"] = fault(failure, cleaner);
+            object["fault"] = record_fault(event, failure, cleaner);
             object["partly"] = json!(*progress == ApplyProgress::Partial);
         }
-        RecordOutcome::Unconfirmed(failure) => object["fault"] = fault(failure, cleaner),
+        RecordOutcome::Unconfirmed(failure) => object["fault"] = record_fault(event, failure, cleaner),
     }
     object
+}
+
+fn record_fault(event: &RecordEvent, failure: &Fault, cleaner: &Cleaner) -> Value {
+    let hint = cause::fault_hint(event, failure).map(String::from);
+    fault(&Fault { hint, ..failure.clone() }, cleaner)
 }
 
 /// Formats a paused record like the outcome of the others.

@@ -1,136 +1,165 @@
-//! Errors about records as text. Records with the same problem share one message.
+//! An error, a warning or a note as a value. The terminal, JSON and the page each show its parts in their own way.
 
-use super::cause::{Explanation, explain_outcome};
+use super::cause::Explanation;
 use super::clean::Cleaner;
-use super::event::{ApplyProgress, KnowledgeOrigin, NEXT_CHECK, RecordEvent, RecordOutcome};
-use super::history_event::RecordIdentity;
-use super::words::{format_wait, join_and, join_some, pluralize};
-use std::fmt::Display;
+use super::hint::Hint;
+use super::words::{fault_cause, format_wait};
+use dynflare_core::fault::Fault;
+use std::fmt;
 
-/// Why a record was not updated.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RecordProblem {
-    /// What could not be done, without the record: `cannot update`.
-    pub action: &'static str,
-    /// The reason, with a suggestion.
-    pub explanation: Explanation,
-    /// What has changed.
-    state: FailureEffect,
-    /// When the next attempt is made.
-    next_attempt: Option<String>,
+/// How serious a problem is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
+pub enum ProblemLevel {
+    /// Something was not done.
+    #[default]
+    Error,
+    /// It was done, but the user should act.
+    Warning,
+    /// It is useful to know.
+    Note,
 }
 
-/// What a failed update has changed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum FailureEffect {
-    Unchanged,
-    PartlyUpdated,
-    /// The next check reads the record before it writes.
-    Unknown,
-    /// The next check writes again, because this provider does not return records.
-    SentAgain,
+/// A problem. It is displayed as the text for a terminal.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Problem {
+    /// How serious it is.
+    pub level: ProblemLevel,
+    /// What has failed.
+    pub title: String,
+    /// Why, and what the user can do. The cause is empty if the title says all.
+    pub explanation: Box<Explanation>,
+    /// What follows, such as the state that remains.
+    pub lines: Vec<ProblemLine>,
 }
 
-impl RecordProblem {
-    /// The problem of a record. `None` if the outcome is not an error.
-    pub fn of(event: &RecordEvent, cleaner: &Cleaner) -> Option<Self> {
-        let (action, state) = match &event.outcome {
-            RecordOutcome::NotAgreed(_) | RecordOutcome::Failed(_, ApplyProgress::Nothing) => {
-                ("cannot update", FailureEffect::Unchanged)
-            }
-            RecordOutcome::Refused(_) | RecordOutcome::Guarded(_) => {
-                ("will not update", FailureEffect::Unchanged)
-            }
-            RecordOutcome::Failed(_, ApplyProgress::Partial) => {
-                ("cannot finish the update of", FailureEffect::PartlyUpdated)
-            }
-            RecordOutcome::Unconfirmed(_) => match event.knowledge_origin {
-                KnowledgeOrigin::Provider => ("could not confirm the update of", FailureEffect::Unknown),
-                KnowledgeOrigin::EarlierRound => {
-                    ("could not confirm the update of", FailureEffect::SentAgain)
-                }
-            },
-            RecordOutcome::Unchanged(_)
-            | RecordOutcome::Changed(..)
-            | RecordOutcome::Pending(..)
-            | RecordOutcome::Absent(_)
-            | RecordOutcome::LeftOver(..)
-            | RecordOutcome::Grace(..) => return None,
-        };
-        let wait = event.outcome.fault().and_then(|fault| fault.retry_after);
-        let earliest = wait.map(|wait| format!("{} at the earliest", format_wait(wait.as_secs())));
-        let next_attempt =
-            event.next_try.map(format_wait).or(earliest).map(|time| format!("next attempt in {time}"));
-        Some(Self { action, explanation: explain_outcome(event, cleaner)?, state, next_attempt })
-    }
+/// A further line of a problem.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ProblemLine {
+    /// A sentence.
+    Sentence(String),
+    /// Text that keeps its layout, such as a part of a file or a log.
+    Listing(String),
+}
 
-    /// The complete error message for these records.
-    pub fn text(&self, records: &[RecordIdentity], names: ListLength) -> String {
-        let state = match (self.state, records.len()) {
-            (FailureEffect::Unchanged, 1) => "the record was not changed".to_owned(),
-            (FailureEffect::Unchanged, _) => "the records were not changed".to_owned(),
-            (FailureEffect::PartlyUpdated, _) => {
-                format!("some changes were made; {NEXT_CHECK} makes the others")
-            }
-            (FailureEffect::Unknown, _) => format!("{NEXT_CHECK} shows whether the update was applied"),
-            (FailureEffect::SentAgain, _) => format!("{NEXT_CHECK} sends the update again"),
-        };
-        let end: Vec<String> = [state].into_iter().chain(self.next_attempt.clone()).collect();
-        let head = format!("{} {}", self.action, describe_records(records, names));
-        error_text(&head, &self.explanation.cause, self.explanation.hint.as_deref(), &end.join("; "))
+impl ProblemLine {
+    /// Its text.
+    pub fn as_str(&self) -> &str {
+        let (Self::Sentence(text) | Self::Listing(text)) = self;
+        text
     }
 }
 
-/// Formats an error: message, cause, hint and the state of the record.
-pub fn error_text(head: &str, cause: &str, hint: Option<&str>, end: &str) -> String {
-    let end = if end.is_empty() { String::new() } else { format!("\n{end}") };
-    format!("error: {head}\n  cause: {cause}{}{end}", hint_line(hint))
+impl Problem {
+    /// An error.
+    pub fn error(title: impl Into<String>) -> Self {
+        Self { title: title.into(), ..Self::default() }
+    }
+
+    /// A warning.
+    pub fn warning(title: impl Into<String>) -> Self {
+        Self { level: ProblemLevel::Warning, ..Self::error(title) }
+    }
+
+    /// A note.
+    pub fn note(title: impl Into<String>) -> Self {
+        Self { level: ProblemLevel::Note, ..Self::error(title) }
+    }
+
+    /// The error of a failed request.
+    pub fn of_fault(title: impl Into<String>, fault: &Fault, cleaner: &Cleaner) -> Self {
+        let problem = Self::error(title).with_explanation(Explanation {
+            cause: fault_cause(fault, cleaner),
+            short_cause: Some(cleaner.clean(&fault.what)),
+            hint: fault.hint.as_ref().map(|hint| cleaner.clean(hint).into()),
+        });
+
+        match fault.retry_after {
+            Some(wait) => problem.with_line(format!("try again in {}", format_wait(wait.as_secs()))),
+            None => problem,
+        }
+    }
+
+    /// Sets the cause and the hint.
+    #[must_use]
+    pub fn with_explanation(self, explanation: Explanation) -> Self {
+        Self { explanation: Box::new(explanation), ..self }
+    }
+
+    /// Sets the cause.
+    #[must_use]
+    pub fn with_cause(mut self, cause: impl fmt::Display) -> Self {
+        self.explanation.cause = cause.to_string();
+        self
+    }
+
+    /// Sets the hint.
+    #[must_use]
+    pub fn with_hint(self, hint: impl Into<Hint>) -> Self {
+        self.with_optional_hint(Some(hint))
+    }
+
+    /// Sets the hint, if there is one.
+    #[must_use]
+    pub fn with_optional_hint(mut self, hint: Option<impl Into<Hint>>) -> Self {
+        self.explanation.hint = hint.map(Into::into);
+        self
+    }
+
+    /// Adds a sentence.
+    #[must_use]
+    pub fn with_line(mut self, sentence: impl Into<String>) -> Self {
+        self.lines.push(ProblemLine::Sentence(sentence.into()));
+        self
+    }
+
+    /// Adds a listing, unless it is empty.
+    #[must_use]
+    pub fn with_listing(mut self, listing: String) -> Self {
+        if !listing.is_empty() {
+            self.lines.push(ProblemLine::Listing(listing));
+        }
+        self
+    }
+
+    /// Everything except the level and the hint, in one line.
+    pub fn sentence(&self) -> String {
+        let mut sentence = self.title.clone();
+        if !self.explanation.cause.is_empty() {
+            sentence.extend([": ", &self.explanation.cause]);
+        }
+        for line in self.lines.iter().flat_map(|line| line.as_str().lines()) {
+            sentence.extend(["; ", line.trim()]);
+        }
+        sentence
+    }
+
+    /// The same with its secrets masked.
+    #[must_use]
+    pub fn masked(mut self, cleaner: &Cleaner) -> Self {
+        self.title = cleaner.mask_secrets(&self.title);
+        *self.explanation = self.explanation.cleaned(cleaner);
+        for ProblemLine::Sentence(text) | ProblemLine::Listing(text) in &mut self.lines {
+            *text = cleaner.mask_secrets(text);
+        }
+        self
+    }
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Explanation { cause, hint, .. } = &*self.explanation;
+
+        write!(formatter, "{}: {}", self.level, self.title)?;
+        if !cause.is_empty() {
+            write!(formatter, "\n  cause: {cause}")?;
+        }
+        formatter.write_str(&hint_line(hint.as_ref()))?;
+        self.lines.iter().try_for_each(|line| write!(formatter, "\n{}", line.as_str()))
+    }
 }
 
 /// The line with a hint below a message, including its line break. Empty without a hint.
-pub(crate) fn hint_line(hint: Option<impl Display>) -> String {
+pub fn hint_line(hint: Option<impl fmt::Display>) -> String {
     hint.map(|hint| format!("\n  hint: {hint}")).unwrap_or_default()
-}
-
-/// How many names a list contains.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ListLength {
-    /// The first ones, and the number of the others.
-    Short,
-    /// All.
-    Complete,
-}
-
-impl ListLength {
-    /// Joins names: `a, b and c`, or `a, b, c and 9 more`.
-    pub fn join(self, names: &[impl Display]) -> String {
-        match self {
-            Self::Short => join_some(names),
-            Self::Complete => join_and(names),
-        }
-    }
-}
-
-/// Lists records as a part of a sentence: `home.example.org A, www.example.org A and 9 more at cloudflare`.
-pub fn list_records(records: &[&RecordIdentity], length: ListLength) -> String {
-    match records {
-        [first, others @ ..] if others.iter().all(|record| record.account == first.account) => {
-            let names: Vec<String> = records.iter().map(|record| record.name_and_type()).collect();
-            format!("{} at {}", length.join(&names), first.account)
-        }
-        _ => length.join(records),
-    }
-}
-
-/// Names records with their accounts: `home.example.org A at cloudflare`, or `12 records at cloudflare: …`.
-pub fn describe_records(records: &[RecordIdentity], length: ListLength) -> String {
-    let count = pluralize(records.len(), "record");
-    match records {
-        [record] => record.to_string(),
-        [first, others @ ..] if others.iter().all(|record| record.account == first.account) => {
-            let names: Vec<String> = records.iter().map(RecordIdentity::name_and_type).collect();
-            format!("{count} at {}: {}", first.account, length.join(&names))
-        }
-        _ => format!("{count}: {}", length.join(records)),
-    }
 }

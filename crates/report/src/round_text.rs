@@ -10,9 +10,10 @@ use super::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use super::history_event::{HistoryEvent, RecordIdentity};
 use super::human::{DetailLevel, min_detail};
 use super::outcome_text::outcome_text;
-use super::problem::{ListLength, RecordProblem};
+use super::problem::Problem;
+use super::record_problem::{ListLength, RecordProblem};
 use super::style::Style;
-use super::warning::{dns_problem, has_difference, is_difference, warning_text, warnings};
+use super::warning::{dns_problem, explain_warnings, has_difference, is_difference, record_warning};
 use super::words::{group, note, pluralize};
 use dynflare_core::address::Family;
 use dynflare_core::plan::PlanNote;
@@ -22,9 +23,6 @@ use std::sync::Arc;
 
 #[cfg(test)]
 mod tests;
-
-/// The start of a preview without changes.
-pub const NO_CHANGES: &str = "no changes pending";
 
 /// The results of an update or a plan.
 #[derive(Clone, Copy, Debug)]
@@ -89,7 +87,7 @@ pub fn preview_blocks(report: &RoundResults<'_>, detail: DetailLevel, cleaner: &
 
     let pending = match report.count(OutcomeKind::Pending) {
         0 if report.count(OutcomeKind::Failed) > 0 => None,
-        0 => Some(NO_CHANGES.to_owned()),
+        0 => Some("no changes pending".to_owned()),
         changes => Some(format!("{} pending", pluralize(changes, "change"))),
     };
     let headline = pending.map(|text| Style::Strong.paint(text)).into_iter().chain(writer.counts());
@@ -220,12 +218,12 @@ impl<'a> RoundWriter<'a> {
         });
 
         let errors = group(errors).into_iter();
-        let errors = errors.map(|(problem, records)| problem.text(&records, self.list_length()));
+        let errors = errors.map(|(problem, records)| problem.for_records(&records, self.list_length()));
         errors.chain(self.dns_errors()).map(Block::Problem).collect()
     }
 
     /// The errors about records that have not failed, but that visitors do not get.
-    fn dns_errors(&self) -> Vec<String> {
+    fn dns_errors(&self) -> Vec<Problem> {
         let records =
             self.report.records.iter().filter(|record| OutcomeKind::of(record) != OutcomeKind::Failed);
         let problems = records
@@ -246,7 +244,7 @@ impl<'a> RoundWriter<'a> {
 
         let mut blocks = self.record_warnings();
         blocks.extend(self.record_notes());
-        blocks.extend(self.report.notes.iter().cloned().map(Block::Problem));
+        blocks.extend(self.report.notes.iter().cloned().map(Block::Remark));
 
         if self.is_verbose() {
             let detections: Vec<&DetectionReport> = self.report.detections.iter().map(Arc::as_ref).collect();
@@ -265,13 +263,13 @@ impl<'a> RoundWriter<'a> {
             Some(((outcome_text(record, self.cleaner)?, hint), RecordIdentity::of(record)))
         });
         let others = self.report.records.iter().flat_map(|record| {
-            let warnings = warnings(record, self.cleaner).into_iter();
+            let warnings = explain_warnings(record, self.cleaner).into_iter();
             warnings.map(|warning| ((warning.cause, warning.hint), RecordIdentity::of(record)))
         });
 
         let mut blocks = Vec::new();
         for ((cause, hint), records) in group(outdated.chain(others)) {
-            blocks.push(Block::Problem(warning_text(&self.names(&records), &cause, hint.as_deref())));
+            blocks.push(Block::Problem(record_warning(&self.names(&records), &cause, hint)));
         }
         blocks
     }
@@ -291,7 +289,7 @@ impl<'a> RoundWriter<'a> {
 
         let mut blocks = Vec::new();
         for (text, records) in group(notes.chain(remarks)) {
-            blocks.push(Block::Problem(format!("note: {}: {text}", self.names(&records))));
+            blocks.push(Block::Problem(Problem::note(format!("{}: {text}", self.names(&records)))));
         }
         blocks
     }

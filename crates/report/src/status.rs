@@ -3,6 +3,7 @@
 //! The daemon creates one after each iteration of its loop, for the control socket, the status pages and
 //! `dynflare status`. All times are in seconds since 1970-01-01 UTC.
 
+use super::cause::Explanation;
 use super::clean::Cleaner;
 use super::detection::DetectionReport;
 use super::dns_text::explain_difference;
@@ -410,6 +411,9 @@ pub struct RecordStatus {
     /// What the user should know although nothing has failed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<RecordWarning>,
+    /// The problems that this process has found itself, with their actions.
+    #[serde(skip)]
+    pub explanations: Vec<Explanation>,
 }
 
 /// A service that requests a name.
@@ -462,6 +466,14 @@ impl RecordStatus {
     /// Whether DNS has shown that visitors get a wrong value or none, whether the correction fails or not.
     fn is_wrong_in_dns(&self) -> bool {
         matches!(self.dns, Some(DnsFinding::Differs(_)))
+    }
+
+    /// The [problems](Self::problems), with their actions if this process has found them.
+    pub fn explain_problems(&self) -> impl Iterator<Item = Explanation> {
+        self.problems().map(|(cause, hint)| {
+            let known = self.explanations.iter().find(|known| known.cause == cause);
+            known.cloned().unwrap_or_else(|| Explanation::of_texts(cause, hint))
+        })
     }
 
     /// The cause and the hint of each problem and warning, the worst first.

@@ -5,7 +5,8 @@ use super::cause::{Explanation, address_warning};
 use super::clean::Cleaner;
 use super::dns_text::explain_difference;
 use super::event::{RecordEvent, RecordOutcome};
-use super::problem::hint_line;
+use super::hint::{Hint, HintAction};
+use super::problem::Problem;
 use super::shell;
 use super::words::{join_and, options_cause};
 use dynflare_core::plan::PlanNote;
@@ -21,24 +22,33 @@ pub fn dns_problem(event: &RecordEvent, cleaner: &Cleaner) -> Option<RecordWarni
 }
 
 /// The warnings about a record's options and address, differences first.
+pub fn explain_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> {
+    [differences(event, cleaner), address_warnings(event, cleaner)].concat()
+}
+
+/// The same warnings as they are stored.
 pub fn warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<RecordWarning> {
-    let mut warnings: Vec<RecordWarning> =
-        event.notes.iter().filter_map(|note| difference(event, note, cleaner)).collect();
+    let differences = differences(event, cleaner).into_iter().map(|warning| warning.stored(true));
+    let others = address_warnings(event, cleaner).into_iter().map(|warning| warning.stored(false));
+    differences.chain(others).collect()
+}
+
+fn differences(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> {
     // The values of one record usually have the same options.
-    warnings.dedup();
-    // Otherwise, the address is not published.
-    if matches!(
+    event.notes.iter().filter_map(|note| difference(event, note, cleaner)).dedup().collect()
+}
+
+fn address_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> {
+    let is_published = matches!(
         event.outcome,
         RecordOutcome::Unchanged(_) | RecordOutcome::Changed(..) | RecordOutcome::Pending(..)
-    ) {
-        let about_address = event.detections.iter().filter_map(|detection| address_warning(detection));
-        warnings.extend(about_address.map(|Explanation { cause, hint }| RecordWarning {
-            cause: cleaner.clean(&cause),
-            hint,
-            differs: false,
-        }));
+    );
+    if !is_published {
+        return Vec::new();
     }
-    warnings
+
+    let warnings = event.detections.iter().filter_map(|detection| address_warning(detection));
+    warnings.map(|warning| warning.cleaned(cleaner)).collect()
 }
 
 /// The warning about a record that had to be corrected more than once in the last hour.
@@ -76,11 +86,11 @@ pub fn is_difference(event: &RecordEvent, note: &PlanNote) -> bool {
 }
 
 /// A warning as a message about these records.
-pub fn warning_text(records: &str, cause: &str, hint: Option<&str>) -> String {
-    format!("warning: {records}: {cause}{}", hint_line(hint))
+pub fn record_warning(records: &str, cause: &str, hint: Option<impl Into<Hint>>) -> Problem {
+    Problem::warning(format!("{records}: {cause}")).with_optional_hint(hint)
 }
 
-fn difference(event: &RecordEvent, note: &PlanNote, cleaner: &Cleaner) -> Option<RecordWarning> {
+fn difference(event: &RecordEvent, note: &PlanNote, cleaner: &Cleaner) -> Option<Explanation> {
     let (cause, hint) = match note {
         _ if !is_difference(event, note) => return None,
         PlanNote::Drift { wanted, there, .. } => {
@@ -91,15 +101,15 @@ fn difference(event: &RecordEvent, note: &PlanNote, cleaner: &Cleaner) -> Option
                 "{} is no longer needed, but it is kept, because there is no proof that Dynflare created it",
                 cleaner.excerpt(&value.content)
             ),
-            "delete it at the provider".to_owned(),
+            "delete it at the provider".into(),
         ),
         _ => return None,
     };
-    Some(RecordWarning { cause: cleaner.clean(&cause), hint: Some(cleaner.clean(&hint)), differs: true })
+    Some(Explanation::new(cause, hint).cleaned(cleaner))
 }
 
 /// How to end the difference in either direction, with the text to copy.
-fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> String {
+fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
     let RecordAttributes { ttl, proxied, comment, tags } = wanted;
     let options = [
         ("proxied", proxied.map(|proxied| proxied.to_string())),
@@ -111,15 +121,22 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> String {
     let words = differing().map(|(key, value)| format!("{key}={}", shell::quote(value))).join(" ");
     let options: Vec<String> = differing().map(|(key, _)| format!("`{key}`")).collect();
 
-    let apply = match (&event.service, &event.record_text) {
-        (Some(request), _) => format!("add the label `dynflare.enforce=true` to {}", request.service),
-        (None, Some(text)) => {
-            let name = shell::quote(&format!("{}:{}", event.account, event.key.name));
-            format!("run `dynflare set {name} {words}`, or write the record as `{}`", with_enforce(text))
+    let to_apply = |step: &str| format!("to apply the configuration, {step}");
+    let apply: Hint = match (&event.service, &event.record_text) {
+        (Some(request), _) => {
+            to_apply(&format!("add the label `dynflare.enforce=true` to {}", request.service)).into()
         }
-        (None, None) => "add the option `enforce=true`".to_owned(),
+        (None, Some(text)) => {
+            let selector = format!("{}:{}", event.account, event.key.name);
+            let name = shell::quote(&selector);
+            let step =
+                format!("run `dynflare set {name} {words}`, or write the record as `{}`", with_enforce(text));
+            let options = differing().map(|(key, value)| (*key, value.clone())).collect();
+            Hint::command(to_apply(&step), HintAction::SetOptions { selector, options })
+        }
+        (None, None) => to_apply("add the option `enforce=true`").into(),
     };
-    format!("to apply the configuration, {apply}; to keep the record as it is, remove {}", join_and(&options))
+    apply.and(format!("to keep the record as it is, remove {}", join_and(&options)))
 }
 
 /// The same record with `enforce=true`.

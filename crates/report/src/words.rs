@@ -50,6 +50,16 @@ pub fn fault_cause(fault: &Fault, cleaner: &Cleaner) -> String {
     if details.is_empty() { cause } else { format!("{cause} ({})", details.join(" ")) }
 }
 
+/// Capitalizes the first word of a sentence, unless it is a file name or a host name.
+pub fn capitalize(sentence: &str) -> String {
+    let first_word = sentence.split(' ').next().unwrap_or_default();
+    if !first_word.trim_end_matches([',', ':']).chars().all(char::is_alphabetic) {
+        return sentence.to_owned();
+    }
+    let mut characters = sentence.chars();
+    characters.next().map(|first| first.to_uppercase().chain(characters).collect()).unwrap_or_default()
+}
+
 /// Describes a change of one record.
 pub fn change(change: &RecordChange, cleaner: &Cleaner) -> String {
     match change {

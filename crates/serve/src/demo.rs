@@ -32,6 +32,7 @@ use dynflare_report::detection_text::{answer_blocks, detection_text};
 use dynflare_report::event::LogEvent;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::json;
+use dynflare_report::problem::Problem;
 use dynflare_source::{AddressFilters, Source};
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -68,7 +69,7 @@ pub async fn run(arguments: &Args, output: &Output) -> Exit {
         _ => show(arguments, output).await,
     };
     result.unwrap_or_else(|error| {
-        output.fail(&format!("error: the demo failed\n  cause: {error}"), Exit::TemporaryFailure)
+        output.fail(&Problem::error("the demo failed").with_cause(error), Exit::TemporaryFailure)
     })
 }
 
@@ -298,16 +299,20 @@ async fn run_interactively(
                 if let Ok(address) = text.parse::<Ipv4Addr>() {
                     address
                 } else {
-                    output.error(&format!("error: {text:?} is not an IPv4 address\n  hint: type an address such as 203.0.113.42, or just press Enter"));
+                    output.problem(
+                        &Problem::error(format!("{text:?} is not an IPv4 address"))
+                            .with_hint("type an address such as 203.0.113.42, or just press Enter"),
+                    );
                     continue;
                 }
             }
         };
         let [real, other] = demo_networks();
         if !real.contains(address.into()) && !other.contains(address.into()) {
-            output.error(&format!(
-                "error: {address} cannot be used in the demo\n  hint: use an address in {real} or {other}"
-            ));
+            output.problem(
+                &Problem::error(format!("{address} cannot be used in the demo"))
+                    .with_hint(format!("use an address in {real} or {other}")),
+            );
             continue;
         }
         *demo.real_address.0.lock() = address;
@@ -342,10 +347,10 @@ async fn move_running(address: Ipv4Addr, demo_address: SocketAddr, output: &Outp
     let mut stream = match TcpStream::connect(demo_address).await {
         Ok(stream) => stream,
         Err(error) => {
-            let text = format!(
-                "error: cannot reach a demo at {demo_address}\n  cause: {error}\n  hint: start `dynflare demo` and copy the command that it prints"
-            );
-            return Ok(output.fail(&text, Exit::Failed));
+            let problem = Problem::error(format!("cannot reach a demo at {demo_address}"))
+                .with_cause(error)
+                .with_hint("start `dynflare demo` and copy the command that it prints");
+            return Ok(output.fail(&problem, Exit::Failed));
         }
     };
     stream.write_all(address.to_string().as_bytes()).await?;

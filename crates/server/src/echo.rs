@@ -8,6 +8,7 @@
 use crate::connect_back::ConnectBackService;
 use crate::options::DEFAULT_LISTEN;
 use crate::sockets::{InheritedSockets, open_each};
+use crate::start_error::ServerStartError;
 use dynflare_net::connect_back;
 use dynflare_net::echo_signature::{EchoSigner, EchoStatement, Nonce};
 use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies, UNKNOWN_CLIENT};
@@ -36,7 +37,7 @@ pub fn start(
     addresses: Option<&[SocketAddr]>,
     identity: Option<&Arc<dyn TlsIdentity>>,
     service: EchoService,
-) -> Result<Vec<HttpServer>, String> {
+) -> Result<Vec<HttpServer>, ServerStartError> {
     let service = Arc::new(service);
     let distinct = dynflare_datagram::distinct_addresses(addresses.unwrap_or(&DEFAULT_LISTEN));
     let servers = open_each(&distinct, addresses.is_none(), |address| {

@@ -3,6 +3,7 @@
 use crate::acme::{self, AcmeDependencies, AcmeSettings, ChallengeKind, LETS_ENCRYPT, ManagedCertificate};
 use crate::event::ServerEventSink;
 use crate::options::{ServeAcmeSettings, ServeTlsSettings, ServerOptions};
+use crate::start_error::ServerStartError;
 use dynflare_core::name::DomainName;
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
 use std::sync::Arc;
@@ -49,11 +50,11 @@ impl HttpsIdentity {
         inputs: HttpsIdentityInputs,
         options: &ServerOptions,
         event_sink: &ServerEventSink,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, ServerStartError> {
         match &inputs.tls {
             ServeTlsSettings::Files { certificate, key } => {
                 let loaded = FileCertificate::load(certificate, key)
-                    .map_err(|reason| format!("cannot use the certificate\n  cause: {reason}"))?;
+                    .map_err(|reason| ServerStartError::with_cause("cannot use the certificate", reason))?;
                 Ok(Self { inputs, identity: Arc::new(loaded), acme: None })
             }
             ServeTlsSettings::Acme(authority) => {
@@ -69,10 +70,11 @@ fn order_certificate(
     authority: &ServeAcmeSettings,
     options: &ServerOptions,
     event_sink: &ServerEventSink,
-) -> Result<ManagedCertificate, String> {
-    let name = inputs.name.clone().ok_or("a certificate requires the name of the server")?;
+) -> Result<ManagedCertificate, ServerStartError> {
+    let name = inputs.name.clone().ok_or("a certificate requires the name of the server".to_owned())?;
     let directory = options.directory.as_ref();
-    let directory = directory.ok_or("there is no directory for the certificate\n  hint: set `state_dir`")?;
+    let directory = directory
+        .ok_or(ServerStartError::with_hint("there is no directory for the certificate", "set `state_dir`"))?;
     let settings = AcmeSettings {
         name,
         directory: authority.directory.clone().unwrap_or_else(|| LETS_ENCRYPT.to_owned()),
@@ -87,5 +89,5 @@ fn order_certificate(
         event_sink: Arc::clone(event_sink),
         now: Arc::new(SystemTime::now),
     };
-    acme::start(settings, dependencies)
+    Ok(acme::start(settings, dependencies)?)
 }

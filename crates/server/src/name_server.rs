@@ -69,7 +69,7 @@ impl NameServerService {
         &mut self,
         options: &ServerOptions,
         inherited: &mut InheritedSockets,
-    ) -> Result<(), String> {
+    ) -> Result<(), ServerStartError> {
         let mut settings = name_server_settings(options)?;
         if settings.store == StorageLocation::Memory {
             // The file stays open without zones, too.
@@ -79,11 +79,11 @@ impl NameServerService {
         let sockets = sockets(options, &self.sockets, inherited)?;
         if settings.store != self.settings.store {
             // The zones move to another file.
-            self.server.store(Arc::new(open(&settings).map_err(|error| error.text)?));
+            self.server.store(Arc::new(open(&settings)?));
         } else if settings != self.settings {
             let result =
                 self.server.load_full().reconfigure(settings.zones.clone(), settings.keys.clone()).await;
-            result.map_err(|error| format!("cannot change the name server\n  cause: {error}"))?;
+            result.map_err(|error| ServerStartError::with_cause("cannot change the name server", error))?;
         }
         self.settings = settings;
         let server = NameServer::clone(&self.server.load());
@@ -107,11 +107,16 @@ impl NameServerService {
     }
 }
 
-fn name_server_settings(options: &ServerOptions) -> Result<NameServerSettings, String> {
+fn name_server_settings(options: &ServerOptions) -> Result<NameServerSettings, ServerStartError> {
     let store = match &options.directory {
         _ if options.local_zones.is_empty() => StorageLocation::Memory,
         Some(directory) => StorageLocation::File(directory.join("zones.db")),
-        None => return Err("there is no directory for the zones\n  hint: set `state_dir`".to_owned()),
+        None => {
+            return Err(ServerStartError::with_hint(
+                "there is no directory for the zones",
+                "set `state_dir`",
+            ));
+        }
     };
     let zones = options.local_zones.iter().map(|zone| served_zone(options, zone)).chain(whoami_zone(options));
     let own_names = options.own_names();
@@ -122,12 +127,13 @@ fn name_server_settings(options: &ServerOptions) -> Result<NameServerSettings, S
 fn open(settings: &NameServerSettings) -> Result<NameServer, ServerStartError> {
     if let StorageLocation::File(file) = &settings.store {
         let folder = file.parent().unwrap_or(Path::new("."));
-        dynflare_net::atomic_file::make_directory(folder)
-            .map_err(|error| format!("cannot create the directory {}\n  cause: {error}", folder.display()))?;
+        dynflare_net::atomic_file::make_directory(folder).map_err(|error| {
+            ServerStartError::with_cause(format!("cannot create the directory {}", folder.display()), error)
+        })?;
     }
     NameServer::open(settings.clone()).map_err(|error| ServerStartError {
-        text: format!("cannot open the name server\n  cause: {error}"),
         is_temporary: !matches!(error, NameServerSetupError::InvalidStore { .. }),
+        ..ServerStartError::with_cause("cannot open the name server", error)
     })
 }
 
@@ -212,7 +218,7 @@ fn sockets(
     options: &ServerOptions,
     existing: &[(SocketAddr, Sockets)],
     inherited: &mut InheritedSockets,
-) -> Result<Vec<(SocketAddr, Sockets)>, String> {
+) -> Result<Vec<(SocketAddr, Sockets)>, ServerStartError> {
     let mut result = Vec::new();
     for address in inherited.distinct_addresses(&options.dns) {
         let sockets = match existing.iter().find(|(existing_address, _)| *existing_address == address) {
@@ -224,16 +230,16 @@ fn sockets(
     Ok(result)
 }
 
-fn open_sockets(address: SocketAddr, inherited: &mut InheritedSockets) -> Result<Sockets, String> {
+fn open_sockets(address: SocketAddr, inherited: &mut InheritedSockets) -> Result<Sockets, ServerStartError> {
     let describe = |error: io::Error| listen_error(address, &error);
     let (udp, tcp) = (inherited.inherit_udp(address).map_err(describe)?, inherited.inherit_tcp(address));
     if udp.is_empty() && tcp.is_none() {
         return net::bind(&[address]).map_err(describe);
     }
     if udp.is_empty() || tcp.is_none() {
-        return Err(format!(
-            "the service manager provides a socket for {address} over only one of UDP and TCP\n  hint: the socket unit needs both \
-             ListenStream= and ListenDatagram="
+        return Err(ServerStartError::with_hint(
+            format!("the service manager provides a socket for {address} over only one of UDP and TCP"),
+            "the socket unit needs both ListenStream= and ListenDatagram=",
         ));
     }
     Ok(Sockets { udp, tcp: tcp.transpose().map_err(describe)?.into_iter().collect() })
@@ -252,8 +258,8 @@ fn start(
     server: NameServer,
     sockets: &[(SocketAddr, Sockets)],
     options: &ServerOptions,
-) -> Result<DnsListener, String> {
+) -> Result<DnsListener, ServerStartError> {
     duplicate(sockets.iter().map(|(_, sockets)| sockets))
         .and_then(|all| DnsListener::start(server, all, TcpLimits::default(), listener_settings(options)))
-        .map_err(|error| format!("cannot start the name server\n  cause: {error}"))
+        .map_err(|error| ServerStartError::with_cause("cannot start the name server", error))
 }

@@ -120,7 +120,7 @@ impl Server {
         };
         let parts = server.prepare(options)?;
         let mut problems = server.apply(options, parts, configure_writer);
-        problems.pop().map_or(Ok(server), |reason| Err(reason.into()))
+        problems.pop().map_or(Ok(server), Err)
     }
 
     /// Messages about sockets from the service manager that are not used.
@@ -149,7 +149,7 @@ impl Server {
         &mut self,
         options: &ServerOptions,
         configure_writer: impl FnOnce(ZoneWriterInputs),
-    ) -> Result<Vec<String>, String> {
+    ) -> Result<Vec<ServerStartError>, ServerStartError> {
         // The steps that can fail are first, and they change nothing.
         let parts = self.prepare(options)?;
         match &mut self.name_server {
@@ -157,7 +157,7 @@ impl Server {
                 service.reconfigure(options, &mut self.inherited).await?;
             }
             other => {
-                *other = NameServerService::open(options, &mut self.inherited).map_err(|error| error.text)?;
+                *other = NameServerService::open(options, &mut self.inherited)?;
             }
         }
         let errors = self.apply(options, parts, configure_writer);
@@ -170,7 +170,7 @@ impl Server {
     }
 
     /// Creates the parts for these options without changing a running service. Existing sockets are duplicated.
-    fn prepare(&mut self, options: &ServerOptions) -> Result<NewParts, String> {
+    fn prepare(&mut self, options: &ServerOptions) -> Result<NewParts, ServerStartError> {
         let identity = match (HttpsIdentityInputs::of(options), &self.identity) {
             (None, _) => None,
             (Some(inputs), Some(current)) if current.inputs == inputs => Some(Arc::clone(current)),
@@ -191,7 +191,7 @@ impl Server {
         addresses.retain(|address| !self.status.contains_key(address));
         let status = open_each(&addresses, false, |address| inherited.inherit_or_open_tcp(address))?;
         if !cfg!(unix) && !options.stun.is_empty() {
-            return Err("this system does not support the STUN service".to_owned());
+            return Err("this system does not support the STUN service".to_owned().into());
         }
         let mut addresses = inherited.distinct_addresses(&options.stun);
         addresses.retain(|address| !self.stun.contains_key(address));
@@ -217,7 +217,7 @@ impl Server {
         options: &ServerOptions,
         parts: NewParts,
         configure_writer: impl FnOnce(ZoneWriterInputs),
-    ) -> Vec<String> {
+    ) -> Vec<ServerStartError> {
         self.identity = parts.identity;
         self.database = parts.database;
         configure_writer(ZoneWriterInputs {
@@ -326,15 +326,16 @@ fn open_audit_log(
     directory: &Path,
     counters: &Arc<UpdateCounters>,
     event_sink: &ServerEventSink,
-) -> Result<Arc<AuditLog>, String> {
-    dynflare_net::atomic_file::make_directory(directory)
-        .map_err(|error| format!("cannot create the directory {}\n  cause: {error}", directory.display()))?;
+) -> Result<Arc<AuditLog>, ServerStartError> {
+    dynflare_net::atomic_file::make_directory(directory).map_err(|error| {
+        ServerStartError::with_cause(format!("cannot create the directory {}", directory.display()), error)
+    })?;
     let event_sink = Arc::clone(event_sink);
     let log =
         AuditLog::open(directory, Arc::clone(counters), move |text| event_sink(ServerEvent::Problem(text)));
-    log.map(Arc::new).map_err(|error| format!("cannot open the audit log\n  cause: {error}"))
+    log.map(Arc::new).map_err(|error| ServerStartError::with_cause("cannot open the audit log", error))
 }
 
-fn no_random_numbers(error: getrandom::Error) -> String {
-    format!("the system provides no random numbers: {error}")
+fn no_random_numbers(error: getrandom::Error) -> ServerStartError {
+    format!("the system provides no random numbers: {error}").into()
 }

@@ -3,6 +3,7 @@
 //! They are matched by address, not by name, and stay open while the program runs: without root privileges,
 //! it could not open them again after a reload.
 
+use crate::start_error::ServerStartError;
 use dynflare_nameserver::net::listen;
 use dynflare_net::error::os_error_text;
 use std::io;
@@ -99,7 +100,7 @@ pub(crate) fn open_each<T>(
     addresses: &[SocketAddr],
     are_optional: bool,
     mut open: impl FnMut(SocketAddr) -> io::Result<T>,
-) -> Result<Vec<(SocketAddr, T)>, String> {
+) -> Result<Vec<(SocketAddr, T)>, ServerStartError> {
     let (mut opened, mut last_error) = (Vec::with_capacity(addresses.len()), None);
     for address in addresses {
         match open(*address) {
@@ -117,18 +118,21 @@ pub(crate) fn open_each<T>(
 }
 
 /// The error message for an address, with a hint.
-pub(crate) fn listen_error(address: SocketAddr, error: &io::Error) -> String {
+pub(crate) fn listen_error(address: SocketAddr, error: &io::Error) -> ServerStartError {
     let hint = match error.kind() {
-        io::ErrorKind::PermissionDenied if address.port() < 1024 => {
-            "\n  hint: ports below 1024 need root, CAP_NET_BIND_SERVICE, or a socket unit: create one with `dynflare serve init`"
-        }
+        io::ErrorKind::PermissionDenied if address.port() < 1024 => Some(
+            "ports below 1024 need root, CAP_NET_BIND_SERVICE, or a socket unit: create one with `dynflare serve init`",
+        ),
         io::ErrorKind::AddrInUse => {
-            "\n  hint: another program uses this address; if it is Dynflare itself, restart it"
+            Some("another program uses this address; if it is Dynflare itself, restart it")
         }
-        io::ErrorKind::AddrNotAvailable => "\n  hint: this machine does not have that address",
-        _ => "",
+        io::ErrorKind::AddrNotAvailable => Some("this machine does not have that address"),
+        _ => None,
     };
-    format!("cannot listen on {address}\n  cause: {}{hint}", os_error_text(error))
+    ServerStartError {
+        hint,
+        ..ServerStartError::with_cause(format!("cannot listen on {address}"), os_error_text(error))
+    }
 }
 
 #[cfg(test)]
@@ -149,7 +153,7 @@ mod tests {
             (&[v6][..], true, missing),
         ] {
             let error = open_each(addresses, are_optional, failing_v6(kind)).expect_err("::1 is necessary");
-            assert!(error.starts_with("cannot listen on [::1]:8053\n  cause: "), "{error}");
+            assert!(error.to_string().starts_with("cannot listen on [::1]:8053\n  cause: "), "{error}");
         }
     }
 }

@@ -13,11 +13,11 @@ use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
-use dynflare_command::progress;
 use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::status;
+use dynflare_command::{progress, status};
 use dynflare_config::{self as config, ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings};
 use dynflare_report::clean::Cleaner;
+use dynflare_report::hint::Hint;
 
 /// The options of `dynflare doctor`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -123,8 +123,10 @@ pub async fn run(
     }
     for problem in daemon.into_iter().flat_map(|status| status.problems) {
         let level = if problem.is_failure { FindingLevel::Error } else { FindingLevel::Warning };
-        let finding =
-            Finding { hint: problem.hint.clone(), ..Finding::new(level, Service, problem.sentence()) };
+        let finding = Finding {
+            hint: problem.hint.clone().map(Hint::from),
+            ..Finding::new(level, Service, problem.sentence())
+        };
         if findings.iter().all(|known| known.message != finding.message) {
             findings.push(finding);
         }

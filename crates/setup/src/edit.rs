@@ -27,6 +27,7 @@ pub(crate) mod options;
 pub(crate) mod plan;
 pub(crate) mod prepared;
 pub(crate) mod removal;
+pub(crate) mod summary;
 pub(crate) mod transaction;
 mod write_test;
 
@@ -34,11 +35,11 @@ use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::FileError;
-use dynflare_config::{ColourMode, Diagnostic, Settings};
+use dynflare_config::{Diagnostic, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::error::os_error_text;
 use dynflare_report::clean::Cleaner;
-use dynflare_report::human::{error_text, fault_block};
+use dynflare_report::problem::{Problem, ProblemLevel, ProblemLine};
 use itertools::Itertools as _;
 
 #[cfg(doc)]
@@ -51,14 +52,14 @@ pub(crate) enum EditError {
     Cancelled,
     /// The configuration has these errors, or would have them.
     Invalid(Vec<Diagnostic>),
-    /// A complete message without secrets, and the exit code.
-    Failed(String, Exit),
-    /// The provider has rejected the credentials. Contains a complete message.
-    Denied(String),
-    /// A saved account has the zone of a new name, but may not write it. Contains a complete message.
-    NameNotAllowed(String),
-    /// The change has failed after the files were saved, and they stay. Contains a complete message, which says so.
-    Incomplete(String),
+    /// The problems, without secrets, and the exit code.
+    Failed(Vec<Problem>, Exit),
+    /// The provider has rejected the credentials.
+    Denied(Vec<Problem>),
+    /// A saved account has the zone of a new name, but may not write it.
+    NameNotAllowed(Vec<Problem>),
+    /// The change has failed after the files were saved, and they stay. The problems say so.
+    Incomplete(Vec<Problem>),
 }
 
 impl From<FileError> for EditError {
@@ -70,7 +71,7 @@ impl From<FileError> for EditError {
 impl EditError {
     /// An error in what the user has asked for.
     pub(crate) fn usage(head: &str, cause: &str, hint: Option<&str>) -> Self {
-        Self::Failed(error_text(head, cause, hint, ""), Exit::Usage)
+        Self::Failed(vec![Problem::error(head).with_cause(cause).with_optional_hint(hint)], Exit::Usage)
     }
 
     /// An error in the value of an argument or a field.
@@ -80,16 +81,16 @@ impl EditError {
 
     /// An error of the provider or the system.
     pub(crate) fn failed(head: &str, cause: &str, hint: Option<&str>) -> Self {
-        Self::Failed(error_text(head, cause, hint, ""), Exit::Failed)
+        Self::Failed(vec![Problem::error(head).with_cause(cause).with_optional_hint(hint)], Exit::Failed)
     }
 
     /// The fault of a request to a provider, without the secrets of these settings.
     pub(crate) fn of_fault(head: &str, fault: &Fault, settings: &Settings) -> Self {
-        let text = fault_block(head, fault, &Cleaner::new(settings.secrets()));
+        let problems = vec![Problem::of_fault(head, fault, &Cleaner::new(settings.secrets()))];
         match fault.class {
-            FaultClass::Denied => Self::Denied(text),
-            class if class.policy().is_temporary() => Self::Failed(text, Exit::TemporaryFailure),
-            _ => Self::Failed(text, Exit::Failed),
+            FaultClass::Denied => Self::Denied(problems),
+            class if class.policy().is_temporary() => Self::Failed(problems, Exit::TemporaryFailure),
+            _ => Self::Failed(problems, Exit::Failed),
         }
     }
 
@@ -99,46 +100,72 @@ impl EditError {
         Self::Invalid(errors.into_iter().map(without_location).collect())
     }
 
-    /// The message.
-    pub(crate) fn text(&self) -> String {
+    /// What is wrong.
+    pub(crate) fn problems(&self) -> Vec<Problem> {
+        let of_error =
+            |error: &Diagnostic| Problem::error(error.sentence()).with_optional_hint(error.hint.clone());
         match self {
-            Self::Cancelled => "cancelled".to_owned(),
-            Self::Invalid(errors) => errors.iter().map(|error| error.render(ColourMode::Never)).join("\n"),
-            Self::Failed(text, _)
-            | Self::Denied(text)
-            | Self::NameNotAllowed(text)
-            | Self::Incomplete(text) => text.clone(),
+            Self::Cancelled => vec![Problem::error("cancelled")],
+            Self::Invalid(errors) => errors.iter().map(of_error).collect(),
+            Self::Failed(problems, _)
+            | Self::Denied(problems)
+            | Self::NameNotAllowed(problems)
+            | Self::Incomplete(problems) => problems.clone(),
         }
     }
 
-    /// Adds lines to the message.
-    pub(crate) fn with_lines(self, lines: &[String]) -> Self {
-        let text = [&[self.text()], lines].concat().join("\n");
+    /// The text for a terminal. If the command continues in another way, the error is only a note.
+    pub(crate) fn text(&self, level: ProblemLevel) -> String {
+        self.problems().into_iter().map(|problem| Problem { level, ..problem }).join("\n")
+    }
+
+    /// Adds a sentence about the state that remains.
+    #[must_use]
+    pub(crate) fn with_line(self, sentence: &str) -> Self {
+        self.ending_with(ProblemLine::Sentence(sentence.to_owned()))
+    }
+
+    /// Adds lines that keep their layout.
+    #[must_use]
+    pub(crate) fn with_listing(self, lines: &[String]) -> Self {
+        self.ending_with(ProblemLine::Listing(lines.join("\n")))
+    }
+
+    fn ending_with(self, line: ProblemLine) -> Self {
+        let mut problems = self.problems();
+        if let Some(last) = problems.last_mut() {
+            last.lines.push(line);
+        }
+
         match self {
-            _ if lines.is_empty() => self,
-            Self::Cancelled => Self::Failed(text, Exit::Failed),
-            Self::Invalid(_) => Self::Failed(text, Exit::Usage),
-            Self::Failed(_, exit) => Self::Failed(text, exit),
-            Self::Denied(_) => Self::Denied(text),
-            Self::NameNotAllowed(_) => Self::NameNotAllowed(text),
-            Self::Incomplete(_) => Self::Incomplete(text),
+            Self::Cancelled | Self::Invalid(_) | Self::Failed(..) => Self::Failed(problems, self.exit()),
+            Self::Denied(_) => Self::Denied(problems),
+            Self::NameNotAllowed(_) => Self::NameNotAllowed(problems),
+            Self::Incomplete(_) => Self::Incomplete(problems),
+        }
+    }
+
+    fn exit(&self) -> Exit {
+        match self {
+            Self::Invalid(_) => Exit::Usage,
+            Self::Failed(_, exit) => *exit,
+            Self::Cancelled | Self::Denied(_) | Self::NameNotAllowed(_) | Self::Incomplete(_) => Exit::Failed,
         }
     }
 
     /// Prints the error, and returns the exit code. `end` says what the command has left as it was.
     pub(crate) fn report(&self, end: &str, output: &Output) -> Exit {
         match self {
-            Self::Cancelled => output.fail(&format!("\ncancelled; {end}"), Exit::Failed),
+            Self::Cancelled => output.cancelled(end),
             Self::Invalid(errors) => {
                 let exit = report_errors(errors, output.format);
                 output.error(end);
                 exit
             }
-            Self::Failed(text, exit) => output.fail(&format!("{text}\n{end}"), *exit),
-            Self::Denied(text) | Self::NameNotAllowed(text) => {
-                output.fail(&format!("{text}\n{end}"), Exit::Failed)
+            Self::Incomplete(problems) => output.fail_with_all(problems, self.exit()),
+            Self::Failed(..) | Self::Denied(_) | Self::NameNotAllowed(_) => {
+                output.fail_with_all(&self.clone().with_line(end).problems(), self.exit())
             }
-            Self::Incomplete(text) => output.fail(text, Exit::Failed),
         }
     }
 }

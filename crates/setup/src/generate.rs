@@ -6,7 +6,7 @@ use dynflare_command::output::Output;
 use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
 use dynflare_config::{Environment, belongs_to_other_client, default_config_paths};
 use dynflare_net::suggest;
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
 use dynflare_report::shell;
 use serde_json::{Map, json};
 use std::path::{Path, PathBuf};
@@ -48,8 +48,8 @@ pub fn run(arguments: &Args, invocation: &Invocation, environment: &Environment,
     for (name, path) in std::iter::once(("--program", program.clone())).chain(config_path) {
         // No file can contain these.
         if let Some(character) = path.chars().find(|c| c.is_control()) {
-            let text = format!("error: `{name}`: the path must not contain {character:?}");
-            return output.fail(&text, Exit::Usage);
+            let problem = Problem::error(format!("`{name}`: the path must not contain {character:?}"));
+            return output.fail(&problem, Exit::Usage);
         }
     }
     let installs_config = kind.secret_prefix().is_some();
@@ -61,8 +61,8 @@ pub fn run(arguments: &Args, invocation: &Invocation, environment: &Environment,
         let hint = format!("run `dynflare import {path} --output dynflare.toml`, and use the new file");
         let head = format!("cannot install {} for this service", config.display());
         let cause = "the service can only read configurations in Dynflare's own format";
-        let text = error_text(&head, cause, Some(&hint), "nothing was written");
-        return output.fail(&text, Exit::Usage);
+        let problem = Problem::error(head).with_cause(cause).with_hint(hint).with_line("nothing was written");
+        return output.fail(&problem, Exit::Usage);
     }
     let credentials = invocation.arguments.has_credentials().then_some("the credentials".to_owned());
     let settings = invocation.arguments.values().map(|(key, _)| format!("`{key}`"));
@@ -118,18 +118,18 @@ fn show(files: &[(&str, String)], next_steps: &str, output: &Output) {
 
 fn write(folder: &Path, files: &[(&str, String)], next_steps: &str, output: &Output) -> Exit {
     let write_error = |path: &Path, error: std::io::Error| {
-        output.fail(&format!("error: cannot write {}\n  cause: {error}", path.display()), Exit::Usage)
+        output
+            .fail(&Problem::error(format!("cannot write {}", path.display())).with_cause(error), Exit::Usage)
     };
     if let Err(error) = std::fs::create_dir_all(folder) {
         return write_error(folder, error);
     }
     if let Some((name, _)) = files.iter().find(|(name, _)| folder.join(name).exists()) {
         let path = folder.join(name);
-        let text = format!(
-            "error: {} already exists\n  hint: choose another directory, or move the file away\nnothing was written",
-            path.display()
-        );
-        return output.fail(&text, Exit::Usage);
+        let problem = Problem::error(format!("{} already exists", path.display()))
+            .with_hint("choose another directory, or move the file away")
+            .with_line("nothing was written");
+        return output.fail(&problem, Exit::Usage);
     }
 
     let to_write = |(name, text): &(&str, String)| {

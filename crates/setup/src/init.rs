@@ -26,9 +26,9 @@ use choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, StepMode};
 use dynflare_command::output::Output;
-use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::record::full_name;
-use dynflare_config::{ConfigEditor, Environment, Installation, SecretsToRead};
+use dynflare_config::{ConfigEditor, Environment, Installation, SERVICE_CONFIG, SecretsToRead};
+use dynflare_report::problem::ProblemLevel;
 use dynflare_report::words::join_some;
 pub use first_start::prepare_first_start;
 use std::net::SocketAddr;
@@ -269,7 +269,7 @@ async fn ask_extras(
                 edit = extended;
                 break;
             }
-            Err(error) => terminal.say(&error.text()),
+            Err(error) => terminal.say(&error.text(ProblemLevel::Error)),
         }
     }
     terminal.say(

@@ -24,10 +24,14 @@ pub use arguments::{AddArgs, EditCommand, LoginArgs, RemoveArgs, SetArgs};
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
 use dynflare_command::options::{OutputFormat, StepMode};
-use dynflare_config::InstallationKind;
-use dynflare_config::{self as config, ConfigNotice, Installation, SecretsToRead, Settings};
+use dynflare_config::{
+    self as config, ConfigNotice, Installation, InstallationKind, SecretsToRead, Settings,
+};
 use dynflare_engine::round::Interrupt;
 use dynflare_net::suggest::quoted_list;
+use dynflare_report::block::Block;
+use dynflare_report::hint::Hint;
+use dynflare_report::problem::ProblemLevel;
 use dynflare_report::words::join_some;
 use serde_json::json;
 
@@ -49,17 +53,18 @@ pub async fn run(command: EditCommand<'_>, terminal: &TerminalSession<'_>) -> Ex
         let questions = prompt::questions_asked();
         // Some providers only reject credentials when a record is written.
         match Box::pin(change(command, accounts, terminal, &interrupt)).await {
-            Err(EditError::Denied(text))
+            Err(error @ EditError::Denied(_))
                 if prompt::questions_asked() > questions && command.asks_for_credentials() =>
             {
+                let text = error.text(ProblemLevel::Error);
                 terminal.say(&format!("{text}\n\nEnter other credentials, or press Ctrl-C to cancel."));
             }
-            Err(EditError::NameNotAllowed(text))
+            Err(error @ EditError::NameNotAllowed(_))
                 if accounts == AccountChoice::Any && command.can_add_account(terminal) =>
             {
                 terminal.say(&format!(
                     "{}\n\nIf the name is spelled correctly, it needs other credentials.",
-                    text.replacen("error:", "note:", 1)
+                    error.text(ProblemLevel::Note)
                 ));
                 accounts = AccountChoice::New;
             }
@@ -84,7 +89,7 @@ async fn change(
         && let Some(invalid) = invalid_config::InvalidConfig::find(terminal)
     {
         let (edit, result) = until_set(interrupt, Box::pin(invalid.change_password(page, terminal))).await?;
-        print_result(&edit, &result, &[], &edit.summary, terminal);
+        print_result(&edit, &result, &[], &edit.summary.to_string(), terminal);
         return Ok(());
     }
 
@@ -188,16 +193,17 @@ pub(crate) async fn add_notifications(
 
     let mut names = Vec::new();
     for table in tables {
-        edit.notes.extend(table.remarks);
+        edit.note_all(table.remarks);
         names.push(notifications::add(&mut edit, table.kind, table.toml, "")?);
     }
 
     let settings = edit.draft.settings(SecretsToRead::Notifications)?;
     if terminal.invocation.steps == StepMode::Apply {
         terminal.wait("sending a test message", notifications::test(&settings, &names)).await?;
-        edit.notes.push("a test message was sent; check that it has arrived".to_owned());
+        edit.note("a test message was sent; check that it has arrived");
     }
-    edit.summary = format!("added the notification target {}", quoted_list(names.iter().map(String::as_str)));
+    edit.summary =
+        format!("added the notification target {}", quoted_list(names.iter().map(String::as_str))).into();
     Ok(edit)
 }
 
@@ -210,14 +216,17 @@ fn print_result(
     terminal: &TerminalSession<'_>,
 ) {
     let (draft, output) = (&edit.draft, terminal.output);
-    let all_notes: Vec<String> = concerns.iter().map(NameConcern::sentence).chain(notes.clone()).collect();
+    let all_notes: Vec<String> =
+        concerns.iter().map(NameConcern::sentence).chain(notes.iter().map(Hint::to_string)).collect();
+    let lines: Vec<String> = lines.iter().map(Block::plain).collect();
+
     match output.format {
         OutputFormat::Json => output.json(&json!({
             "file": draft.path.display().to_string(), "records": draft.file.records(), "changes": lines,
             "result": end, "notes": all_notes, "exit": Exit::Success.code(),
         })),
         OutputFormat::Text => {
-            for line in lines {
+            for line in &lines {
                 output.line(line);
             }
             output.line(end);

@@ -21,13 +21,14 @@ use dynflare_core::address::Family;
 use dynflare_report::block::Block;
 use dynflare_report::human::DetailLevel;
 use gather::VisitorFacts;
-use link::{LINKS, LinkOutcome, LinkRelevance, LinkState};
+use link::{LinkOutcome, LinkRelevance, LinkState, VisitorLink};
 use serde_json::{Value, json};
+use strum::VariantArray as _;
 
 /// The way of a visitor over one address family.
 pub(crate) struct VisitorPath {
     pub(crate) family: Family,
-    /// The outcomes of the [`LINKS`].
+    /// The outcomes of the links, in their order.
     outcomes: Vec<LinkOutcome>,
 }
 
@@ -74,7 +75,7 @@ impl VisitorPath {
             outcomes.extend(facts.port.iter().flat_map(|port| port_links::judge(target, facts, port)));
             "it is unknown at which address the service should be".clone_into(&mut skipped);
         }
-        outcomes.resize(LINKS.len(), LinkOutcome::not_tested(skipped));
+        outcomes.resize(VisitorLink::VARIANTS.len(), LinkOutcome::not_tested(skipped));
         // Later links often fail because of the first broken one, so their hints would mislead.
         let first_broken = outcomes.iter().position(|outcome| outcome.state == LinkState::Broken);
         for (index, outcome) in outcomes.iter_mut().enumerate() {
@@ -84,16 +85,16 @@ impl VisitorPath {
     }
 
     /// The links with their names, in the order in which a visitor needs them.
-    pub(crate) fn links(&self) -> impl Iterator<Item = (&'static str, &LinkOutcome)> {
-        LINKS.into_iter().zip(&self.outcomes)
+    pub(crate) fn links(&self) -> impl Iterator<Item = (VisitorLink, &LinkOutcome)> {
+        VisitorLink::VARIANTS.iter().copied().zip(&self.outcomes)
     }
 
     /// The same without those that do not apply.
-    pub(crate) fn used_links(&self) -> impl Iterator<Item = (&'static str, &LinkOutcome)> {
+    pub(crate) fn used_links(&self) -> impl Iterator<Item = (VisitorLink, &LinkOutcome)> {
         self.links().filter(|(_, outcome)| outcome.relevance != LinkRelevance::Nobody)
     }
 
-    pub(crate) fn first_broken(&self) -> Option<(&'static str, &LinkOutcome)> {
+    pub(crate) fn first_broken(&self) -> Option<(VisitorLink, &LinkOutcome)> {
         self.links().find(|(_, outcome)| outcome.state == LinkState::Broken)
     }
 
@@ -105,14 +106,10 @@ impl VisitorPath {
     /// The result in one sentence.
     pub(crate) fn headline(&self) -> String {
         let untested = self.links().filter(|(_, outcome)| outcome.state == LinkState::NotTested);
-        let untested: Vec<&str> = untested.map(|(name, _)| name).collect();
+        let untested: Vec<String> = untested.map(|(link, _)| link.to_string()).collect();
         match self.first_broken() {
             Some((name, outcome)) => {
-                format!(
-                    "{}, because the step `{name}` fails: {}",
-                    link::consequence(name, outcome),
-                    outcome.message
-                )
+                format!("{}, because the step `{name}` fails: {}", name.consequence(outcome), outcome.message)
             }
             None if !self.is_tested() => format!("not tested: {}", self.outcomes[0].message),
             None if untested.is_empty() => "all links work".to_owned(),
@@ -131,21 +128,18 @@ impl VisitorPath {
     }
 
     fn table(&self) -> Option<Block> {
-        let row = |(name, outcome): (&str, &LinkOutcome)| {
-            vec![name.to_owned(), outcome.state.paint(), outcome.message.clone()]
+        let row = |(name, outcome): (VisitorLink, &LinkOutcome)| {
+            vec![name.to_string(), outcome.state.paint(), outcome.message.clone()]
         };
         let headings = vec![self.family.as_str(), "result", "details"];
         self.is_tested().then(|| Block::Table(headings, self.used_links().map(row).collect()))
     }
 
     fn value(&self) -> Value {
-        let link = |(name, outcome): (&str, &LinkOutcome)| {
-            let state = outcome.state.as_str().replace(' ', "-");
-            json!({ "link": name, "state": state, "what": outcome.message, "hint": outcome.hint })
-        };
+        let link = |(name, outcome): (VisitorLink, &LinkOutcome)| json!({ "link": name.to_string(), "state": outcome.state, "what": outcome.message, "hint": outcome.hint });
         json!({
             "family": self.family.as_str(),
-            "first_broken": self.first_broken().map(|(name, _)| name),
+            "first_broken": self.first_broken().map(|(link, _)| link.to_string()),
             "links": self.links().map(link).collect::<Vec<_>>(),
         })
     }

@@ -30,9 +30,8 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::StagedFiles;
-use dynflare_config::Environment;
-use dynflare_config::Installation;
-use dynflare_report::human::error_text;
+use dynflare_config::{Environment, Installation};
+use dynflare_report::problem::Problem;
 use std::path::PathBuf;
 
 /// The commands of `dynflare service`.
@@ -169,8 +168,9 @@ pub fn run(
     output: &Output,
 ) -> Exit {
     if Installation::current().container().is_some() {
-        let text = "error: a container has no service\n  hint: on the host, use `docker restart`, `docker logs` and `docker rm`";
-        return output.fail(text, Exit::Failed);
+        let problem = Problem::error("a container has no service")
+            .with_hint("on the host, use `docker restart`, `docker logs` and `docker rm`");
+        return output.fail(&problem, Exit::Failed);
     }
 
     #[cfg(unix)]
@@ -184,5 +184,8 @@ pub fn run(
         "run `dynflare generate cron`, which creates a line for your crontab"
     };
     let cause = "found neither systemd, OpenRC, procd nor launchd";
-    output.fail(&error_text("cannot manage services on this system", cause, Some(hint), ""), Exit::Failed)
+    output.fail(
+        &Problem::error("cannot manage services on this system").with_cause(cause).with_hint(hint),
+        Exit::Failed,
+    )
 }

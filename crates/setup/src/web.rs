@@ -1,8 +1,7 @@
 //! The pages for changes in the browser, which belong to the status page of the daemon.
 //!
 //! Without `page_password`, none of them exists. With it, this module decides which request may see what, [`login`] starts
-//! the sessions, and [`tasks`] makes the changes. All links are relative, so that a reverse proxy can show the pages below
-//! any path.
+//! the sessions, and [`tasks`] makes the changes.
 
 mod accounts;
 pub(crate) mod add;
@@ -27,8 +26,8 @@ use checks::DaemonChecks;
 use confirmations::PendingConfirmations;
 use dynflare_config::{ConfigArguments, Environment, Settings};
 use dynflare_core::address::check_publishable;
-use dynflare_daemon::page::{PageFrame, PageViewer};
-use dynflare_daemon::status_server::status_pages::{PageRoute, PageTasks, StatusPageData};
+use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer};
+use dynflare_daemon::status_server::status_pages::{PageTasks, RoutingOutcome, StatusPageData};
 use dynflare_daemon::trigger::{ReloadCause, Trigger, TriggerSender};
 use dynflare_engine::round::Interrupt;
 use dynflare_net::http_server::{EventualResponse, IncomingRequest, ServerResponse};
@@ -50,8 +49,8 @@ pub(crate) const MAX_FORM_SIZE: usize = 64 * 1024;
 /// How long the browser gets to receive the result of the last task.
 const RESPONSE_TIME: Duration = Duration::from_millis(200);
 
-/// The paths for programs, which cannot log in.
-const PROGRAM_PATHS: [&str; 2] = ["/metrics", "/status"];
+/// The routes for programs, which cannot log in.
+const PROGRAM_ROUTES: [PageRoute; 2] = [PageRoute::Metrics, PageRoute::Status];
 
 /// Writes a line to the log of the daemon.
 type PageLog = Arc<dyn Fn(String) + Send + Sync>;
@@ -113,33 +112,33 @@ impl BrowserTasks {
     }
 
     fn route_without_session<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
-        match request.path {
-            "/login" if request.method == Method::POST => {
+        match PageRoute::of(request.path) {
+            PageRoute::Login if request.method == Method::POST => {
                 EventualResponse::Later(Box::pin(self.login.log_in(request)))
             }
-            "/login" => login::page(request, None).into(),
+            PageRoute::Login => login::page(request, &[]).into(),
             // The relative address of the login would be wrong there.
-            path if path.matches('/').count() > 1 => ServerResponse::text(404, "not found").into(),
-            _ => layout::redirect("login").into(),
+            _ if request.path.matches('/').count() > 1 => ServerResponse::text(404, "not found").into(),
+            _ => layout::redirect(PageRoute::Login.address()).into(),
         }
     }
 
-    fn route_with_session<'a>(&'a self, request: &IncomingRequest<'_>, page: FormPage) -> PageRoute<'a> {
-        let response = match (request.path, page.is_submitted) {
-            ("/login", _) => layout::redirect("./"),
+    fn route_with_session<'a>(&'a self, request: &IncomingRequest<'_>, page: FormPage) -> RoutingOutcome<'a> {
+        let response = match (page.frame.route, page.is_submitted) {
+            (PageRoute::Login, _) => layout::redirect(PageRoute::Home.address()),
             (_, true) if !sessions::is_own_form(request, &page.form, &page.frame.token) => {
                 foreign_form(&page.frame)
             }
-            ("/logout", true) => self.login.log_out(request),
-            ("/check", true) => {
-                return PageRoute::Answer(EventualResponse::Later(Box::pin(self.check(page))));
+            (PageRoute::Logout, true) => self.login.log_out(request),
+            (PageRoute::Check, true) => {
+                return RoutingOutcome::Answer(EventualResponse::Later(Box::pin(self.check(page))));
             }
-            (path, _) if tasks::PATHS.contains(&path) => {
-                return PageRoute::Answer(EventualResponse::Later(Box::pin(self.run_task(page))));
+            (route, _) if tasks::ROUTES.contains(&route) => {
+                return RoutingOutcome::Answer(EventualResponse::Later(Box::pin(self.run_task(page))));
             }
-            _ => return PageRoute::Status(page.frame),
+            _ => return RoutingOutcome::Status(page.frame),
         };
-        PageRoute::Answer(response.into())
+        RoutingOutcome::Answer(response.into())
     }
 
     async fn check(&self, page: FormPage) -> ServerResponse {
@@ -154,7 +153,8 @@ impl BrowserTasks {
         let headline =
             if checks.wait_for_next().await { "The check has ended" } else { "The check is still running" };
         // The page itself shows the result, which can be a failure.
-        self.confirmations.redirect_with(page.return_address("./"), html! { p { (headline) } })
+        self.confirmations
+            .redirect_with(page.return_address(PageRoute::Home.address()), html! { p { (headline) } })
     }
 
     /// Runs a task in a thread of its own. It reads files and can run the programs of secrets, and it must be completed
@@ -184,12 +184,15 @@ impl PageTasks for BrowserTasks {
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {
-        let has_form = tasks::PATHS.contains(&path) || matches!(path, "/check" | "/login" | "/logout");
+        let route = PageRoute::of(path);
+        let has_form = tasks::ROUTES.contains(&route)
+            || matches!(route, PageRoute::Check | PageRoute::Login | PageRoute::Logout);
         (has_form && self.login.is_required()).then_some(MAX_FORM_SIZE)
     }
 
-    fn route<'a>(&'a self, request: &'a IncomingRequest<'a>, data: &StatusPageData) -> PageRoute<'a> {
-        let without_login = || PageRoute::Status(PageFrame::new(PageViewer::Reader, request.path));
+    fn route<'a>(&'a self, request: &'a IncomingRequest<'a>, data: &StatusPageData) -> RoutingOutcome<'a> {
+        let route = PageRoute::of(request.path);
+        let without_login = || RoutingOutcome::Status(PageFrame::new(PageViewer::Reader, route));
         if !self.login.is_required() {
             return without_login();
         }
@@ -197,16 +200,16 @@ impl PageTasks for BrowserTasks {
         let has_chosen_address = self.has_chosen_address.load(Ordering::Relaxed);
         if !has_chosen_address && check_publishable(request.peer.ip().to_canonical()).is_ok() {
             let text = "this page is only for the own network; set `listen` to change that";
-            return PageRoute::Answer(ServerResponse::text(403, text).into());
+            return RoutingOutcome::Answer(ServerResponse::text(403, text).into());
         }
 
         let is_open_to_programs = has_chosen_address && !sessions::is_forwarded(request);
-        if request.path == "/healthz" || is_open_to_programs && PROGRAM_PATHS.contains(&request.path) {
+        if route == PageRoute::Health || is_open_to_programs && PROGRAM_ROUTES.contains(&route) {
             return without_login();
         }
 
         let Some(token) = self.login.form_token(request) else {
-            return PageRoute::Answer(self.route_without_session(request));
+            return RoutingOutcome::Answer(self.route_without_session(request));
         };
         let mut page = FormPage::new(request, PageViewer::Owner, token);
         page.frame.confirmation = self.confirmations.take(&page.form);

@@ -42,6 +42,7 @@ const flags = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-ru
     },
     async press({ key }) { await page.keyboard.press(key); return true; },
     async follow() { await Promise.all([page.waitForEvent("load", { timeout: 120000 }), page.keyboard.press("Enter")]); return true; },
+    async back() { await page.goBack(); return true; },
     async reload() { await page.reload(); return true; },
     async picture({ file }) { await page.screenshot({ path: file, fullPage: true }); return true; },
     // Every rule of axe, with the best practices; what it found, in short.

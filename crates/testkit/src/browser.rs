@@ -116,6 +116,11 @@ impl Browser {
         self.done("reload", json!({})).await;
     }
 
+    /// Goes back to the previous page.
+    pub async fn back(&mut self) {
+        self.done("back", json!({})).await;
+    }
+
     /// In a long run, saves a screenshot of the whole page in `target/screenshots`.
     pub async fn picture(&mut self, name: &str) {
         if !is_long_run() {

@@ -530,13 +530,13 @@ fn says_where_each_kind_of_credential_is_set() {
         let mut arguments = ConfigArguments::default();
         arguments.set_config(Some(write_private(&directory, "dynflare.toml", &text)));
         let (settings, _) = good(super::super::load(&environment, &arguments, SecretsToRead::All));
-        let login = "to enter new credentials, run `dynflare login duckdns`";
-        let duckdns = format!("Dynflare reads `token` from `{folder}/token`; {login}");
-        assert_eq!(settings.credential_sources["duckdns"], duckdns);
-        let login = "; to enter new credentials, run `dynflare login cloudflare`";
+        assert_eq!(
+            settings.credential_sources["duckdns"].description,
+            format!("`token` from `{folder}/token`")
+        );
         let source = &settings.credential_sources["cloudflare"];
-        assert_eq!(source.ends_with(login), !settings.credential_overrides.contains_key("cloudflare"));
-        source.replace(login, "")
+        assert_eq!(source.can_log_in, !settings.credential_overrides.contains_key("cloudflare"));
+        source.description.clone()
     };
     for (token, expected) in [
         ("token = \"file:token\"", format!("`{folder}/token`")),
@@ -546,7 +546,7 @@ fn says_where_each_kind_of_credential_is_set() {
         ("token = \"cmd:echo s3cret-s3cret\"", "the command `echo`".to_owned()),
         ("token = \"s3cret-s3cret\"", format!("line 4 of `{config}`")),
     ] {
-        let expected = format!("Dynflare reads the token from {expected}");
+        let expected = format!("the token from {expected}");
         assert_eq!(source(environment(), token), expected, "{token}");
     }
     let file = format!("{folder}/token");
@@ -555,7 +555,7 @@ fn says_where_each_kind_of_credential_is_set() {
         ("CF_API_TOKEN_FILE", file.as_str(), format!("`{file}`")),
         ("CLOUDFLARE_API_TOKEN", "credential:token", "the systemd credential `token`".to_owned()),
     ] {
-        let expected = format!("Dynflare reads the token from {expected}");
+        let expected = format!("the token from {expected}");
         let environment = environment().with(variable, value);
         assert_eq!(source(environment, "token = \"file:token\""), expected, "{variable}");
     }

@@ -1,7 +1,7 @@
 //! The internal figures, for troubleshooting.
 
 use super::detection::{format_millis, render_detection};
-use super::{PageAction, PageContent, ago, capitalize, count, section, text};
+use super::{PageButton, PageContent, PageRoute, ago, capitalize, count, section, text};
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_report::status::{DaemonStatus, TriggerStatus, confirmation_text};
 use maud::{Markup, html};
@@ -24,13 +24,13 @@ pub(super) fn render_diagnosis(page: PageContent<'_>) -> Markup {
         @if page.frame.is_for_owner() {
             div.card.panel {
                 p { "Dynflare can check its configuration, the credentials, the records and the network. This changes nothing." }
-                (page.frame.buttons(&[PageAction::doctor()]))
+                (page.frame.buttons(&[PageButton::doctor()]))
             }
         }
         (section("details", "Details", &figures))
         div.colophon {
             p #version { "Dynflare " (text(version)) ", running for " (format_rounded_duration(page.now.saturating_sub(*started))) }
-            p { "For programs: " a href="status" { "status" } ", " a href="metrics" { "metrics" } ", " a href="healthz" { "health" } }
+            p { "For programs: " a href=(PageRoute::Status.address()) { "status" } ", " a href=(PageRoute::Metrics.address()) { "metrics" } ", " a href=(PageRoute::Health.address()) { "health" } }
         }
     }
 }

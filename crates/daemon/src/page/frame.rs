@@ -2,7 +2,7 @@
 //! running anything else.
 
 use super::icon::{favicon, logo};
-use super::text;
+use super::{PageRoute, text};
 use domain::utils::base64;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::own_machine::machine_name;
@@ -47,8 +47,8 @@ pub enum PageViewer {
 pub struct PageFrame {
     /// Decides about the navigation and the buttons.
     pub viewer: PageViewer,
-    /// The path of the request.
-    pub path: String,
+    /// What was requested.
+    pub route: PageRoute,
     /// The relative address to which a task that starts here returns. `None` leaves that to the task.
     pub return_address: Option<String>,
     /// The token for the forms of the session.
@@ -72,8 +72,8 @@ pub struct PageBody {
 
 impl PageFrame {
     /// The frame of a page without a session.
-    pub fn new(viewer: PageViewer, path: &str) -> Self {
-        Self { viewer, path: path.to_owned(), ..Self::default() }
+    pub fn new(viewer: PageViewer, route: PageRoute) -> Self {
+        Self { viewer, route, ..Self::default() }
     }
 
     /// Whether the viewer may change the configuration.
@@ -81,10 +81,10 @@ impl PageFrame {
         self.viewer == PageViewer::Owner
     }
 
-    /// A form that is posted to the page with this relative address.
-    pub fn form(&self, action: &str, fields: &Markup) -> Markup {
+    /// A form that is posted to this route.
+    pub fn form(&self, route: PageRoute, fields: &Markup) -> Markup {
         html! {
-            form method="post" action=(action) {
+            form method="post" action=(route.address()) {
                 (hidden(TOKEN_FIELD, &self.token))
                 @if let Some(address) = &self.return_address { (hidden("back", address)) }
                 (fields)
@@ -151,27 +151,27 @@ impl PageFrame {
                     p.live #live role="status" {}
                     noscript { p.live { (offer) } }
                 }
-                @if self.is_for_owner() { (self.form("logout", &html! { button.link { "Log out" } })) }
+                @if self.is_for_owner() { (self.form(PageRoute::Logout, &html! { button.link { "Log out" } })) }
                 @if has_navigation { (self.render_navigation()) }
             }
         }
     }
 
     fn render_navigation(&self) -> Markup {
-        let mut links = vec![("./", "Status")];
+        let mut links = vec![(PageRoute::Home, "Status")];
         if self.is_for_owner() {
-            links.extend([("credentials", "Accounts"), ("notifications", "Notifications")]);
+            links.extend([(PageRoute::Accounts, "Accounts"), (PageRoute::Notifications, "Notifications")]);
         }
-        links.extend([("history", "History"), ("diagnosis", "Diagnosis")]);
+        links.extend([(PageRoute::History, "History"), (PageRoute::Diagnosis, "Diagnosis")]);
 
-        let current = match self.path.trim_start_matches('/') {
-            "" | "add" | "name" | "reach" => "./",
-            "doctor" => "diagnosis",
-            path => path,
+        let current = match self.route {
+            PageRoute::Add | PageRoute::Name | PageRoute::Reach => PageRoute::Home,
+            PageRoute::Doctor => PageRoute::Diagnosis,
+            route => route,
         };
         html! {
             nav aria-label="Pages" {
-                @for (address, label) in links { a href=(address) aria-current=[(address == current).then_some("true")] { (label) } }
+                @for (route, label) in links { a href=(route.address()) aria-current=[(route == current).then_some("true")] { (label) } }
             }
         }
     }

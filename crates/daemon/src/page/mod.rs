@@ -3,10 +3,11 @@
 //! The markup language escapes external text, and invisible characters are removed. All pages work without the script.
 //! With it, a page is loaded again when the daemon reports an event. The server handles access and requests.
 
-mod actions;
 mod address_periods;
+mod buttons;
 mod detection;
 mod diagnosis;
+mod explanation;
 mod frame;
 mod history;
 mod icon;
@@ -14,14 +15,17 @@ mod overview;
 mod problems;
 mod recent_events;
 mod records;
+mod route;
 #[cfg(test)]
 mod tests;
 
-pub use actions::PageAction;
+pub use buttons::PageButton;
+pub use explanation::paragraph;
 pub use frame::{POLICY, PageBody, PageFrame, PageViewer, TOKEN_FIELD, hidden};
 pub use icon::StatusIcon;
 pub use recent_events::RecentEvents;
 pub use records::name_address;
+pub use route::PageRoute;
 
 use dynflare_core::quantity::pluralize;
 use dynflare_net::idn::to_unicode;
@@ -31,12 +35,10 @@ use dynflare_report::shell::adapt_commands;
 use dynflare_report::status::DaemonStatus;
 pub use dynflare_report::time_format::TimeFormatter;
 use dynflare_report::time_format::format_ago;
+use dynflare_report::words::capitalize;
 use maud::{Markup, html};
 use overview::OverallStatus;
 use std::net::IpAddr;
-
-/// The path from which the script receives events.
-pub const EVENTS: &str = "/events";
 
 /// What the pages show.
 #[derive(Clone, Copy, Debug)]
@@ -182,16 +184,6 @@ fn links(text: &str) -> Markup {
             (word[end..])
         }
     }
-}
-
-/// Capitalizes the first word of a sentence, unless it is a file name or a host name.
-pub fn capitalize(sentence: &str) -> String {
-    let first_word = sentence.split(' ').next().unwrap_or_default();
-    if !first_word.trim_end_matches([',', ':']).chars().all(char::is_alphabetic) {
-        return sentence.to_owned();
-    }
-    let mut characters = sentence.chars();
-    characters.next().map(|first| first.to_uppercase().chain(characters).collect()).unwrap_or_default()
 }
 
 /// Formats a counter: `1 check`, `2611 checks`.

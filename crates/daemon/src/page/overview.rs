@@ -2,7 +2,7 @@
 
 use super::icon::StatusIcon;
 use super::problems::PageProblem;
-use super::{PageAction, PageContent, ago, capitalize, detection, records, text, value};
+use super::{PageButton, PageContent, ago, capitalize, detection, records, text, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_report::status::{AddressStatus, AddressVerdict, DaemonStatus, RecordCondition};
 use maud::{Markup, html};
@@ -80,7 +80,7 @@ pub(super) fn render_overview(
                 @if state == OverallStatus::AddressGone { p.quiet { "Its record stays for now, because the address may return." } }
                 p.quiet { (render_checks(page)) }
                 @if let Some(lease) = &page.status.lease { p.quiet { (capitalize(&text(&lease.description()))) } }
-                (page.frame.buttons(&[PageAction::add_name(), PageAction::check_now()]))
+                (page.frame.buttons(&[PageButton::add_name(), PageButton::check_now()]))
             }
         }
     }
@@ -96,7 +96,7 @@ fn render_start(page: PageContent<'_>) -> Markup {
                 p { (StatusIcon::Waiting.with_text("Checking the public address")) }
                 p { "Dynflare asks several services for the address of this connection. This usually takes a few seconds." }
                 @if !status.records.is_empty() { p.quiet { "Then it updates " (records::list_names(&status.records)) "." } }
-                (page.frame.buttons(&[PageAction::add_name()]))
+                (page.frame.buttons(&[PageButton::add_name()]))
             }
         }
     }
@@ -162,7 +162,7 @@ fn summarize(
 /// The last and the next check.
 fn render_checks(page: PageContent<'_>) -> Markup {
     let status = page.status;
-    let next = status.next_check("next", page.now);
+    let next = status.next_check(if status.round.is_some() { "next" } else { "next check" }, page.now);
     html! {
         @match &status.round { Some(round) => { "Last check " (ago(page, round.at)) ", " (next) }, None => (capitalize(&next)) }
     }

@@ -1,8 +1,7 @@
 //! The names with their state and their addresses. Users think of names, so all records of a name share one row.
 
 use super::icon::StatusIcon;
-use super::{PageContent, ago, capitalize, section, table, text, value};
-use dynflare_net::encoding::percent;
+use super::{PageContent, PageRoute, ago, capitalize, section, table, text, value};
 use dynflare_net::idn::to_unicode;
 use dynflare_report::status::text::evidence_text;
 use dynflare_report::status::{DaemonStatus, RecordCondition, RecordStatus, confirmation_text};
@@ -18,7 +17,7 @@ struct NameRow<'a>(Vec<&'a RecordStatus>);
 
 /// The relative address of the page of a name.
 pub fn name_address(account: &str, name: &str) -> String {
-    format!("name?name={}", percent(&format!("{account}:{name}")))
+    PageRoute::Name.address_with("name", &format!("{account}:{name}"))
 }
 
 /// The table of all names.
@@ -62,7 +61,7 @@ pub(super) fn render_name(page: PageContent<'_>, account: &str) -> Markup {
             p.headline { (row.render_state(page)) }
             dl.facts {
                 dt { "Address" } dd.values { (row.render_values()) }
-                dt { "Account" } dd { a href="credentials" { (text(account)) } }
+                dt { "Account" } dd { a href=(PageRoute::Accounts.address()) { (text(account)) } }
                 dt { "Last change" } dd { (row.render_last_change(page)) }
             }
         }

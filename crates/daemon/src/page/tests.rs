@@ -1,9 +1,12 @@
 //! Tests of the status page: what it shows in each state, and that it escapes external text.
 
+use super::PageRoute;
 use super::frame::{SCRIPT, STYLE};
 use super::*;
 use domain::utils::base64;
 use dynflare_core::saved_state::RecordWarning;
+use dynflare_report::cause::Explanation;
+use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::history_event::{HistoryEventDetails, RecordIdentity, StoredBallot};
 use dynflare_report::status::{
     AddressStatus, AddressVerdict, ConfirmationState, RecordState, RecordStatus, RoundStatus,
@@ -102,7 +105,7 @@ fn shown_to(
     events: &[HistoryEvent],
     body: fn(PageContent<'_>) -> PageBody,
 ) -> String {
-    let frame = &PageFrame::new(viewer, "/");
+    let frame = &PageFrame::new(viewer, PageRoute::Home);
     frame.document(&body(PageContent { status, events, now: 100, clock: &TimeFormatter::utc(), frame }))
 }
 
@@ -244,7 +247,7 @@ fn the_headline_never_contradicts_a_record_or_a_problem() {
 fn records_with_the_same_error_are_one_problem_with_a_solution() {
     let page = shown(&checked(vec![failing("a"), failing("b"), up_to_date("c")]), &[]);
     let problem = "Problems a.example.org and b.example.org \
-                   The API token was rejected Solution: create a token: https://dash.example.org/tokens \
+                   The API token was rejected Create a token: https://dash.example.org/tokens \
                    Started 60 s ago";
     let text = visible_text(&page);
     assert!(text.contains(problem), "{text}");
@@ -267,7 +270,7 @@ fn a_warning_is_shown_with_its_solution_and_is_never_green() {
     let page = shown(&checked(vec![RecordStatus { proxied: true, ..warned(false) }]), &[]);
     assert_eq!(headline(&page), ("bad".to_owned(), "Updated with a warning".to_owned()));
     let text = visible_text(&page);
-    assert!(text.contains("a.example.org The proxy is off Solution: turn it on"), "{text}");
+    assert!(text.contains("a.example.org The proxy is off Turn it on"), "{text}");
     assert!(text.contains("203.0.113.7 proxied"), "{text}");
 }
 
@@ -378,34 +381,44 @@ fn a_problem_whose_texts_only_differ_in_the_name_appears_once() {
 }
 
 #[test]
-fn the_owner_gets_a_button_for_each_command_that_the_page_has() {
-    for (hint, expected) in [
-        (
-            "create a token; to enter it, run `sudo dynflare login work`",
-            "create a token Started 60 s ago Replace the credentials",
-        ),
-        (
-            "to apply it, run `dynflare set work:a.example.org proxied=true`",
-            "Turn the proxy on for a.example.org",
-        ),
-        (
-            "run `dynflare detect -v` to see the answers",
-            "use “Diagnosis” to see the answers Started 60 s ago Diagnosis",
-        ),
-        ("wait a while", "wait a while Started 60 s ago Try again Replace the credentials"),
-        ("run `dynflare set a.example.org comment=b`", "dynflare set a.example.org comment=b"),
+fn the_action_of_a_hint_decides_about_the_button_whatever_its_words_are() {
+    for (action, button) in [
+        (HintAction::LogIn("work".into()), "Replace the credentials"),
+        (HintAction::set("work:a.example.org", "proxied", true), "Turn the proxy on for a.example.org"),
+        (HintAction::ShowAnswers, "Show the answers"),
     ] {
-        let status = checked(vec![RecordStatus { hint: Some(hint.into()), ..failing("a") }]);
-        let text = visible_text(&shown_to_owner(&status));
-        assert!(text.contains(expected), "{text}");
-        assert_eq!(text.contains("dynflare "), expected.contains("dynflare "), "{text}");
+        for words in ["type something; then press Enter", "run `dynflare add b.example.org`"] {
+            let status = explained(Hint::from("be careful").and_command(words, action.clone()));
+            let text = visible_text(&shown_to_owner(&status));
+            assert!(
+                text.contains(&format!("It failed Be careful {button} Details It failed (HTTP 403)")),
+                "{text}"
+            );
 
-        let read_only = shown(&status, &[]);
-        assert!(
-            !read_only.contains("<form") && read_only.contains("dynflare ") == hint.contains("dynflare "),
-            "{read_only}"
-        );
+            let read_only = shown(&status, &[]);
+            assert!(!read_only.contains("<form") && !read_only.contains(button), "{read_only}");
+            assert!(visible_text(&read_only).contains(&words.replace('`', "")), "{read_only}");
+        }
     }
+}
+
+#[test]
+fn a_command_stays_visible_if_no_button_replaces_it() {
+    let command = "run `dynflare login work`";
+    for (hint, next) in [
+        (Hint::from(command), "Try again"),
+        (Hint::command(command, HintAction::set("a.example.org", "comment", "b")), "Details"),
+    ] {
+        let text = visible_text(&shown_to_owner(&explained(hint)));
+        assert!(text.contains(&format!("Run dynflare login work {next}")), "{text}");
+    }
+}
+
+/// A status with one failure that has this hint.
+fn explained(hint: Hint) -> DaemonStatus {
+    let cause = "it failed (HTTP 403)";
+    let explanation = Explanation { short_cause: Some("it failed".into()), ..Explanation::new(cause, hint) };
+    checked(vec![RecordStatus { cause: Some(cause.into()), explanations: vec![explanation], ..failing("a") }])
 }
 
 #[test]

@@ -9,7 +9,7 @@ use dynflare_core::scheduler::DaemonEvent;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::LogEvent;
 use dynflare_report::history_event::RecordIdentity;
-use dynflare_report::problem::{ListLength, list_records};
+use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::status::ConfigStatus;
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -6,8 +6,8 @@
 //! `Host` is an IP address, a name that public DNS cannot serve, or a name from the configuration.
 
 use crate::page::{
-    PageBody, PageContent, PageFrame, PageViewer, RecentEvents, TimeFormatter, diagnosis_page, history_page,
-    status_page, text,
+    PageBody, PageContent, PageFrame, PageRoute, PageViewer, RecentEvents, TimeFormatter, diagnosis_page,
+    history_page, status_page, text,
 };
 use crate::status_server::metrics;
 use dynflare_config::Settings;
@@ -68,11 +68,11 @@ pub trait PageTasks: std::fmt::Debug + Send + Sync {
     fn max_form_size(&self, path: &str) -> Option<usize>;
 
     /// Decides which part answers a request whose host name is accepted.
-    fn route<'a>(&'a self, request: &'a IncomingRequest<'a>, data: &StatusPageData) -> PageRoute<'a>;
+    fn route<'a>(&'a self, request: &'a IncomingRequest<'a>, data: &StatusPageData) -> RoutingOutcome<'a>;
 }
 
 /// The part that answers a request.
-pub enum PageRoute<'a> {
+pub enum RoutingOutcome<'a> {
     /// [`PageTasks`], with this response.
     Answer(EventualResponse<'a>),
     /// The status pages, in this frame.
@@ -142,14 +142,14 @@ impl StatusPageService {
     fn reply_to_program(&self, request: &IncomingRequest<'_>) -> ServerResponse {
         let status = Arc::clone(&self.data.status.borrow());
         let now = dynflare_engine::now();
-        match request.path {
-            "/healthz" => health(&status, now),
-            "/status" => {
+        match PageRoute::of(request.path) {
+            PageRoute::Health => health(&status, now),
+            PageRoute::Status => {
                 let text =
                     serde_json::to_string(&*status).expect("invariant: the status can always be serialized");
                 json_reply(200, text)
             }
-            "/metrics" => {
+            PageRoute::Metrics => {
                 let is_open_metrics = |accept: &str| accept.contains("application/openmetrics-text");
                 let format = if header_values(request.headers, "accept").any(is_open_metrics) {
                     MetricsFormat::OpenMetrics
@@ -171,15 +171,15 @@ impl HttpService for StatusPageService {
         }
 
         let frame = match self.data.tasks.as_ref().map(|tasks| tasks.route(request, &self.data)) {
-            Some(PageRoute::Answer(response)) => return response,
-            Some(PageRoute::Status(frame)) => frame,
-            None => PageFrame::new(PageViewer::Reader, request.path),
+            Some(RoutingOutcome::Answer(response)) => return response,
+            Some(RoutingOutcome::Status(frame)) => frame,
+            None => PageFrame::new(PageViewer::Reader, PageRoute::of(request.path)),
         };
-        match request.path {
-            "/" => self.page(frame, status_page),
-            "/history" => self.page(frame, history_page),
-            "/diagnosis" => self.page(frame, diagnosis_page),
-            crate::page::EVENTS => super::page_events::answer(request, &self.data.status, &self.watchers),
+        match PageRoute::of(request.path) {
+            PageRoute::Home => self.page(frame, status_page),
+            PageRoute::History => self.page(frame, history_page),
+            PageRoute::Diagnosis => self.page(frame, diagnosis_page),
+            PageRoute::Events => super::page_events::answer(request, &self.data.status, &self.watchers),
             _ => self.reply_to_program(request).into(),
         }
     }
@@ -199,7 +199,7 @@ pub fn unknown_host(host: &str) -> ServerResponse {
         p { "In a Compose file, add this variable to the environment instead, and start the container again:" }
         pre { "DYNFLARE_LISTEN_NAMES: " (name) }
     };
-    PageFrame::new(PageViewer::Outsider, "").message(421, "Unknown host name", &content)
+    PageFrame::new(PageViewer::Outsider, PageRoute::Unknown).message(421, "Unknown host name", &content)
 }
 
 fn health(status: &DaemonStatus, now: u64) -> ServerResponse {

@@ -53,6 +53,7 @@ impl RoundContext {
             event.notes = sent.notes;
             event.is_superseded = sent.is_superseded;
             event.is_suspended = sent.is_suspended;
+            event.rejected_credentials = sent.rejected_credentials;
         }
 
         self.note_effects(events, all_answers).await;

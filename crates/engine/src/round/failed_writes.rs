@@ -1,7 +1,7 @@
 //! Brings the saved state up to date after a write that has certainly failed, completely or in part.
 
 use super::reconcile::{RecordTarget, ZoneReconciler};
-use crate::event::{ApplyProgress, NEXT_CHECK, RecordEvent, RecordOutcome, changed_attributes};
+use crate::event::{ApplyProgress, RecordEvent, RecordOutcome, changed_attributes};
 use dynflare_core::desired::DriftPolicy;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::PlannedChange;
@@ -54,9 +54,12 @@ impl ZoneReconciler<'_> {
         if fault.class == FaultClass::Invalid && write.changes_unenforced_options() {
             self.note_options(write.target);
 
-            let remedy = fault.hint.as_deref().unwrap_or(fault.class.remedy());
-            let hint = format!("{remedy}; {NEXT_CHECK} updates the record without the changed options");
-            fault = fault.with_hint(hint);
+            // A task that fails is not saved, so no check continues it.
+            if !self.context.round.state.is_for_task {
+                let remedy = fault.hint.as_deref().unwrap_or(fault.class.remedy());
+                fault.hint =
+                    Some(format!("{remedy}; the next check updates the record without the changed options"));
+            }
         }
 
         self.event(write.target.index, RecordOutcome::Failed(fault, write.progress()))

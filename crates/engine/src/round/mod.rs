@@ -43,7 +43,7 @@ mod zone;
 mod zone_lookup;
 
 use crate::detection::DetectionReport;
-use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
+use crate::event::{ApplyProgress, CredentialSource, RecordEvent, RecordOutcome};
 use crate::state::StateHandle;
 pub use breakers::OpenBreaker;
 pub use detection_history::DetectionHistory;
@@ -98,7 +98,7 @@ pub struct Round {
     /// The adapters of the provider accounts, by [`ManagedRecord::adapter_key`].
     pub accounts: Arc<BTreeMap<String, Adapter>>,
     /// For each account, a sentence that says where its credentials are set, for hints.
-    pub credential_sources: Arc<BTreeMap<String, String>>,
+    pub credential_sources: Arc<BTreeMap<String, CredentialSource>>,
     /// The settings for address detection.
     pub detection: DetectionSetup,
     /// The limits of the safety checks.
@@ -190,17 +190,17 @@ impl RoundContext {
     }
 
     /// Creates an event about a record.
-    fn event(&self, index: usize, zone: Option<&ProviderZone>, mut outcome: RecordOutcome) -> RecordEvent {
+    fn event(&self, index: usize, zone: Option<&ProviderZone>, outcome: RecordOutcome) -> RecordEvent {
         let managed = &self.round.records[index];
-        // The hint for rejected credentials says where they are set.
-        if let RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) = &mut outcome
-            && fault.class == FaultClass::Denied
-            && let Some(source) = self.round.credential_sources.get(&managed.account)
-        {
-            fault.hint = Some(format!("{}; {source}", fault.hint.as_deref().unwrap_or(fault.class.remedy())));
-        }
+        let rejected_credentials = match outcome.fault() {
+            Some(fault) if fault.class == FaultClass::Denied => {
+                self.round.credential_sources.get(&managed.account).cloned()
+            }
+            Some(_) | None => None,
+        };
 
         RecordEvent {
+            rejected_credentials,
             zone: zone.map(|zone| zone.name.clone()).or_else(|| managed.zone.clone()),
             record_text: managed.text.clone(),
             named_source: managed.named_source().map(|source| source.id.clone()),

@@ -3,7 +3,7 @@
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_net::http_date;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
-use dynflare_report::problem::{ListLength, list_records};
+use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::words::{group, join_and, pluralize};
 
 /// The maximum number of lines about changes. If records have different addresses, each needs its own.

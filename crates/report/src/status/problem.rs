@@ -2,7 +2,7 @@
 
 use super::{DaemonStatus, LeaseStatus};
 use crate::clean::Cleaner;
-use crate::human::error_text;
+use crate::problem::Problem;
 use crate::time_format::format_ago;
 use serde::{Deserialize, Serialize};
 
@@ -33,7 +33,10 @@ impl DaemonProblem {
     /// The problem as an error message.
     pub fn text(&self, cleaner: &Cleaner) -> String {
         let hint = self.hint.as_ref().map(|hint| cleaner.clean(hint));
-        error_text(&cleaner.clean(&self.title), &cleaner.clean(&self.cause), hint.as_deref(), "")
+        Problem::error(cleaner.clean(&self.title))
+            .with_cause(&cleaner.clean(&self.cause))
+            .with_optional_hint(hint.as_deref())
+            .to_string()
     }
 }
 

@@ -8,12 +8,13 @@ use crate::block::Block;
 use crate::clean::Cleaner;
 use crate::dns_text::{difference_error, remark};
 use crate::history_event::RecordIdentity;
-use crate::human::{DetailLevel, error_text};
-use crate::problem::{ListLength, describe_records};
+use crate::human::DetailLevel;
+use crate::problem::Problem;
+use crate::record_problem::{ListLength, describe_records};
 use crate::status::confirmation_text;
 use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
-use crate::warning::warning_text;
+use crate::warning::record_warning;
 use crate::words::{group, pluralize};
 use dynflare_core::dns_finding::DnsObstacle;
 use dynflare_core::quantity::format_rounded_duration;
@@ -203,8 +204,12 @@ impl SharedProblem {
         let names: Vec<RecordIdentity> = records.iter().map(|record| record.record.clone()).collect();
         let names = clean(describe_records(&names, length));
         match self.kind {
-            ProblemKind::Warning => return warning_text(&names, &self.cause, self.hint.as_deref()),
-            ProblemKind::WrongInDns => return difference_error(&names, &self.cause, self.hint.as_deref()),
+            ProblemKind::Warning => {
+                return record_warning(&names, &self.cause, self.hint.as_deref()).to_string();
+            }
+            ProblemKind::WrongInDns => {
+                return difference_error(&names, &self.cause, self.hint.as_deref()).to_string();
+            }
             ProblemKind::FailedUpdate => {}
         }
 
@@ -212,7 +217,11 @@ impl SharedProblem {
         let next = records.iter().filter_map(|record| record.next_try).min();
         let next = next.map(|next| format!(", {}", next_attempt(next, now))).unwrap_or_default();
         let end = format!("  failing for {}{next}", format_rounded_duration(now.saturating_sub(since)));
-        error_text(&format!("cannot update {names}"), &self.cause, self.hint.as_deref(), &end)
+        Problem::error(format!("cannot update {names}"))
+            .with_cause(&self.cause)
+            .with_optional_hint(self.hint.as_deref())
+            .with_line(end)
+            .to_string()
     }
 }
 

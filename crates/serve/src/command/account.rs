@@ -4,13 +4,12 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::table::table;
-use dynflare_config::round_setup;
-use dynflare_config::{ConfigEditor, ServeSettings, Settings};
+use dynflare_config::{ConfigEditor, ServeSettings, Settings, round_setup};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest::quoted_list;
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
 use dynflare_report::shell::adapt_commands;
 use dynflare_server::database::Database;
 use dynflare_server::options::UpdateAccountOptions;
@@ -156,7 +155,10 @@ pub(super) async fn create(
     let server_name = serve.and_then(|serve| serve.name.as_ref()).map(DomainName::as_str);
     let server = arguments.server.as_deref().or(server_name);
     let fail = |reason: &str, hint: Option<&str>| {
-        output.fail(&error_text("cannot create the account", reason, hint, ""), Exit::Usage)
+        output.fail(
+            &Problem::error("cannot create the account").with_cause(reason).with_optional_hint(hint),
+            Exit::Usage,
+        )
     };
     let zone = find_zone(&zones, server);
     let hosts = host_names(arguments, zone.as_ref()).map_err(|reason| fail(&reason, Some(HOST_HINT)))?;
@@ -208,7 +210,12 @@ pub(super) async fn create(
 /// Removes an account from the database.
 pub(super) async fn remove(name: &str, settings: &Settings, output: &Output) -> Result<(), Exit> {
     let fail = |reason: &str, hint, exit| {
-        output.fail(&error_text(&format!("cannot remove the account `{name}`"), reason, hint, ""), exit)
+        output.fail(
+            &Problem::error(format!("cannot remove the account `{name}`"))
+                .with_cause(reason)
+                .with_optional_hint(hint),
+            exit,
+        )
     };
     let serve = settings.serve.as_ref();
     if serve.is_some_and(|serve| serve.accounts.contains_key(name)) {
@@ -277,8 +284,8 @@ fn router_examples((server, name): (&str, &str), hosts: &[String], secret: &str)
 pub(super) async fn list(settings: &Settings, output: &Output) -> Result<(), Exit> {
     let mut accounts = match open_database(settings) {
         Some(database) => database.list_accounts().await.map_err(|error| {
-            let text = error_text("cannot list the accounts", &error.to_string(), None, "");
-            output.fail(&text, Exit::TemporaryFailure)
+            let problem = Problem::error("cannot list the accounts").with_cause(error);
+            output.fail(&problem, Exit::TemporaryFailure)
         })?,
         None => BTreeMap::new(),
     };

@@ -2,6 +2,7 @@
 //! file.
 
 use super::Args;
+use super::main_loop::report_start_error;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::{print_notices, report_errors};
 use dynflare_command::options::OutputFormat;
@@ -11,6 +12,7 @@ use dynflare_core::address::Prefix;
 use dynflare_net::echo_signature::{EchoSigner, SigningKeyKind, generate_key};
 use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
+use dynflare_report::problem::Problem;
 use dynflare_server::connect_back::ConnectBackService;
 use dynflare_server::echo::{self, EchoService};
 use serde_json::json;
@@ -19,7 +21,7 @@ use std::sync::Arc;
 
 /// Runs until the process is asked to stop.
 pub(super) async fn run(arguments: &Args, environment: &Environment, output: &Output) -> Result<(), Exit> {
-    let fail = |message: String| output.fail(&format!("error: {message}"), Exit::TemporaryFailure);
+    let fail = |problem: Problem| output.fail(&problem, Exit::TemporaryFailure);
     if let Some(scheme) = arguments.new_key {
         return new_key(scheme, output).map_err(fail);
     }
@@ -27,9 +29,11 @@ pub(super) async fn run(arguments: &Args, environment: &Environment, output: &Ou
     let signed = service.signer.is_some();
     // Installs the signal handlers before printing anything: a script may stop the server as soon as it reads
     // that the server listens.
-    let stop = stop_signal().map_err(|error| fail(format!("cannot wait for signals\n  cause: {error}")))?;
+    let stop =
+        stop_signal().map_err(|error| fail(Problem::error("cannot wait for signals").with_cause(error)))?;
     let addresses = (!arguments.listen.is_empty()).then_some(arguments.listen.as_slice());
-    let servers = echo::start(addresses, identity.as_ref(), service).map_err(fail)?;
+    let servers = echo::start(addresses, identity.as_ref(), service)
+        .map_err(|error| report_start_error(error, output))?;
     let scheme = if arguments.tls_cert.is_some() { "https" } else { "http" };
     let urls: Vec<String> = servers.iter().map(|server| format!("{scheme}://{}", server.address())).collect();
     match output.format {
@@ -48,7 +52,7 @@ fn prepare(
     environment: &Environment,
     output: &Output,
 ) -> Result<(EchoService, Option<Arc<dyn TlsIdentity>>), Exit> {
-    let usage = |message: String| output.fail(&format!("error: {message}"), Exit::Usage);
+    let usage = |message: String| output.fail(&Problem::error(message), Exit::Usage);
     let mut proxies: Vec<Prefix> = Vec::new();
     for text in &arguments.trusted_proxy {
         proxies.push(text.parse().map_err(|error| usage(format!("--trusted-proxy `{text}`: {error}")))?);
@@ -66,8 +70,9 @@ fn prepare(
     let connect_back = connect_back.map_err(|error| usage(format!("`--connect-back` {error}")))?;
     let identity = match (&arguments.tls_cert, &arguments.tls_key) {
         (Some(chain), Some(key)) => {
-            let loaded = FileCertificate::load(chain, key)
-                .map_err(|reason| usage(format!("cannot use the certificate\n  cause: {reason}")))?;
+            let loaded = FileCertificate::load(chain, key).map_err(|reason| {
+                output.fail(&Problem::error("cannot use the certificate").with_cause(reason), Exit::Usage)
+            })?;
             Some(Arc::new(loaded) as Arc<dyn TlsIdentity>)
         }
         (Some(_) | None, None) | (None, Some(_)) => None,
@@ -103,8 +108,9 @@ fn stop_signal() -> io::Result<impl Future<Output = ()>> {
 }
 
 /// Creates a key and prints it. No other command prints a key; this one is not in use yet.
-fn new_key(scheme: SigningKeyKind, output: &Output) -> Result<(), String> {
-    let keys = generate_key(scheme).map_err(|error| format!("cannot create a key\n  cause: {error}"))?;
+fn new_key(scheme: SigningKeyKind, output: &Output) -> Result<(), Problem> {
+    let keys =
+        generate_key(scheme).map_err(|error| Problem::error("cannot create a key").with_cause(error))?;
     let (name, comment) = match scheme {
         SigningKeyKind::Ed25519 => ("public_key", "the public key, which is not secret"),
         SigningKeyKind::HmacSha256 => ("key", "the same secret; better a reference such as \"file:PATH\""),

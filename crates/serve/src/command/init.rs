@@ -13,7 +13,7 @@ use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_net::{SocketBinding, local_address};
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
 use dynflare_report::shell;
 use dynflare_report::words::join_and;
 use dynflare_server::update::password::SecretKind;
@@ -63,7 +63,9 @@ struct NewServer {
 
 /// Writes the files and prints the next steps.
 pub(super) fn run(arguments: &Args, output: &Output) -> Result<(), Exit> {
-    let fail = |what: &str, cause: &str, hint| output.fail(&error_text(what, cause, hint, ""), Exit::Failed);
+    let fail = |what: &str, cause: &str, hint| {
+        output.fail(&Problem::error(what).with_cause(cause).with_optional_hint(hint), Exit::Failed)
+    };
     let plan = plan(arguments).map_err(|reason| output.fail(&reason, Exit::Usage))?;
     let account = account::generate(&arguments.account, &[plan.host.to_string()], SecretKind::Password)
         .map_err(|reason| fail("cannot create the account", &reason, None))?;
@@ -108,9 +110,10 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Result<(), Exit> {
     Ok(())
 }
 
-fn plan(arguments: &Args) -> Result<NewServer, String> {
-    let plan_error =
-        |message: String, hint: &str| error_text("cannot plan the server", &message, Some(hint), "");
+fn plan(arguments: &Args) -> Result<NewServer, Problem> {
+    let plan_error = |message: String, hint: &str| {
+        Problem::error("cannot plan the server").with_cause(message).with_hint(hint)
+    };
     let zone =
         DomainName::parse(&arguments.name).ok().filter(|zone| !zone.is_wildcard() && zone.parent().is_some());
     let zone = zone.ok_or_else(|| {

@@ -9,15 +9,16 @@ use dynflare_command::event_logger::EventLogger;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
-use dynflare_config::round_setup;
 use dynflare_config::{
     self as config, Diagnostic, Environment, InheritedSocket, SecretsToRead, ServeSettings, Settings,
+    round_setup,
 };
 use dynflare_daemon::service::ServiceManager;
 use dynflare_daemon::trigger::{ReloadCause, Trigger, TriggerWatchers};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::LogEvent;
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
+use dynflare_server::ServerStartError;
 use dynflare_server::event::ServerEvent;
 use dynflare_server::server::Server;
 use dynflare_server::sockets::InheritedSockets;
@@ -39,7 +40,9 @@ pub(super) async fn run_server(
     let Some(serve) = &settings.serve else {
         let cause = "the configuration has no table `[serve]`";
         let hint = "create one with `dynflare serve init NAME`, or use `dynflare serve --echo`, which needs no configuration";
-        return Err(output.fail(&error_text("cannot start", cause, Some(hint), ""), Exit::Usage));
+        return Err(
+            output.fail(&Problem::error("cannot start").with_cause(cause).with_hint(hint), Exit::Usage)
+        );
     };
     let reporter = EventLogger::new(output, environment);
     let mut cleaner = output.cleaner.clone();
@@ -64,10 +67,7 @@ pub(super) async fn run_server(
     });
     let configure_writer = |inputs| dispatcher.configure(settings, serve, inputs);
     let started = Server::start(&options, inherited, event_sink, dispatcher.clone(), configure_writer);
-    let mut server = started.map_err(|error| {
-        let exit = if error.is_temporary { Exit::TemporaryFailure } else { Exit::Failed };
-        output.fail(&format!("error: {}", error.text), exit)
-    })?;
+    let mut server = started.map_err(|error| report_start_error(error, output))?;
     for text in server.unused_socket_warnings().into_iter().chain(warnings(serve)) {
         reporter.event(&LogEvent::Notice(text), &cleaner);
     }
@@ -162,13 +162,22 @@ async fn reload(
         log(LogEvent::Notice(notice.sentence()));
     }
     let options = server_options(&settings, serve);
-    let errors =
-        server.reconfigure(&options, |inputs| dispatcher.configure(&settings, serve, inputs)).await?;
+    let errors = server
+        .reconfigure(&options, |inputs| dispatcher.configure(&settings, serve, inputs))
+        .await
+        .map_err(|error| error.to_string())?;
     let message = match cause {
         ReloadCause::File => "the changed configuration is active",
         ReloadCause::Requested => "the configuration was reloaded",
     };
     log(LogEvent::Lifecycle(message.to_owned()));
-    errors.into_iter().chain(warnings(serve)).map(LogEvent::Notice).for_each(log);
+    errors.iter().map(ToString::to_string).chain(warnings(serve)).map(LogEvent::Notice).for_each(log);
     Ok(settings)
+}
+
+/// Prints why a server cannot start, and returns the exit code.
+pub(super) fn report_start_error(error: ServerStartError, output: &Output) -> Exit {
+    let problem = Problem::error(error.title).with_cause(error.cause.unwrap_or_default());
+    let exit = if error.is_temporary { Exit::TemporaryFailure } else { Exit::Failed };
+    output.fail(&problem.with_optional_hint(error.hint), exit)
 }

@@ -11,8 +11,7 @@ use crate::findings::{
     sources, trust,
 };
 use dynflare_command::detection::{ask_router, detect_all, detect_nat};
-use dynflare_config::round_setup;
-use dynflare_config::{Diagnostic, RecordSettings, Settings};
+use dynflare_config::{Diagnostic, RecordSettings, Settings, round_setup};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::AddressPart;
 use dynflare_core::record_policy::FamilyRequirement;
@@ -26,6 +25,7 @@ use dynflare_net::server_clocks::ServerClocks;
 use dynflare_net::{Network, RequestEffect, tls};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::detection::DetectionReport;
+use dynflare_report::hint::Hint;
 use dynflare_report::history;
 use dynflare_source::interception::{self, InterceptionProbes};
 use dynflare_source::{AddressFilters, SourceQuestion, detection, interface};
@@ -93,7 +93,7 @@ async fn check_with_accounts(
     findings
         .extend(problems.notes.iter().map(|problem| Finding::warning(Configuration, cleaner.clean(problem))));
     findings.extend(problems.failures.iter().map(|failure| Finding {
-        hint: failure.hint.clone(),
+        hint: failure.hint.clone().map(Hint::from),
         ..Finding::error(Configuration, cleaner.clean(&failure.sentence()))
     }));
     findings.extend(providers::check_credentials(settings, &events, &permissions, cleaner));

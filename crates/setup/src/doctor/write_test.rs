@@ -20,6 +20,7 @@ use dynflare_provider::registry::{AdapterKind, ProviderInfo};
 use dynflare_provider::{RequestBudgets, cloudflare, custom_api, exec, rfc2136, update_url};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::RecordEvent;
+use dynflare_report::problem::Problem;
 use dynflare_report::status::confirmation_text;
 use dynflare_report::words::join_and;
 use tokio::sync::watch;
@@ -48,8 +49,9 @@ struct AccountResults<'a> {
 /// Tests all accounts and prints the results. `is_confirmed` is whether the user has agreed in advance.
 pub(super) async fn run(settings: &Settings, is_confirmed: bool, output: &Output) -> Exit {
     if !is_confirmed && !prompt::is_interactive() {
-        let text = "error: cannot ask before writing, because there is no terminal\n  hint: add `--yes`";
-        return output.fail(text, Exit::Usage);
+        let problem = Problem::error("cannot ask before writing, because there is no terminal")
+            .with_hint("add `--yes`");
+        return output.fail(&problem, Exit::Usage);
     }
     let ((sender, is_interrupted), interrupt) = (watch::channel(false), wait_for_interrupt());
     tokio::spawn(async move {
@@ -60,7 +62,7 @@ pub(super) async fn run(settings: &Settings, is_confirmed: bool, output: &Output
     let tests = WriteTests { settings, setup: &setup, output, is_interrupted };
     let results = tests.run(is_confirmed).await;
     setup.close().await;
-    let Some(results) = results else { return output.fail("cancelled; nothing was written", Exit::Failed) };
+    let Some(results) = results else { return output.cancelled("nothing was written") };
     let report: Vec<String> = results.iter().map(AccountResults::report).collect();
     let findings: Vec<Finding> = results.into_iter().flat_map(|results| results.findings).collect();
     let exit = super::exit(&findings, true);
@@ -226,7 +228,7 @@ impl AccountResults<'_> {
                     Finding::error(FindingSubject::Record, message).caused_by(fault, self.cleaner);
                 if fault.class == FaultClass::Denied {
                     finding.hint =
-                        finding.hint.map(|hint| format!("{NARROW_CREDENTIALS}; otherwise: {hint}"));
+                        finding.hint.map(|hint| format!("{NARROW_CREDENTIALS}; otherwise: {hint}").into());
                 }
                 self.findings.push(finding);
             }

@@ -15,6 +15,7 @@ use super::nat_warning::nat_warning;
 use super::options::OptionRequest;
 use super::prepared::{PreparedEdit, TaskKind};
 use super::removal::RemovalKind;
+use super::summary::TaskSummary;
 use super::{EditError, options, write_test};
 use account_search::AccountSearch;
 use dynflare_config::{RecordSelector, RecordSettings, SecretsToRead, Settings};
@@ -114,7 +115,7 @@ pub(crate) async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<
         Box::pin(test_new_account(&mut edit, &events, &settings)).await?;
     }
     if has_automatic_types {
-        edit.notes.extend(Box::pin(nat_warning(&settings, &events)).await);
+        edit.note_all(Box::pin(nat_warning(&settings, &events)).await);
         leave_out_unknown_ipv6(&mut edit, &events, &before)?;
     }
     Ok(edit)
@@ -128,14 +129,14 @@ async fn test_new_account(
 ) -> Result<(), AddError> {
     let (Some(account), Some(first)) = (edit.new_credentials.clone(), events.first()) else { return Ok(()) };
     match write_test::run(&account, events, settings, &edit.draft.adapters).await {
-        Ok(notes) => edit.notes.extend(notes),
+        Ok(notes) => edit.note_all(notes),
         Err(error @ EditError::Denied(_)) => {
             let name = first.key.name.clone();
             let refusals = vec![AccountRefusal { account, error, lacks_zone: false }];
             let missing = MissingAccount { names: vec![name.clone()], name, provider: None, refusals };
             return Err(AddError::NoAccount(Box::new(missing)));
         }
-        Err(_) => edit.notes.push("writing was not tested, because the provider does not answer".to_owned()),
+        Err(_) => edit.note("writing was not tested, because the provider does not answer"),
     }
     Ok(())
 }
@@ -151,14 +152,15 @@ fn summarize(
     let names = list_names(if new_names.is_empty() { &existing_names } else { new_names });
     let targets = quoted_list(edit.named.keys().map(|key| key.account.as_str()).unique());
 
-    edit.summary = match &edit.new_credentials {
-        _ if new_names.is_empty() => format!("changed {names}"),
-        _ if options.moves_names => format!("moved {names} to the account {targets}"),
-        Some(account) => format!("added {names}, and the account `{account}`"),
-        None if saved_accounts > 1 => format!("added {names} to the account {targets}"),
-        None => format!("added {names}"),
+    let (verb, end) = match &edit.new_credentials {
+        _ if new_names.is_empty() => ("changed", String::new()),
+        _ if options.moves_names => ("moved", format!(" to the account {targets}")),
+        Some(account) => ("added", format!(", and the account `{account}`")),
+        None if saved_accounts > 1 => ("added", format!(" to the account {targets}")),
+        None => ("added", String::new()),
     };
-    edit.listed_names = names;
+    edit.summary = TaskSummary::of_names(verb, names);
+    edit.summary.append(&end);
 }
 
 /// Says which of the added names another account updates, too.
@@ -175,7 +177,7 @@ fn note_other_accounts(edit: &mut PreparedEdit, before: &Settings) {
         .map(|record| format!("{}:{}", record.account, record.key().name));
     let others = others.collect_vec();
     if !others.is_empty() {
-        edit.notes.push(format!("the configuration also keeps {}", list_names(&others)));
+        edit.note(format!("the configuration also keeps {}", list_names(&others)));
     }
 }
 
@@ -223,7 +225,7 @@ fn leave_out_unknown_ipv6(
 
     if !heads.is_empty() {
         edit.apply(&FileEdit::ChangeEntries(heads))?;
-        edit.notes.push(format!(
+        edit.note(format!(
             "only IPv4 is published for {}, because IPv6 does not work here",
             list_names(&names)
         ));

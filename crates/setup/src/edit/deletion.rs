@@ -12,6 +12,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::record::{AccountRrSetKey, Record};
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
+use dynflare_report::block::Block;
 use dynflare_report::clean::Cleaner;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -108,7 +109,7 @@ impl DeletionRequest {
     }
 
     /// One line for each value. `verb` says what happens to those that are deleted.
-    pub(super) fn describe(&self, deletions: &[RecordDeletion], verb: &str) -> Vec<String> {
+    pub(super) fn describe(&self, deletions: &[RecordDeletion], verb: &str) -> Vec<Block> {
         let cleaner = Cleaner::new(self.settings.secrets());
         let value = |record: &Record| cleaner.excerpt(&record.content);
 
@@ -124,6 +125,6 @@ impl DeletionRequest {
         if lines.is_empty() {
             lines.push("there are no DNS records to delete".to_owned());
         }
-        lines
+        lines.into_iter().map(Block::Text).collect()
     }
 }

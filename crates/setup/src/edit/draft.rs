@@ -16,7 +16,7 @@ use dynflare_core::quantity::format_size;
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_net::error::os_error_text;
 use dynflare_net::secret::Secret;
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
 use parking_lot::Mutex;
 pub(crate) use secrets::BackupPolicy;
 use std::collections::BTreeSet;
@@ -218,7 +218,7 @@ impl ConfigDraft {
             });
         let (mut settings, notices) =
             config::load_text(&environment, &self.arguments, (&self.path, &text), secrets)?;
-        settings.credential_sources.retain(|_, source| !source.contains(VARIABLE_PREFIX));
+        settings.credential_sources.retain(|_, source| !source.description.contains(VARIABLE_PREFIX));
         Ok((settings, notices))
     }
 
@@ -326,10 +326,8 @@ impl ConfigDraft {
             Some(remedy) if has_differences => format!("{remedy}; or {by_hand}"),
             remedy => remedy.unwrap_or(by_hand),
         };
-        EditError::Failed(
-            error_text("cannot change the configuration", cause, Some(&hint), &differences),
-            Exit::Failed,
-        )
+        let problem = Problem::error("cannot change the configuration").with_cause(cause).with_hint(hint);
+        EditError::Failed(vec![problem.with_listing(differences)], Exit::Failed)
     }
 
     /// Writes the files under temporary names.

@@ -8,6 +8,7 @@ use super::{EditError, lookup};
 use dynflare_config::{Environment, SecretsToRead, Settings};
 use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
+use dynflare_report::hint::{Hint, HintAction};
 use std::collections::BTreeMap;
 
 /// The accounts whose credentials can be entered, with their providers.
@@ -36,15 +37,14 @@ pub(crate) async fn replace(
             ));
         }
         for other in accounts::with_same_secret(&edit.draft, account, key) {
-            edit.notes.push(format!(
-                "the account `{other}` keeps the previous `{key}`; to replace that too, run `dynflare login {other}`"
-            ));
+            let note = Hint::from(format!("the account `{other}` keeps the previous `{key}`"));
+            let command = format!("to replace that too, run `dynflare login {other}`");
+            edit.note(note.and_command(command, HintAction::LogIn(other)));
         }
     }
     for (key, reference) in &references {
         let origin = if reference.starts_with("env:") { "this variable" } else { "this command" };
-        edit.notes
-            .push(format!("`{key}` now comes from {origin}, which the daemon and every later run need"));
+        edit.note(format!("`{key}` now comes from {origin}, which the daemon and every later run need"));
     }
 
     // The new credentials are tested alone, and not together with those in variables.
@@ -88,7 +88,7 @@ fn check_variables(
         return Err(EditError::failed(&head, &format!("{variable} overrides them"), Some(hint)));
     }
 
-    edit.notes.push(format!("{variable} overrides the saved credentials wherever it is set"));
+    edit.note(format!("{variable} overrides the saved credentials wherever it is set"));
     Ok(())
 }
 
@@ -99,7 +99,7 @@ pub(crate) async fn with_new_credentials(
 ) -> Result<PreparedEdit, EditError> {
     edit.kind = TaskKind::Login;
     edit.new_credentials = Some(account.to_owned());
-    edit.summary = format!("replaced the credentials of `{account}`");
+    edit.summary = format!("replaced the credentials of `{account}`").into();
     if edit.updates_records() {
         return Ok(edit);
     }
@@ -109,7 +109,7 @@ pub(crate) async fn with_new_credentials(
     let listed = lookup::zones(adapter.as_ref()).await;
     let listed = listed.map_err(|fault| EditError::of_fault("cannot list the zones", &fault, &settings))?;
     let untested = if listed.is_some() { "writing was" } else { "the credentials were" };
-    edit.notes.push(format!("{untested} not tested, because no name uses the account now"));
+    edit.note(format!("{untested} not tested, because no name uses the account now"));
 
     edit.draft.settings(SecretsToRead::None)?;
     Ok(edit)

@@ -39,7 +39,7 @@ pub(crate) fn add(
         .iter()
         .find(|(other, target)| **other != name && Some((target.kind.name, &target.values)) == new);
     if let Some((existing, _)) = same {
-        edit.notes.push(format!("the notification target `{existing}` has these settings already"));
+        edit.note(format!("the notification target `{existing}` has these settings already"));
         return Ok(existing.clone());
     }
 
@@ -65,7 +65,7 @@ pub(crate) fn remove(draft: ConfigDraft, names: &[String]) -> Result<PreparedEdi
         edit.apply(&FileEdit::RemoveNotification(name.clone()))?;
     }
     edit.summary =
-        format!("removed the notification target {}", quoted_list(names.iter().map(String::as_str)));
+        format!("removed the notification target {}", quoted_list(names.iter().map(String::as_str))).into();
     Ok(edit)
 }
 
@@ -79,7 +79,7 @@ pub(crate) async fn test(settings: &Settings, names: &[String]) -> Result<(), Ed
     {
         result.map_err(|fault| {
             let (kind, cleaner) = (targets[&name].kind.title, Cleaner::new(settings.secrets()));
-            EditError::Failed(notify::failure::error_text(&name, kind, &fault, &cleaner), Exit::Failed)
+            EditError::Failed(vec![notify::failure::problem(&name, kind, &fault, &cleaner)], Exit::Failed)
         })?;
     }
     Ok(())

@@ -7,6 +7,7 @@ use dynflare_config::record::removes_option;
 use dynflare_core::address::check_publishable;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_report::hint::Hint;
 use itertools::Itertools as _;
 
 /// The options that are properties of the record at the provider.
@@ -45,14 +46,14 @@ pub(super) fn before_update(changes: &[EntryChange<'_>], is_for_browser: bool) -
 }
 
 /// The notes that depend on the records at the provider.
-pub(super) fn after_update(edit: &PreparedEdit, events: &[RecordEvent]) -> Vec<String> {
+pub(super) fn after_update(edit: &PreparedEdit, events: &[RecordEvent]) -> Vec<Hint> {
     let note = |event: &RecordEvent| {
         let named = edit.named.get(&event.account_rrset_key())?;
         Some((explain(event, &named.options, edit.draft.is_for_browser)?, event.key.name.to_string()))
     };
 
     let names_by_note = dynflare_report::words::group(events.iter().filter_map(note));
-    names_by_note.into_iter().map(|(note, names)| format!("{}: {note}", list_names(&names))).collect()
+    names_by_note.into_iter().map(|(note, names)| format!("{}: {note}", list_names(&names)).into()).collect()
 }
 
 /// `options` are the keys that the user has named.
@@ -65,10 +66,14 @@ fn explain(event: &RecordEvent, options: &[String], is_for_browser: bool) -> Opt
     let other_type = if event.key.rtype == RecordType::A { RecordType::Aaaa } else { RecordType::A };
 
     Some(match &event.outcome {
-        RecordOutcome::LeftOver(family, ..) if event.named_source.is_some() => format!(
-            "the source has no {family} address, so the old one stays; to delete it, run `dynflare set {} type={other_type}`",
-            event.key.name
-        ),
+        RecordOutcome::LeftOver(family, ..) if event.named_source.is_some() => {
+            let remedy = if is_for_browser {
+                "change the IP versions of this name".to_owned()
+            } else {
+                format!("run `dynflare set {} type={other_type}`", event.key.name)
+            };
+            format!("the source has no {family} address, so the old one stays; to delete it, {remedy}")
+        }
         RecordOutcome::Absent(family) if is_named(TYPE) => {
             format!("there is no {family} address to publish yet")
         }

@@ -75,7 +75,7 @@ pub(crate) fn set(
         _ => format!("{key}={}", from_form(value)),
     });
     let shown = shown.collect_vec().join(", ");
-    edit.summary = match given.pairs().collect_vec()[..] {
+    let summary = match given.pairs().collect_vec()[..] {
         [("paused", "true")] => format!("paused {names}"),
         [("paused", "false" | "")] => format!("resumed {names}"),
         _ if given.pairs().all(|(_, value)| value.is_empty()) => {
@@ -83,8 +83,10 @@ pub(crate) fn set(
         }
         _ => format!("set {shown} for {names}"),
     };
+    edit.summary = summary.into();
+
     if !edit.draft.has_changes() {
-        edit.notes.insert(0, format!("the configuration already has {shown} for {names}"));
+        edit.notes.insert(0, format!("the configuration already has {shown} for {names}").into());
     }
     Ok(edit)
 }
@@ -122,7 +124,7 @@ pub(super) fn apply(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> Resu
         }
         note_named(edit, entry, options);
     }
-    edit.notes.extend(option_notes::before_update(&changes, edit.draft.is_for_browser));
+    edit.note_all(option_notes::before_update(&changes, edit.draft.is_for_browser));
 
     if !edits.is_empty() {
         edit.apply(&FileEdit::ChangeEntries(edits))?;

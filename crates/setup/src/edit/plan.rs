@@ -14,15 +14,16 @@ use dynflare_config::{RecordSelector, SecretsToRead};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::{Interrupt, RoundMode};
+use dynflare_report::block::Block;
 use dynflare_report::clean::Cleaner;
-use dynflare_report::round_text;
+use dynflare_report::hint::Hint;
 use std::collections::BTreeMap;
 
 /// What a change would do to DNS.
 #[derive(Clone, Default)]
 pub(crate) struct DnsEffect {
     /// The changes and what they mean for visitors, without secrets.
-    pub(crate) lines: Vec<String>,
+    pub(crate) lines: Vec<Block>,
     /// Whether an existing record that Dynflare does not manage gets another address.
     pub(crate) replaces_address: bool,
     /// Whether a record is deleted.
@@ -53,7 +54,9 @@ impl PreparedEdit {
         }
 
         let cleaner = Cleaner::new(self.draft.settings(SecretsToRead::None)?.secrets());
-        effect.lines.extend(changes.iter().filter_map(AnswerChange::line).map(|line| cleaner.clean(&line)));
+        effect.lines.extend(
+            changes.iter().filter_map(AnswerChange::line).map(|line| Block::Text(cleaner.clean(&line))),
+        );
         effect.concerns = concerns::find(self, &changes, &effect.events, &self.saved_state()?.lock())?;
         Ok(effect)
     }
@@ -78,7 +81,10 @@ impl PreparedEdit {
         let mut deletions = Vec::new();
         if let Some(request) = &self.deletion {
             deletions = request.read(&state, &self.draft.adapters).await?;
-            effect.lines.retain(|line| !line.starts_with(round_text::NO_CHANGES));
+            if !effect.has_changes() {
+                // The summary of the round would say that nothing changes.
+                effect.lines.retain(|line| matches!(line, Block::Problem(_)));
+            }
             effect.lines.extend(request.describe(&deletions, "delete"));
             effect.deletes_records = deletions.iter().any(|deletion| !deletion.deleted.is_empty());
         }
@@ -127,6 +133,7 @@ impl PreparedEdit {
 
     pub(super) fn note_kept_proxy(&mut self, names: &[String]) {
         let note = format!("added `proxied=true` to {}, so that the address stays hidden", list_names(names));
+        let note = Hint::from(note);
         if !self.notes.contains(&note) {
             self.notes.push(note);
         }

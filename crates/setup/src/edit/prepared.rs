@@ -8,6 +8,7 @@ use super::entry_parts::EntryOptions;
 use super::file_edit::FileEdit;
 use super::name_answer::NameAnswer;
 use super::options::{self, OptionRequest};
+use super::summary::TaskSummary;
 use dynflare_command::exit::Exit;
 use dynflare_config::record::removes_option;
 use dynflare_config::round_setup::{self, RoundSetup};
@@ -17,15 +18,16 @@ use dynflare_core::name::DomainName;
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
-use dynflare_engine::event::{NEXT_CHECK, RecordEvent, RecordOutcome};
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::{Interrupt, ManagedRecord, RoundMode};
 use dynflare_engine::state::StateHandle;
-use dynflare_report::block::Block;
+use dynflare_report::block::{Block, plain_text};
 use dynflare_report::clean::Cleaner;
+use dynflare_report::hint::Hint;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::outcome_text::step_lines;
+use dynflare_report::problem::{Problem, ProblemLevel};
 use dynflare_report::round_text::{self, RoundResults};
-use dynflare_report::style;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -50,10 +52,8 @@ pub(crate) struct PreparedEdit {
     pub(crate) kind: TaskKind,
     pub(crate) draft: ConfigDraft,
     /// What has been done once the draft is saved, such as "added home.example.org". Empty if that is nothing.
-    pub(crate) summary: String,
-    /// The part of the summary that lists the names.
-    pub(super) listed_names: String,
-    pub(crate) notes: Vec<String>,
+    pub(crate) summary: TaskSummary,
+    pub(crate) notes: Vec<Hint>,
     /// The consequences to which the user must agree, apart from those in DNS.
     pub(crate) consequences: Vec<String>,
     /// The records that the user has named. They are updated unless they are paused.
@@ -112,6 +112,16 @@ pub(crate) struct LongTtl {
 impl PreparedEdit {
     pub(crate) fn new(draft: ConfigDraft) -> Self {
         Self { draft, ..Self::default() }
+    }
+
+    /// Adds something that the user should know afterwards.
+    pub(crate) fn note(&mut self, note: impl Into<Hint>) {
+        self.notes.push(note.into());
+    }
+
+    /// Adds several such notes.
+    pub(crate) fn note_all(&mut self, notes: impl IntoIterator<Item = impl Into<Hint>>) {
+        self.notes.extend(notes.into_iter().map(Into::into));
     }
 
     /// Applies a change to the draft.
@@ -246,7 +256,7 @@ impl PreparedEdit {
         events: &[RecordEvent],
         mode: RoundMode,
         settings: &Settings,
-    ) -> Result<Vec<String>, EditError> {
+    ) -> Result<Vec<Block>, EditError> {
         let lines = lines(events, mode, &Cleaner::new(settings.secrets()));
 
         // An unknown address of one family says nothing about this change, if the other one works.
@@ -274,7 +284,7 @@ impl PreparedEdit {
                 && event.outcome.fault().is_some_and(|fault| fault.class == FaultClass::NoSuchName)
         };
 
-        let error = || without_promises(&lines.join("\n"));
+        let error = || task_errors(&lines);
         match Exit::for_round(&relevant.cloned().collect::<Vec<_>>()) {
             Exit::Success => Ok(lines),
             _ if denied.clone().any(has_new_credentials) => Err(EditError::Denied(error())),
@@ -305,14 +315,26 @@ fn fails_with_any_credentials(event: &RecordEvent, state: &SavedState) -> bool {
     }
 }
 
-/// Removes what an error says about the next check. A task that fails is not saved, so no check continues it.
-fn without_promises(error: &str) -> String {
-    let lines = error.lines().filter(|line| line.starts_with(' ') || !line.contains(NEXT_CHECK));
-    let promise = format!("; {NEXT_CHECK}");
-    lines.filter_map(|line| line.split(&promise).next()).join("\n")
+/// The errors of a round, or else its warnings. They lose what they say about the record and the next check, because a
+/// task that fails is undone.
+fn task_errors(lines: &[Block]) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for line in lines {
+        if let Block::Problem(problem) = line {
+            problems.push(Problem { lines: Vec::new(), ..problem.clone() });
+        }
+    }
+
+    if problems.iter().any(|problem| problem.level == ProblemLevel::Error) {
+        problems.retain(|problem| problem.level == ProblemLevel::Error);
+    }
+    if problems.is_empty() {
+        problems.push(Problem::error("cannot update the records").with_listing(plain_text(lines)));
+    }
+    problems
 }
 
-fn lines(events: &[RecordEvent], mode: RoundMode, cleaner: &Cleaner) -> Vec<String> {
+fn lines(events: &[RecordEvent], mode: RoundMode, cleaner: &Cleaner) -> Vec<Block> {
     // A check calls it a correction if only options change, but here the user has asked for it.
     let mut lines = Vec::new();
     let mut others = Vec::new();
@@ -320,11 +342,9 @@ fn lines(events: &[RecordEvent], mode: RoundMode, cleaner: &Cleaner) -> Vec<Stri
     for event in events {
         match &event.outcome {
             RecordOutcome::Changed(steps, effect) if effect.added.is_empty() && effect.removed.is_empty() => {
-                lines.push(format!(
-                    "{}: {}",
-                    label(&event.account_rrset_key()),
-                    step_lines(steps, cleaner).join("; ")
-                ));
+                let changes = step_lines(steps, cleaner).join("; ");
+                let line = format!("{}: {changes}", label(&event.account_rrset_key()));
+                lines.push(Block::Text(cleaner.mask_secrets(&line)));
             }
             _ => others.push(event.clone()),
         }
@@ -336,12 +356,10 @@ fn lines(events: &[RecordEvent], mode: RoundMode, cleaner: &Cleaner) -> Vec<Stri
         RoundMode::Apply => round_text::update_blocks(&results, DetailLevel::Changes, cleaner),
     };
     for block in blocks {
-        // Only very detailed output contains tables.
-        if let Block::Text(text) | Block::Problem(text) = block {
-            lines.push(text);
-        }
+        lines.push(match block {
+            Block::Problem(problem) => Block::Problem(problem.masked(cleaner)),
+            other => Block::Text(cleaner.mask_secrets(&other.plain())),
+        });
     }
-
-    let lines = lines.iter().map(|line| cleaner.mask_secrets(&style::plain(line)));
-    lines.filter(|line| !line.is_empty()).collect()
+    lines
 }

@@ -9,13 +9,13 @@ use super::entry_parts::EntryEdit;
 use super::file_edit::FileEdit;
 use super::lookup::{self, RecordPlace};
 use super::prepared::PreparedEdit;
+use super::summary::TaskSummary;
 use dynflare_command::status;
 use dynflare_config::{RecordSelector, SecretsToRead, Settings, round_setup};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_net::suggest::quoted_list;
 use dynflare_report::history_event::RecordIdentity;
-use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -66,8 +66,7 @@ pub(crate) fn remove(
     keep_shared_records(&mut edit)?;
 
     if !labels.is_empty() {
-        edit.listed_names = list_names(&labels);
-        edit.summary = format!("removed {}", edit.listed_names);
+        edit.summary = TaskSummary::of_names("removed", list_names(&labels));
     }
     forget_accounts(&mut edit, &accounts)?;
     Ok(edit)
@@ -174,7 +173,7 @@ pub(super) fn remove_entries(
         let mut changed = EntryEdit::of_head(entry.head_with_types(&staying));
         if staying == [RecordType::A] && entry.record.option_keys().contains("host_id") {
             changed.options = [("host_id", ""), ("prefix_len", "")].into_iter().collect();
-            edit.notes.push(format!(
+            edit.note(format!(
                 "removed `host_id` from {}, because only an AAAA record can have it",
                 entry.label
             ));
@@ -202,14 +201,14 @@ pub(super) fn keep_shared_records(edit: &mut PreparedEdit) -> Result<(), EditErr
         deletion.places.extract_if(.., is_shared).map(|place| place.key.key.name.to_string()).collect_vec();
 
     if !shared.is_empty() {
-        edit.notes.push(format!("the DNS records of {} were not deleted, because another account at the same provider updates them", list_names(&shared)));
+        edit.note(format!("the DNS records of {} were not deleted, because another account at the same provider updates them", list_names(&shared)));
     }
     Ok(())
 }
 
 fn note_kept_records(edit: &mut PreparedEdit, names: &[String]) {
     if !names.is_empty() {
-        edit.notes.push(format!("the DNS records of {} keep their last address", list_names(names)));
+        edit.note(format!("the DNS records of {} keep their last address", list_names(names)));
     }
 }
 
@@ -252,7 +251,6 @@ pub(crate) fn forget_accounts(edit: &mut PreparedEdit, accounts: &[String]) -> R
     }
 
     let forgotten = format!("removed the account {}", quoted_list(accounts.iter().map(String::as_str)));
-    let earlier = Some(std::mem::take(&mut edit.summary)).filter(|summary| !summary.is_empty());
-    edit.summary = join_and(&earlier.into_iter().chain([forgotten]).collect_vec());
+    edit.summary.add_step(forgotten);
     edit.draft.settings(SecretsToRead::None).map(drop)
 }

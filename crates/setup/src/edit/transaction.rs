@@ -18,10 +18,9 @@ mod undo;
 use super::deletion::{DeletionRequest, RecordDeletion};
 use super::dns_change::{self, DnsChange};
 use super::draft::ConfigDraft;
-use super::lookup;
 use super::plan::DnsEffect;
 use super::prepared::PreparedEdit;
-use super::{EditError, option_notes, write_test};
+use super::{EditError, lookup, option_notes, write_test};
 use dynflare_command::exit::Exit;
 use dynflare_command::output_file::{StagedFiles, WrittenFiles};
 use dynflare_config::{SecretsToRead, Settings, round_setup};
@@ -31,6 +30,9 @@ use dynflare_engine::config_lock::{ConfigLock, LockTimeoutError};
 use dynflare_engine::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use dynflare_engine::round::{Interrupt, RoundMode};
 use dynflare_engine::state::StateHandle;
+use dynflare_report::block::Block;
+use dynflare_report::hint::Hint;
+use dynflare_report::problem::Problem;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,8 +45,8 @@ pub(crate) const TIME_AFTER_SIGNAL: Duration = Duration::from_secs(3);
 #[derive(Debug, Default)]
 pub(crate) struct TaskResult {
     /// The changes in DNS, without secrets.
-    pub(crate) lines: Vec<String>,
-    pub(crate) notes: Vec<String>,
+    pub(crate) lines: Vec<Block>,
+    pub(crate) notes: Vec<Hint>,
     /// Whether it has changed a file, or has removed a name that only the saved state had.
     pub(crate) has_changed_config: bool,
 }
@@ -91,8 +93,9 @@ pub(crate) async fn lock(draft: &ConfigDraft) -> Result<ConfigLock, EditError> {
 
 impl From<LockTimeoutError> for EditError {
     fn from(error: LockTimeoutError) -> Self {
-        let text = format!("error: {error}\n  hint: try again; {}", LockTimeoutError::HINT);
-        Self::Failed(text, Exit::TemporaryFailure)
+        let problem =
+            Problem::error(error.to_string()).with_hint(format!("try again; {}", LockTimeoutError::HINT));
+        Self::Failed(vec![problem], Exit::TemporaryFailure)
     }
 }
 
@@ -153,8 +156,12 @@ impl<'t> Transaction<'t> {
         };
 
         let loaded = round_setup::load_saved_state(&settings);
-        let notes =
-            edit.notes.iter().cloned().chain(loaded.warning.map(|warning| warning.to_string())).collect();
+        let notes = edit
+            .notes
+            .iter()
+            .cloned()
+            .chain(loaded.warning.map(|warning| warning.to_string().into()))
+            .collect();
         Ok(Self {
             edit,
             context,
@@ -189,7 +196,7 @@ impl<'t> Transaction<'t> {
             self.save_files()?;
         }
         let note = self.wait_for_daemon().await?;
-        self.result.notes.extend(note);
+        self.result.notes.extend(note.map(Hint::from));
 
         match deletions {
             Some((request, deletions)) => self.delete(request, &deletions).await,
@@ -217,9 +224,8 @@ impl<'t> Transaction<'t> {
         self.result.notes.extend(option_notes::after_update(edit, &self.events));
 
         if let Some(account) = &edit.new_credentials {
-            self.result
-                .notes
-                .extend(write_test::run(account, &self.events, &settings, &edit.draft.adapters).await?);
+            let notes = write_test::run(account, &self.events, &settings, &edit.draft.adapters).await?;
+            self.result.notes.extend(notes.into_iter().map(Hint::from));
         }
 
         // The daemon continues with this state, and a killed process must leave the created records in it.
@@ -274,12 +280,15 @@ impl<'t> Transaction<'t> {
         for (path, backup) in &written.backups {
             let what =
                 if *path == self.edit.draft.path { "configuration, with its secrets," } else { "secret" };
-            notes.push(format!(
-                "the previous {what} is in {}; delete it once you no longer need it",
-                backup.display()
-            ));
+            notes.push(
+                format!(
+                    "the previous {what} is in {}; delete it once you no longer need it",
+                    backup.display()
+                )
+                .into(),
+            );
         }
-        notes.extend((self.context.after_saving)(&written));
+        notes.extend((self.context.after_saving)(&written).map(Hint::from));
         Ok(())
     }
 
@@ -320,11 +329,11 @@ impl<'t> Transaction<'t> {
         for path in self.edit.draft.abandoned_secrets() {
             let note =
                 format!("the secret in {} is no longer used; delete it unless you need it", path.display());
-            self.result.notes.push(note);
+            self.result.notes.push(note.into());
         }
 
         self.write_history();
-        self.result.notes.extend(self.state.save_file().map(|warning| warning.to_string()));
+        self.result.notes.extend(self.state.save_file().map(|warning| warning.to_string().into()));
         self.result
     }
 }

@@ -4,6 +4,7 @@ use super::Finding;
 use super::FindingSubject::Configuration;
 use dynflare_config::{Diagnostic, Origin, Settings};
 use dynflare_report::clean::Cleaner;
+use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::words::{group, pluralize};
 use itertools::Itertools;
 
@@ -18,8 +19,11 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
     for account in &settings.unused_accounts {
         let message = format!("the account `{}` ({}) is not used", account.value, account.origin);
         let hint = match account.origin {
-            Origin::File { .. } => format!("use it in a record, or run `dynflare remove {}`", account.value),
-            _ => "remove it, or use it in a record".to_owned(),
+            Origin::File { .. } => Hint::command(
+                format!("use it in a record, or run `dynflare remove {}`", account.value),
+                HintAction::ShowAccounts,
+            ),
+            _ => "remove it, or use it in a record".into(),
         };
         findings.push(Finding::note(Configuration, message).hint(hint));
     }

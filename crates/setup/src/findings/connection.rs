@@ -6,6 +6,7 @@ use dynflare_net::proxy::Proxy;
 use dynflare_report::cause::hold_reason;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::detection::DetectionReport;
+use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::nat::{NatReport, Reachability};
 
 /// The finding about an address family that a record needs, if enough is known. `quorum` reports a missing
@@ -13,7 +14,10 @@ use dynflare_report::nat::{NatReport, Reachability};
 pub fn judge_reachability(report: &NatReport, need: Option<FamilyRequirement>) -> Option<Finding> {
     need?;
     let finding = |level| Finding::new(level, FindingSubject::Connection, report.to_string());
-    let port_hint = "to check whether visitors can reach a service, run `dynflare doctor NAME:PORT`";
+    let port_hint = Hint::command(
+        "to check whether visitors can reach a service, run `dynflare doctor NAME:PORT`",
+        HintAction::CheckPort,
+    );
     match report.reachability {
         // The update works, but the name does not lead to this machine.
         _ if report.is_obstructed() => Some(finding(FindingLevel::Warning).hint(report.advice()?)),

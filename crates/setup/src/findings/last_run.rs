@@ -6,6 +6,7 @@ use dynflare_core::incident::{IncidentEntry, Incidents};
 use dynflare_core::saved_state::SavedState;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::time_format::format_ago;
 use dynflare_report::words::{group, join_some};
 
@@ -22,7 +23,7 @@ pub fn judge(events: &[RecordEvent], incidents: &Incidents, now: u64, cleaner: &
         let time = format_ago(*last, now);
         let cause = cleaner.clean(cause);
         let message = format!("the last update of {records} at {account} failed {time}: {cause}");
-        let hint = "fix the cause, and run `dynflare update`";
+        let hint = Hint::command("fix the cause, and run `dynflare update`", HintAction::TryAgain);
         findings.push(Finding::error(FindingSubject::LastRun, message).hint(hint));
     }
     findings
@@ -44,7 +45,10 @@ pub fn judge_outdated(events: &[RecordEvent], state: &SavedState) -> Option<Find
 
     let message =
         format!("visitors do not get the current address of {} until the next update", join_some(&keys));
-    Some(Finding::warning(FindingSubject::LastRun, message).hint("run `dynflare update`"))
+    Some(
+        Finding::warning(FindingSubject::LastRun, message)
+            .hint(Hint::command("run `dynflare update`", HintAction::TryAgain)),
+    )
 }
 
 #[cfg(test)]

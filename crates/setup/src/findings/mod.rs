@@ -20,6 +20,7 @@ pub mod trust;
 
 use dynflare_core::fault::Fault;
 use dynflare_report::clean::Cleaner;
+use dynflare_report::hint::Hint;
 use dynflare_report::words::fault_cause;
 
 /// The severity of a finding, in ascending order.
@@ -81,14 +82,16 @@ pub struct Finding {
     pub subject: FindingSubject,
     /// The result as a sentence, without a final period.
     pub message: String,
+    /// The same without technical details, if it has any.
+    pub short_message: Option<String>,
     /// What the user can do, if necessary.
-    pub hint: Option<String>,
+    pub hint: Option<Hint>,
 }
 
 impl Finding {
     /// A finding without a hint. Every level except [`FindingLevel::Ok`] needs one.
     pub fn new(level: FindingLevel, subject: FindingSubject, message: impl Into<String>) -> Self {
-        Self { level, subject, message: message.into(), hint: None }
+        Self { level, subject, message: message.into(), short_message: None, hint: None }
     }
 
     /// A check that has passed.
@@ -113,7 +116,7 @@ impl Finding {
 
     /// Adds a hint.
     #[must_use]
-    pub fn hint(self, hint: impl Into<String>) -> Self {
+    pub fn hint(self, hint: impl Into<Hint>) -> Self {
         Self { hint: Some(hint.into()), ..self }
     }
 
@@ -121,7 +124,9 @@ impl Finding {
     #[must_use]
     pub fn caused_by(self, fault: &Fault, cleaner: &Cleaner) -> Self {
         let message = format!("{}: {}", self.message, fault_cause(fault, cleaner));
-        Self { message, ..self }.hint(cleaner.clean(fault.hint.as_deref().unwrap_or(fault.class.remedy())))
+        let short_message = Some(format!("{}: {}", self.message, cleaner.clean(&fault.what)));
+        Self { message, short_message, ..self }
+            .hint(cleaner.clean(fault.hint.as_deref().unwrap_or(fault.class.remedy())))
     }
 }
 

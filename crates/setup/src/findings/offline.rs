@@ -10,14 +10,14 @@ pub fn is_offline(reports: &[DetectionReport]) -> bool {
     let is_disconnected = |report: &DetectionReport| {
         let mut answers = report.detection.answers.iter().filter_map(|answer| answer.result.as_ref().err());
         let has_network_error =
-            answers.any(|error| error.no_route || name_server_hint(error.fault.hint.as_ref()).is_some());
+            answers.any(|error| error.no_route || name_server_hint(error.fault.hint.as_deref()).is_some());
         has_network_error && (report.detection.has_no_route() || report.is_silent())
     };
     !reports.is_empty() && reports.iter().all(is_disconnected)
 }
 
 /// The name servers in the hint of a failure, if names cannot be resolved.
-fn name_server_hint(hint: Option<&String>) -> Option<&str> {
+fn name_server_hint(hint: Option<&str>) -> Option<&str> {
     hint?.strip_prefix(NAME_SERVER_HINT)
 }
 
@@ -31,7 +31,7 @@ pub fn summarize(findings: Vec<Finding>) -> Vec<Finding> {
     let (consequences, mut remaining): (Vec<Finding>, Vec<Finding>) =
         findings.into_iter().partition(is_consequence);
     if !consequences.is_empty() {
-        let servers = consequences.iter().find_map(|finding| name_server_hint(finding.hint.as_ref()));
+        let servers = consequences.iter().find_map(|finding| name_server_hint(finding.hint.as_deref()));
         let message = match servers {
             Some(_) => "this machine cannot resolve names, or cannot reach the Internet",
             None => "this machine has no public address, or cannot reach the Internet",

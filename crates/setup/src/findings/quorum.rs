@@ -9,6 +9,7 @@ use dynflare_report::cause::{detection_hint, why_not_agreed};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::container;
 use dynflare_report::detection::DetectionReport;
+use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::words::pluralize;
 
 /// The finding about the agreement on one address family over one uplink. `need` is `None` if no record uses
@@ -88,12 +89,14 @@ pub fn judge_uncovered_family(report: &DetectionReport) -> Finding {
 }
 
 /// The hint if there is no agreement.
-fn hint(report: &DetectionReport) -> String {
+fn hint(report: &DetectionReport) -> Hint {
     if report.opinions().len() > 1 {
-        return "check whether this machine uses several connections, such as a VPN and your normal one; `dynflare detect -v` shows the answer of each service".to_owned();
+        let advice = "check whether this machine uses several connections, such as a VPN and your normal one";
+        let command = "`dynflare detect -v` shows the answer of each service";
+        return Hint::from(advice).and_command(command, HintAction::ShowAnswers);
     }
     detection_hint(report).unwrap_or_else(|| {
-        "check for a firewall or a proxy, or add sources of other operators to `pool`".to_owned()
+        "check for a firewall or a proxy, or add sources of other operators to `pool`".into()
     })
 }
 

@@ -11,8 +11,9 @@ use dynflare_report::cause::{guard_cause, left_over_reason};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::dns_text::remark;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::outcome_text::{outcome_text, step_lines};
-use dynflare_report::warning::{dns_problem, has_difference, is_difference, warnings};
+use dynflare_report::warning::{dns_problem, explain_warnings, has_difference, is_difference};
 use dynflare_report::words::{group, join_some, refusal_cause, refusal_hint};
 
 /// The longest TTL that needs no note, in seconds.
@@ -40,7 +41,9 @@ pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
         });
     }
     let warned = events.iter().flat_map(|event| {
-        warnings(event, cleaner).into_iter().map(move |warning| ((&event.account, warning), &event.key))
+        explain_warnings(event, cleaner)
+            .into_iter()
+            .map(move |warning| ((&event.account, warning), &event.key))
     });
     findings.extend(group(warned).into_iter().map(|((account, warning), keys)| {
         let message = format!("{} at {account}: {}", join_some(&keys), warning.cause);
@@ -58,7 +61,7 @@ fn dns_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
     if let Some(problem) = dns_problem(event, cleaner) {
         let subject = if is_overwritten(event) { OtherClients } else { Record };
         return Some(Finding {
-            hint: problem.hint,
+            hint: problem.hint.map(Hint::from),
             ..Finding::error(subject, format!("{record}: {}", problem.cause))
         });
     }
@@ -80,8 +83,8 @@ fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
     });
     group(long_ttls).into_iter().map(|(name, ttls)| {
         let message = describe_long_ttl(name.as_str(), ttls.into_iter().max().unwrap_or_default());
-        Finding::note(Record, message)
-            .hint(format!("if your provider allows a shorter TTL, run `dynflare set {name} ttl=60`"))
+        let command = format!("if your provider allows a shorter TTL, run `dynflare set {name} ttl=60`");
+        Finding::note(Record, message).hint(Hint::command(command, HintAction::set(name, "ttl", 60)))
     })
 }
 
@@ -108,7 +111,10 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
         }
         RecordOutcome::Changed(steps, _) | RecordOutcome::Pending(steps, _) => {
             finding(FindingLevel::Note, format!("pending change: {}", step_lines(steps, cleaner).join("; ")))
-                .hint("run `dynflare update`, or `dynflare run` to keep it up to date")
+                .hint(Hint::command(
+                    "run `dynflare update`, or `dynflare run` to keep it up to date",
+                    HintAction::TryAgain,
+                ))
         }
         RecordOutcome::Absent(family) | RecordOutcome::LeftOver(family, _, GraceState::NotYet) => {
             finding(FindingLevel::Note, outcome_text(event, cleaner)?)

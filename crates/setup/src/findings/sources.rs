@@ -18,7 +18,7 @@ pub fn judge_named_source(report: &DetectionReport, cleaner: &Cleaner) -> Findin
             .hint("no action needed if this is correct; otherwise, check the source"),
         None => {
             let hint =
-                detection_hint(report).unwrap_or_else(|| "check the source, or name another one".to_owned());
+                detection_hint(report).unwrap_or_else(|| "check the source, or name another one".into());
             finding(FindingLevel::Error, why_not_agreed(report, cleaner)).hint(cleaner.clean(&hint))
         }
     }

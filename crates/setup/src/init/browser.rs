@@ -14,10 +14,11 @@ use crate::web::add;
 use crate::web::form::FormData;
 use crate::web::layout::{self, FormPage};
 use dynflare_command::exit::Exit;
-use dynflare_config::Installation;
-use dynflare_config::SecretsToRead;
+use dynflare_config::{Installation, SecretsToRead};
+use dynflare_daemon::page::PageRoute;
 use dynflare_daemon::status_server::status_pages::form_limits;
 use dynflare_net::encoding::percent;
+use dynflare_net::http_server::ServerResponse;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::own_machine::link_address;
 pub(super) use last_page::LastPage;
@@ -31,6 +32,9 @@ use tokio::time::timeout;
 
 /// How long the form stays open without a request.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+
+/// How long a second click on the last button still gets the result.
+const SECOND_CLICK_TIME: Duration = Duration::from_secs(1);
 
 /// How long the last response may take.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -68,7 +72,7 @@ pub(super) async fn run(
             Ok(request) => request,
             Err(error) => break Err(error),
         };
-        let (response, exit) = if page.frame.path == last_page::PATH {
+        let (response, exit) = if page.frame.route == PageRoute::Save {
             last_page.answer(&page).await
         } else {
             if !page.is_submitted {
@@ -79,14 +83,15 @@ pub(super) async fn run(
             match add::answer(draft.clone(), options.clone(), &page).await {
                 Ok(edit) => {
                     last_page.prepare(edit).await;
-                    (layout::redirect("save"), None)
+                    (layout::redirect(PageRoute::Save.address()), None)
                 }
                 Err(question) => (question, None),
             }
         };
         // Fails if the browser has disconnected. It gets the page when it reloads.
-        let _received = reply.send(response);
+        let _received = reply.send(response.clone());
         if let Some(exit) = exit {
+            timeout(SECOND_CLICK_TIME, repeat_response(&mut events, response)).await.ok();
             break Ok(exit);
         }
     };
@@ -94,6 +99,13 @@ pub(super) async fn run(
     drop(events);
     server.finish(SHUTDOWN_TIMEOUT).await;
     result
+}
+
+/// Answers all further requests with the result of the setup.
+async fn repeat_response(events: &mut mpsc::Receiver<SetupEvent>, response: ServerResponse) {
+    while let Ok((_, reply)) = next_request(events).await {
+        reply.send(response.clone()).ok();
+    }
 }
 
 /// Waits for a request of the user.
@@ -144,7 +156,11 @@ mod tests {
     async fn ends_if_it_is_not_used_for_15_minutes() {
         let (_sender, mut events) = mpsc::channel(1);
         let begin = tokio::time::Instant::now();
-        let text = next_request(&mut events).await.err().expect("the setup ends").text();
+        let text = next_request(&mut events)
+            .await
+            .err()
+            .expect("the setup ends")
+            .text(dynflare_report::problem::ProblemLevel::Error);
         assert_eq!(begin.elapsed().as_secs(), 15 * 60);
         assert!(text.contains("it was not used for 15 minutes"), "{text}");
     }

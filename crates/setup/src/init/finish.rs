@@ -13,16 +13,16 @@ use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
 use dynflare_command::options::{OutputFormat, StepMode};
 use dynflare_command::output::Output;
-use dynflare_command::output_file::FileMode;
-use dynflare_command::output_file::{self, FileToWrite, WrittenFiles};
+use dynflare_command::output_file::{self, FileMode, FileToWrite, WrittenFiles};
 use dynflare_config::{self as config, ConfigArguments, Origin, SecretsToRead};
 use dynflare_net::own_machine::link_address;
+use dynflare_report::problem::Problem;
 use dynflare_report::shell;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-const PRIVACY_NOTE: &str = "note: Dynflare asks public services for your address; to ask only your provider and your own devices, set `privacy = \"provider-only\"`";
+const PRIVACY_NOTE: &str = "Dynflare asks public services for your address; to ask only your provider and your own devices, set `privacy = \"provider-only\"`";
 
 /// The error for a file that already exists.
 pub(super) fn file_exists_error(path: &Path) -> EditError {
@@ -33,12 +33,12 @@ pub(super) fn file_exists_error(path: &Path) -> EditError {
 
 /// The result of the setup.
 pub(super) struct SetupResult {
-    /// What the user can do next.
-    pub(super) next_steps: String,
+    /// What the user can do next. `None` if nothing was written.
+    pub(super) next_steps: Option<String>,
     /// The configuration with which the service must be installed.
     pub(super) service: Option<NewServiceConfig>,
     /// What the user should know.
-    pub(super) notes: Vec<String>,
+    pub(super) notes: Vec<Problem>,
 }
 
 /// Writes the files, checks the written configuration and prints the results.
@@ -52,7 +52,7 @@ pub(super) async fn write(
     let (files, deployment_steps) = all_files(choices);
     if terminal.invocation.steps == StepMode::Show {
         show(draft, &files, output);
-        return Ok(SetupResult { next_steps: NOTHING_WRITTEN.to_owned(), service: None, notes: Vec::new() });
+        return Ok(SetupResult { next_steps: None, service: None, notes: Vec::new() });
     }
 
     let mut arguments = terminal.invocation.arguments.clone();
@@ -80,12 +80,15 @@ pub(super) async fn write(
         None => manual_steps(draft),
     };
     report_written(draft, &files, (&written, &next_steps), output);
-    let mut notes: Vec<String> = choices.edit.notes.iter().map(|note| format!("note: {note}")).collect();
+    let mut notes: Vec<Problem> = choices.edit.notes.iter().cloned().map(Problem::note).collect();
     notes.extend(missing_settings_warning(draft, &written));
     if settings.general.privacy.origin == Origin::Default {
-        notes.push(PRIVACY_NOTE.to_owned());
+        notes.push(Problem::note(PRIVACY_NOTE));
     }
-    terminal.say(&notes.join("\n"));
+    for note in &notes {
+        output.problem(note);
+    }
+
     let service = matches!(choices.start, StartMethod::Service(_)).then(|| {
         // The service gets a copy. Only a file that the user has named is kept next to it.
         let is_kept = terminal.invocation.arguments.file().is_some() || draft.is_of_service();
@@ -99,20 +102,20 @@ pub(super) async fn write(
         check::print_summary(&settings, output);
         output.line(&format!("\n{next_steps}"));
     }
-    Ok(SetupResult { next_steps, service, notes })
+    Ok(SetupResult { next_steps: Some(next_steps), service, notes })
 }
 
 /// Names the settings of the replaced configuration that the new one does not have.
-fn missing_settings_warning(draft: &ConfigDraft, written: &WrittenFiles) -> Option<String> {
+fn missing_settings_warning(draft: &ConfigDraft, written: &WrittenFiles) -> Option<Problem> {
     let (_, backup) = written.backups.iter().find(|(replaced, _)| *replaced == draft.path)?;
     let missing = missing_settings(&draft.previous_text(), &draft.file.to_string());
-    (!missing.is_empty()).then(|| {
-        format!(
-            "warning: the new configuration does not contain {} from the previous one\n  hint: copy what you still need from {}",
-            missing.join(", "),
-            backup.display()
-        )
-    })
+    if missing.is_empty() {
+        return None;
+    }
+
+    let title =
+        format!("the new configuration does not contain {} from the previous one", missing.join(", "));
+    Some(Problem::warning(title).with_hint(format!("copy what you still need from {}", backup.display())))
 }
 
 /// The first file that would be replaced without the user's consent.

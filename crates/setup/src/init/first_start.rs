@@ -14,7 +14,7 @@ use dynflare_command::runtime::block_on;
 use dynflare_config::{self as config, Environment, Installation, SETUP_LISTEN, default_config_paths};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::state_file;
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -27,7 +27,7 @@ pub fn prepare_first_start(
 ) -> Option<Exit> {
     let (listen, path) = match find_request(invocation, environment) {
         Ok(request) => request?,
-        Err(text) => return Some(output.fail(&text, Exit::Usage)),
+        Err(problem) => return Some(output.fail(&problem, Exit::Usage)),
     };
     if listen.is_none() {
         // This process becomes the daemon, so none runs yet.
@@ -51,7 +51,7 @@ pub fn prepare_first_start(
 fn find_request(
     invocation: &Invocation,
     environment: &Environment,
-) -> Result<Option<(Option<SocketAddr>, PathBuf)>, String> {
+) -> Result<Option<(Option<SocketAddr>, PathBuf)>, Problem> {
     let address = environment.get(SETUP_LISTEN);
     let has_password = config::PAGE_PASSWORD_VARIABLES.iter().any(|name| environment.get(name).is_some());
     if address.is_none() && !has_password {
@@ -68,7 +68,10 @@ fn find_request(
         return Ok(None);
     }
     let fail = |cause: &str, hint: &str| {
-        Err(error_text("cannot create a configuration", cause, Some(hint), NOTHING_WRITTEN))
+        Err(Problem::error("cannot create a configuration")
+            .with_cause(cause)
+            .with_hint(hint)
+            .with_line(NOTHING_WRITTEN))
     };
     // The image has none of these directories, so an existing one was mounted for the configuration.
     let is_mounted = |path: &&PathBuf| {

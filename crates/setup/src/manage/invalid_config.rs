@@ -13,6 +13,7 @@ use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::options::StepMode;
 use dynflare_command::output_file::{self, FileToWrite};
 use dynflare_config::{self as config, ConfigEditor, SecretsToRead};
+use dynflare_report::problem::Problem;
 use std::path::PathBuf;
 
 /// The text of such a configuration.
@@ -67,15 +68,16 @@ impl InvalidConfig {
         let (state_dir, _) = config::state_dir(environment, general_arguments);
         let daemon = reload_daemon(state_dir.value.as_deref(), &self.path).await;
         if let DaemonConfig::Unknown(_) = daemon {
-            let text = "error: the change is saved, but the running daemon may still accept the previous password\n  \
-                        hint: correct the errors that `dynflare check` shows, and then restart the daemon";
-            return Err(EditError::Incomplete(text.to_owned()));
+            let title = "the change is saved, but the running daemon may still accept the previous password";
+            let hint = "correct the errors that `dynflare check` shows, and then restart the daemon";
+            return Err(EditError::Incomplete(vec![Problem::error(title).with_hint(hint)]));
         }
 
-        let note = confirm_change(&daemon, edit.kind).map_err(|error| EditError::Incomplete(error.text()))?;
+        let note =
+            confirm_change(&daemon, edit.kind).map_err(|error| EditError::Incomplete(error.problems()))?;
         let note = note.unwrap_or_else(|| {
             "the rest of the configuration is invalid; `dynflare check` shows why".to_owned()
         });
-        Ok((edit, TaskResult { notes: vec![note], has_changed_config: true, ..TaskResult::default() }))
+        Ok((edit, TaskResult { notes: vec![note.into()], has_changed_config: true, ..TaskResult::default() }))
     }
 }

@@ -14,6 +14,7 @@ use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
 use dynflare_core::record_notation::split_options;
 use dynflare_provider::registry::ProviderInfo;
+use dynflare_report::problem::ProblemLevel;
 
 /// Adds the names, and asks for a further account if that is necessary.
 pub(crate) async fn add(
@@ -65,7 +66,7 @@ pub(crate) async fn add(
         if !terminal.is_interactive {
             return Err(error);
         }
-        terminal.say(&error.text());
+        terminal.say(&error.text(ProblemLevel::Error));
 
         let question =
             format!("Correct the name, or press Enter to enter other credentials [{}]: ", missing.name);
@@ -86,13 +87,10 @@ pub(crate) async fn add(
 
 fn note_unused_arguments(edit: &mut PreparedEdit, options: &AddOptions) {
     if options.account.is_none() && options.has_credentials {
-        edit.notes.push(
-            "the given credentials were not needed; to replace the saved ones, run `dynflare login`"
-                .to_owned(),
-        );
+        edit.note("the given credentials were not needed; to replace the saved ones, run `dynflare login`");
     }
     if options.account.is_none() && options.base_url.is_some() {
-        edit.notes.push("`--base-url` was not needed, because it only applies to a new account".to_owned());
+        edit.note("`--base-url` was not needed, because it only applies to a new account");
     }
 }
 

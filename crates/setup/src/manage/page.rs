@@ -10,6 +10,7 @@ use crate::web::password;
 use dynflare_config::SecretsToRead;
 use dynflare_net::error::os_error_text;
 use dynflare_net::own_machine::link_address;
+use dynflare_report::problem::ProblemLevel;
 use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
 use toml_edit::Value;
@@ -45,17 +46,14 @@ pub(super) async fn prepare(
     change_password(&mut edit, arguments, terminal).await?;
     let has_chosen_address = !edit.draft.settings(SecretsToRead::None)?.general.listen.value.is_empty();
     if arguments.off {
-        edit.notes
-            .extend(has_chosen_address.then(|| format!("the page stays open, and {}", password::NO_LOGIN)));
+        edit.note_all(has_chosen_address.then(|| format!("the page stays open, and {}", password::NO_LOGIN)));
         return Ok(edit);
     }
 
     note_addresses(&mut edit)?;
     note_unusable_addresses(&mut edit, &earlier_addresses)?;
     if has_chosen_address {
-        edit.notes.push(
-            "because `listen` is set, programs can read /status and /metrics without a login".to_owned(),
-        );
+        edit.note("because `listen` is set, programs can read /status and /metrics without a login");
     }
     Ok(edit)
 }
@@ -77,7 +75,7 @@ pub(super) async fn change_password(
     }
     if arguments.off {
         edit.draft.file.remove(&[password::KEY]);
-        "turned off changes in the browser".clone_into(&mut edit.summary);
+        edit.summary = "turned off changes in the browser".into();
         return Ok(());
     }
 
@@ -92,7 +90,7 @@ pub(super) async fn change_password(
         ask_password("New password for the page (not shown): ", terminal).await?
     };
 
-    "turned on changes in the browser".clone_into(&mut edit.summary);
+    edit.summary = "turned on changes in the browser".into();
     set_password(edit, &text)
 }
 
@@ -104,7 +102,7 @@ fn note_unusable_addresses(edit: &mut PreparedEdit, earlier: &[SocketAddr]) -> R
     {
         if let Err(error) = TcpListener::bind(address) {
             let remedy = "unless Dynflare itself has this port, choose another address with `--listen`";
-            edit.notes.push(format!(
+            edit.note(format!(
                 "the page may not start, because {address} cannot be used ({}); {remedy}",
                 os_error_text(&error)
             ));
@@ -124,7 +122,7 @@ pub(crate) async fn ask_password(
             return Ok(text);
         }
         match password::check_length(&text) {
-            Err(error) => terminal.say(&error.text()),
+            Err(error) => terminal.say(&error.text(ProblemLevel::Error)),
             Ok(()) if terminal.secret("The same again: ", "--password-file").await? == text => {
                 return Ok(text);
             }
@@ -146,8 +144,8 @@ fn set_password(edit: &mut PreparedEdit, text: &str) -> Result<(), EditError> {
 
 fn note_addresses(edit: &mut PreparedEdit) -> Result<(), EditError> {
     for address in edit.draft.settings(SecretsToRead::None)?.page_addresses() {
-        edit.notes.push(format!("while the daemon runs, the page is at http://{}/", link_address(address)));
-        edit.notes.extend((!address.ip().is_loopback()).then(|| password::NO_ENCRYPTION.to_owned()));
+        edit.note(format!("while the daemon runs, the page is at http://{}/", link_address(address)));
+        edit.note_all((!address.ip().is_loopback()).then(|| password::NO_ENCRYPTION.to_owned()));
     }
     Ok(())
 }

@@ -9,6 +9,8 @@ use crate::edit::{EditError, accounts};
 use crate::prompt;
 use crate::terminal::TerminalSession;
 use dynflare_command::options::StepMode;
+use dynflare_report::block::plain_text;
+use dynflare_report::problem::ProblemLevel;
 use dynflare_report::shell::quote;
 
 pub(super) async fn prepare(
@@ -36,7 +38,7 @@ pub(super) async fn prepare(
             forgotten.push(account);
         } else {
             let command = format!("dynflare remove {}", quote(&account));
-            edit.notes.push(format!(
+            edit.note(format!(
                 "the account `{account}` has no names now; to remove it with its credentials, run `{command}`"
             ));
         }
@@ -74,13 +76,13 @@ async fn ask_about_records(
     };
     match plan_deletion.await {
         Ok((planned, deleting)) => {
-            terminal.say(&planned.lines.join("\n"));
+            terminal.say(&plain_text(&planned.lines));
             terminal.warn(&planned.concerns);
             let deletes = planned.deletes_records && prompt::confirm("Delete these DNS records too?").await?;
             Ok(if deletes { deleting } else { keeping })
         }
         Err(error) => {
-            terminal.say(&error.text().replacen("error:", "note:", 1));
+            terminal.say(&error.text(ProblemLevel::Note));
             let is_confirmed =
                 prompt::confirm("Remove it from the configuration, and keep the DNS records?").await?;
             if is_confirmed { Ok(keeping) } else { Err(EditError::Cancelled) }

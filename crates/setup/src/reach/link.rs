@@ -1,37 +1,57 @@
 //! The links between a visitor and a service, and the outcome of checking one.
 
+use dynflare_report::hint::Hint;
 use dynflare_report::style::Style;
 
-/// The names of the links, in the order in which a visitor needs them. They are part of `--json`.
-pub(super) const LINKS: [&str; 7] =
-    ["record", "resolver", "proxy", "connection", "listener", "outside", "inside"];
-
-/// The name of a link on the page.
-pub(crate) fn title(link: &str) -> &'static str {
-    match link {
-        "record" => "DNS record",
-        "resolver" => "Name lookup",
-        "proxy" => "Proxy",
-        "connection" => "Internet connection",
-        "listener" => "Program",
-        "outside" => "From the Internet",
-        _ => "From your network",
-    }
+/// The links, in the order in which a visitor needs them. Their names are part of `--json`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::VariantArray)]
+#[strum(serialize_all = "lowercase")]
+pub(crate) enum VisitorLink {
+    /// The name servers return the address.
+    Record,
+    /// This machine's resolver returns it.
+    Resolver,
+    /// Cloudflare's proxy passes the port.
+    Proxy,
+    /// The address leads to this connection.
+    Connection,
+    /// A program has the port.
+    Listener,
+    /// The port is open from the Internet.
+    Outside,
+    /// The port is open from the home network.
+    Inside,
 }
 
-/// What it means for visitors if a link is broken.
-pub(crate) fn consequence(link: &str, outcome: &LinkOutcome) -> &'static str {
-    match link {
-        _ if outcome.relevance == LinkRelevance::AllVisitors => "visitors probably cannot connect",
-        "record" | "resolver" => "the name does not lead here",
-        "listener" => "visitors cannot connect",
-        "inside" => "visitors in your own network cannot connect",
-        _ => "visitors from the Internet cannot connect",
+impl VisitorLink {
+    /// Its name on the page.
+    pub(crate) fn title(self) -> &'static str {
+        match self {
+            Self::Record => "DNS record",
+            Self::Resolver => "Name lookup",
+            Self::Proxy => "Proxy",
+            Self::Connection => "Internet connection",
+            Self::Listener => "Program",
+            Self::Outside => "From the Internet",
+            Self::Inside => "From your network",
+        }
+    }
+
+    /// What it means for visitors if it is broken.
+    pub(crate) fn consequence(self, outcome: &LinkOutcome) -> &'static str {
+        match self {
+            _ if outcome.relevance == LinkRelevance::AllVisitors => "visitors probably cannot connect",
+            Self::Record | Self::Resolver => "the name does not lead here",
+            Self::Listener => "visitors cannot connect",
+            Self::Inside => "visitors in your own network cannot connect",
+            Self::Proxy | Self::Connection | Self::Outside => "visitors from the Internet cannot connect",
+        }
     }
 }
 
 /// Whether a link works.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub(crate) enum LinkState {
     Ok,
     Broken,
@@ -73,7 +93,7 @@ pub(crate) struct LinkOutcome {
     pub(crate) state: LinkState,
     pub(crate) message: String,
     /// How to fix the link, or how to test it in another way.
-    pub(crate) hint: Option<String>,
+    pub(crate) hint: Option<Hint>,
     pub(super) relevance: LinkRelevance,
 }
 
@@ -87,7 +107,7 @@ impl LinkOutcome {
         }
     }
 
-    pub(super) fn broken(message: impl Into<String>, fix: impl Into<String>) -> Self {
+    pub(super) fn broken(message: impl Into<String>, fix: impl Into<Hint>) -> Self {
         Self {
             state: LinkState::Broken,
             message: message.into(),
@@ -109,7 +129,7 @@ impl LinkOutcome {
         Self { relevance, ..self }
     }
 
-    pub(super) fn with_hint(self, hint: impl Into<String>) -> Self {
+    pub(super) fn with_hint(self, hint: impl Into<Hint>) -> Self {
         Self { hint: Some(hint.into()), ..self }
     }
 }

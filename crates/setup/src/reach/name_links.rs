@@ -3,7 +3,9 @@
 use super::ServiceTarget;
 use super::gather::{VisitorFacts, is_proxy};
 use super::link::{LinkOutcome, LinkRelevance};
+use dynflare_core::record::RrSetKey;
 use dynflare_net::port_probe::PortProtocol;
+use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::words::{format_duration, join_and};
 use std::net::IpAddr;
 
@@ -11,7 +13,9 @@ use std::net::IpAddr;
 /// (<https://developers.cloudflare.com/fundamentals/reference/network-ports/>).
 const PROXY_PORTS: [u16; 13] = [80, 8080, 8880, 2052, 2082, 2086, 2095, 443, 2053, 2083, 2087, 2096, 8443];
 
-const NETWORK_HINT: &str = "to check this machine's network, run `dynflare doctor`";
+fn network_hint() -> Hint {
+    Hint::command("to check this machine's network, run `dynflare doctor`", HintAction::Diagnose)
+}
 
 pub(super) fn judge(target: &ServiceTarget, facts: &VisitorFacts) -> [LinkOutcome; 3] {
     [judge_record(facts), judge_resolver(facts), judge_proxy(target, facts)]
@@ -21,35 +25,26 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
     let (name, rtype, family) = (&facts.key.name, facts.key.rtype, facts.family);
     let Some(first) = facts.published.first() else {
         return LinkOutcome::not_tested(format!("no name server of {name} has answered"))
-            .with_hint(NETWORK_HINT);
+            .with_hint(network_hint());
     };
     if facts.is_proxied() {
         return LinkOutcome::not_tested(
             "the name servers return Cloudflare's proxy, which hides your address",
         )
-        .with_hint("to compare the address at Cloudflare with yours, run `dynflare plan`");
+        .with_hint(Hint::command(
+            "to compare the address at Cloudflare with yours, run `dynflare plan`",
+            HintAction::Diagnose,
+        ));
     }
-    let fix = match &facts.record {
-        Some(record) if record.is_paused => format!("run `dynflare set {} paused=false`", record.key().name),
-        Some(_) => {
-            "run `dynflare update --force`; if that changes nothing, check the record at your provider"
-                .to_owned()
-        }
-        None => {
-            let question = facts.similar_name.as_ref().map(|similar| format!("did you mean `{similar}`? "));
-            format!(
-                "{}Dynflare does not update this {rtype} record; run `dynflare add {name}`",
-                question.unwrap_or_default()
-            )
-        }
-    };
+
+    let fix = record_fix(facts);
     if facts.published.iter().any(Vec::is_empty) {
         return LinkOutcome::broken(format!("a name server returns no {family} address for {name}"), fix);
     }
     let Some(expected) = &facts.expected.addresses else {
         let message =
             format!("the name servers return {}, but this connection's address is unknown", list(first));
-        return LinkOutcome::not_tested(message).with_hint(NETWORK_HINT);
+        return LinkOutcome::not_tested(message).with_hint(network_hint());
     };
     match facts.published.iter().find(|addresses| !addresses.iter().all(|address| expected.contains(address)))
     {
@@ -65,6 +60,30 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
             format!("a name server returns {} for {name} instead of {}", list(wrong), list(expected)),
             fix,
         ),
+    }
+}
+
+/// How a record gets the current address.
+fn record_fix(facts: &VisitorFacts) -> Hint {
+    match &facts.record {
+        Some(record) if record.is_paused => {
+            let name = &record.key().name;
+            Hint::command(
+                format!("run `dynflare set {name} paused=false`"),
+                HintAction::set(name, "paused", false),
+            )
+        }
+        Some(_) => {
+            "run `dynflare update --force`; if that changes nothing, check the record at your provider".into()
+        }
+        None => {
+            let RrSetKey { name, rtype } = &facts.key;
+            let question = facts.similar_name.as_ref().map(|similar| format!("did you mean `{similar}`? "));
+            let advice =
+                format!("{}Dynflare does not update this {rtype} record", question.unwrap_or_default());
+            Hint::from(advice)
+                .and_command(format!("run `dynflare add {name}`"), HintAction::AddName(name.to_string()))
+        }
     }
 }
 
@@ -116,13 +135,11 @@ fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
     } else if target.protocol == PortProtocol::Tcp && PROXY_PORTS.contains(&target.port) {
         LinkOutcome::ok(format!("Cloudflare's proxy passes {port}, for web traffic only"))
     } else {
-        LinkOutcome::broken(
-            format!("Cloudflare's proxy does not pass {port}"),
-            format!(
-                "turn the proxy off, which reveals your address: `dynflare set {} proxied=false`",
-                facts.key.name
-            ),
-        )
+        let name = &facts.key.name;
+        let command = format!("run `dynflare set {name} proxied=false`");
+        let fix = Hint::from("turn the proxy off, which reveals your address")
+            .and_command(command, HintAction::set(name, "proxied", false));
+        LinkOutcome::broken(format!("Cloudflare's proxy does not pass {port}"), fix)
     }
 }
 

@@ -8,6 +8,7 @@ use super::gather::{PortFacts, VisitorFacts};
 use super::link::{LinkOutcome, LinkRelevance};
 use dynflare_core::address::Family;
 use dynflare_net::port_probe::PortState;
+use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::nat::Reachability;
 
 pub(super) fn judge(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) -> [LinkOutcome; 4] {
@@ -153,13 +154,7 @@ fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) 
         return LinkOutcome::not_tested("devices at home use Cloudflare's proxy, too");
     }
     let closed = format!("{subject} does not answer from inside");
-    let name = target.name.as_str().trim_start_matches("*.");
-    let loopback_fix = match &port.interface {
-        Some(interface) => {
-            format!("use a second name at home: `dynflare add 'lan.{name}?source=interface:{interface}'`")
-        }
-        None => format!("connect to {} at home", port.device.0),
-    };
+
     match state {
         PortState::Open => LinkOutcome::ok(format!("{subject} answers from inside")),
         PortState::Silent => LinkOutcome::not_tested("a silent UDP service cannot be confirmed"),
@@ -171,18 +166,33 @@ fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) 
             format!(
                 "{closed}: the router does not lead connections from the home network back into it (NAT loopback)"
             ),
-            format!("turn on NAT loopback in the router, or {loopback_fix}"),
+            with_home_alternative("turn on NAT loopback in the router, or", target, port),
         ),
         PortState::Closed if may_lack_forwarding(port) => missing_forwarding(target, port),
         PortState::Closed => LinkOutcome::broken(
             closed,
-            format!(
-                "turn off Wi-Fi on your phone, and try it over mobile data. If that fails, {}. If it works, the router \
-                 does not lead connections from the home network back into it (NAT loopback); then {loopback_fix}",
-                opening_fix(target, port)
+            with_home_alternative(
+                &format!(
+                    "turn off Wi-Fi on your phone, and try it over mobile data. If that fails, {}. If it works, the router \
+                 does not lead connections from the home network back into it (NAT loopback); then",
+                    opening_fix(target, port)
+                ),
+                target,
+                port,
             ),
         ),
     }
+}
+
+/// Ends a sentence with the way in which devices at home can connect without NAT loopback.
+fn with_home_alternative(start: &str, target: &ServiceTarget, port: &PortFacts) -> Hint {
+    let Some(interface) = &port.interface else {
+        return format!("{start} connect to {} at home", port.device.0).into();
+    };
+
+    let name = format!("lan.{}?source=interface:{interface}", target.name.as_str().trim_start_matches("*."));
+    Hint::from(format!("{start} use a second name at home"))
+        .and_command(format!("run `dynflare add '{name}'`"), HintAction::AddName(name))
 }
 
 /// Whether the program answers behind a router, and nothing shows that the router forwards the port.

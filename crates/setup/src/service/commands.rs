@@ -11,11 +11,10 @@ use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::runtime::block_on;
 use dynflare_command::sandbox::is_root;
-use dynflare_command::service_secrets;
 use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::status;
+use dynflare_command::{service_secrets, status};
 use dynflare_config::{Environment, Setting};
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
 use dynflare_report::shell;
 use serde_json::json;
 use std::os::unix::process::CommandExt;
@@ -37,7 +36,7 @@ pub(super) fn run(
     let is_reading = matches!(command, ServiceCommand::Status | ServiceCommand::Logs { .. });
     if !is_reading && invocation.steps == StepMode::Apply && !is_root() {
         let command = sudo_command(command, invocation, environment);
-        return output.fail(&format!("error: only root can do this; run: {command}"), Exit::Failed);
+        return output.fail(&Problem::error(format!("only root can do this; run: {command}")), Exit::Failed);
     }
     match command {
         ServiceCommand::Install { yes, .. } => {
@@ -69,7 +68,12 @@ fn install(
     if invocation.steps == StepMode::Apply && dynflare_config::is_handed_over() {
         systemd::create_user().map_err(|cause| {
             let hint = Some("create a system user `dynflare` with a group of the same name");
-            output.fail(&error_text("cannot create the user of the service", &cause, hint, ""), Exit::Failed)
+            output.fail(
+                &Problem::error("cannot create the user of the service")
+                    .with_cause(cause)
+                    .with_optional_hint(hint),
+                Exit::Failed,
+            )
         })?;
     }
 
@@ -136,8 +140,8 @@ fn show_records(init_system: &InitSystem, output: &Output) {
             status::run(&status::Args::default(), &state_dirs, daemon_config, records, output),
         )
     };
-    if let Err(text) = with_service_rights(show) {
-        output.error(&text);
+    if let Err(problem) = with_service_rights(show) {
+        output.problem(&problem);
     }
 }
 
@@ -181,5 +185,5 @@ fn show_log(init_system: &InitSystem, follow: bool, output: &Output) -> Exit {
         output.error("hint: if there are no messages, run `sudo dynflare service logs`");
     }
     let error = Command::new(program).args(follow_argument).args(arguments).exec();
-    output.fail(&error_text(&format!("cannot start {program}"), &error.to_string(), None, ""), Exit::Failed)
+    output.fail(&Problem::error(format!("cannot start {program}")).with_cause(error), Exit::Failed)
 }

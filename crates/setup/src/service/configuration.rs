@@ -11,6 +11,7 @@ use crate::generate::absolute_path;
 use crate::providers;
 use crate::terminal::{TerminalSession, lock_for_saving, until_interrupted};
 use dynflare_command::exit::Exit;
+use dynflare_command::failure::to_diagnostic;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{FileMode, FileToWrite};
@@ -23,6 +24,7 @@ use dynflare_config::{
 use dynflare_core::record_notation::RecordNotation;
 use dynflare_daemon::status_server::control::{ControlRequest, ask};
 use dynflare_engine::config_lock::ConfigLock;
+use dynflare_report::problem::Problem;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::fs;
@@ -79,7 +81,9 @@ pub(super) fn service_arguments() -> ConfigArguments {
 }
 
 /// Runs `work` as the service's user if that can change the configuration. It gets no variables of this command.
-pub(super) fn with_service_rights<T: Send>(work: impl FnOnce(&Environment) -> T + Send) -> Result<T, String> {
+pub(super) fn with_service_rights<T: Send>(
+    work: impl FnOnce(&Environment) -> T + Send,
+) -> Result<T, Problem> {
     with_rights_for(Path::new(SERVICE_CONFIG), (&Environment::default(), &[]), IdentityScope::Thread, work)
 }
 
@@ -136,7 +140,7 @@ pub(super) fn change(
         change.steps.extend(draft.files().iter().map(|file| format!("{verb} {}", file.path.display())));
         Ok(change)
     };
-    with_service_rights(prepare).map_err(|text| output.fail(&text, Exit::Failed))?
+    with_service_rights(prepare).map_err(|problem| output.fail(&problem, Exit::Failed))?
 }
 
 /// `None` if the existing configuration is used as it is.
@@ -208,7 +212,7 @@ impl NewParts {
 
         let mut edit = extend(draft, &self.config, self.records.clone(), terminal).await?;
         terminal.review_before_start(&mut edit, is_confirmed).await?;
-        notes.extend(edit.notes);
+        notes.extend(edit.notes.into_iter().map(String::from));
         Ok(edit.draft)
     }
 }
@@ -397,8 +401,7 @@ pub(super) fn prepare(
         };
         Ok((config, secrets))
     };
-    let (config, secrets) =
-        with_service_rights(check).map_err(|text| vec![Diagnostic::without_location(text)])??;
+    let (config, secrets) = with_service_rights(check).map_err(|problem| vec![to_diagnostic(&problem)])??;
 
     // Only root can see the files that systemd passes.
     let is_new = |path: &PathBuf| config.files.iter().any(|file| file.path == *path);

@@ -15,6 +15,7 @@ use dynflare_config::{ConfigEditor, SERVICE_CONFIG, SeparatedConfig};
 use dynflare_core::record_notation::split_options;
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest::quoted_list;
+use dynflare_report::block::Block;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use toml::{Table, Value};
@@ -47,7 +48,7 @@ pub(super) async fn extend(
         if let Some(info) = provider_of(&new.file, name).filter(|_| account != name) {
             edit.draft.file.set(&["providers", &account, "type"], info.id);
             copy_connection_settings(&mut edit.draft.file, name, &account);
-            edit.notes.push(format!("kept the credentials of `{name}`, and added the account `{account}`"));
+            edit.note(format!("kept the credentials of `{name}`, and added the account `{account}`"));
         }
         for record in records.iter_mut().filter(|record| is_new(record)) {
             let is_bare = !split_options(record).0.contains(':');
@@ -62,7 +63,7 @@ pub(super) async fn extend(
             not_copied.file.remove(&["notify", name]);
         }
     }
-    edit.notes.extend(note_ignored_settings(&edit.draft, &not_copied));
+    edit.note_all(note_ignored_settings(&edit.draft, &not_copied));
 
     let options = AddOptions { records, accepts_untested: true, ..AddOptions::default() };
     let added = terminal.wait("reading the records", add::prepare(edit.draft, &options)).await;
@@ -71,7 +72,7 @@ pub(super) async fn extend(
         AddError::NoAccount(missing) => missing.error(),
     })?;
     if !existing.is_empty() && added.draft.file.records().len() > existing.len() {
-        added.notes.insert(0, added.summary.clone());
+        added.notes.insert(0, added.summary.to_string().into());
     }
     added.notes.extend(edit.notes);
     Ok(added)
@@ -103,7 +104,9 @@ async fn replace_credentials(
         }
         StepMode::Show => (terminal.plan(&mut replaced).await?.lines, Vec::new()),
     };
-    edit.notes.extend([lines, vec![replaced.summary], notes].concat());
+    edit.note_all(lines.iter().map(Block::plain));
+    edit.note(replaced.summary.to_string());
+    edit.note_all(notes);
     edit.draft = replaced.draft;
     Ok(())
 }

@@ -15,12 +15,12 @@ use dynflare_command::output::Output;
 use dynflare_command::output_file::{FileError, WrittenFiles};
 use dynflare_command::sandbox::is_root;
 use dynflare_command::service_access::share;
-use dynflare_config::SERVICE_CONFIG_DIR;
 use dynflare_config::{
-    Installation, SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead, credential_name,
-    is_service_running,
+    Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR,
+    SecretsToRead, credential_name, is_service_running,
 };
 use dynflare_daemon::status_server::control;
+use dynflare_report::problem::Problem;
 use dynflare_report::shell;
 use itertools::Itertools as _;
 use std::fs;
@@ -219,23 +219,22 @@ pub(crate) fn check_page_is_possible(draft: &ConfigDraft) -> Result<(), EditErro
 
 /// Lets the installed service change its configuration, after the page was turned on.
 pub(crate) fn let_page_save(draft: &ConfigDraft) -> Result<(), EditError> {
-    let incomplete = |reason: &str| {
-        EditError::Incomplete(format!("error: {reason}\nthe page is on, but cannot save changes"))
+    let incomplete = |problem: Problem| {
+        EditError::Incomplete(vec![problem.with_line("the page is on, but cannot save changes")])
     };
     if let Some(user) = draft.service_user().filter(|user| user.owns(Path::new(SERVICE_STATE_DIR))) {
-        hand_over(user, draft.referenced_secrets()).map_err(|reason| incomplete(&reason))?;
+        hand_over(user, draft.referenced_secrets()).map_err(|reason| incomplete(Problem::error(reason)))?;
     }
 
     let is_installed = draft.is_of_service() && Installation::current().system_state_dir.is_some();
     if is_installed
         && InitSystem::find().is_some_and(InitSystem::is_systemd)
         && systemd::link_drop_in()
-            .map_err(|reason| incomplete(&reason))?
+            .map_err(|reason| incomplete(Problem::error(reason)))?
             .is_some_and(|file| !file.is_up_to_date())
     {
-        return Err(incomplete(&format!(
-            "{SERVICE_CONFIG} is a new link\n  hint: run `sudo dynflare service install`"
-        )));
+        let problem = Problem::error(format!("{SERVICE_CONFIG} is a new link"));
+        return Err(incomplete(problem.with_hint("run `sudo dynflare service install`")));
     }
     Ok(())
 }

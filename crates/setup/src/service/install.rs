@@ -315,7 +315,7 @@ impl InstallPlan {
         // `systemctl` only refers to the log.
         let cause = if self.init_system.is_systemd() { "it has failed" } else { cause };
         EditError::failed("cannot start the service", &format!("{cause}; its log ends with:"), None)
-            .with_lines(&lines.collect_vec())
+            .with_listing(&lines.collect_vec())
     }
 
     /// The steps that an earlier version could not work with, and that are therefore not undone.

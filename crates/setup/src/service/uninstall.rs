@@ -11,7 +11,7 @@ use dynflare_command::output::Output;
 use dynflare_command::output_file::paths_in;
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
 use dynflare_config::{Environment, SERVICE_CONFIG, SERVICE_CONFIG_DIR};
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 use serde_json::json;
@@ -31,8 +31,8 @@ pub(super) fn run(
     let mut created = match CreatedFiles::load(init_system) {
         Ok(created) => created,
         Err(error) => {
-            let text = error_text("cannot read the list of installed files", &error.to_string(), None, "");
-            return output.fail(&text, Exit::Failed);
+            let problem = Problem::error("cannot read the list of installed files").with_cause(error);
+            return output.fail(&problem, Exit::Failed);
         }
     };
     let kept = |created: &CreatedFiles| kept(init_system, created, purge, environment);
@@ -58,8 +58,9 @@ pub(super) fn run(
         let stopped = init_system.stop.iter().try_for_each(InitSystemCommand::run);
         if succeeds(init_system.is_running) {
             let cause = stopped.err().unwrap_or_else(|| "it is still running".to_owned());
-            let text = error_text("cannot stop the service", &cause, None, "nothing was deleted");
-            return output.fail(&text, Exit::Failed);
+            let problem =
+                Problem::error("cannot stop the service").with_cause(cause).with_line("nothing was deleted");
+            return output.fail(&problem, Exit::Failed);
         }
         steps.push("stopped the service".to_owned());
     }
@@ -68,7 +69,7 @@ pub(super) fn run(
         Err((path, error)) => {
             let head = format!("cannot delete {}", path.display());
             let end = "the service is stopped; run this command again to continue";
-            return output.fail(&error_text(&head, &error.to_string(), None, end), Exit::Failed);
+            return output.fail(&Problem::error(head).with_cause(error).with_line(end), Exit::Failed);
         }
     }
     // Errors have no consequences: the init system reads its files again after the next start at the latest.

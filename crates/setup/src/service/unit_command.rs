@@ -17,7 +17,7 @@ use dynflare_command::service_identity::{IdentityScope, with_rights_for};
 use dynflare_config::{self as config, Environment, SecretsToRead, ServiceInput};
 use dynflare_net::atomic_file;
 use dynflare_net::encoding::{from_percent, percent};
-use dynflare_report::human::error_text;
+use dynflare_report::problem::Problem;
 use dynflare_report::shell::UNIT_INPUT_VARIABLE;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
@@ -130,7 +130,9 @@ impl CommandUnit {
             };
             let hint = format!("`sudo journalctl --unit {}` may show the reason", self.name);
             output.fail(
-                &error_text("the command has failed in the unit of the service", &cause, Some(&hint), ""),
+                &Problem::error("the command has failed in the unit of the service")
+                    .with_cause(cause)
+                    .with_hint(hint),
                 Exit::Failed,
             )
         })

@@ -13,6 +13,7 @@ use dynflare_command::sandbox::is_root;
 use dynflare_config::{
     self as config, Environment, Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR,
 };
+use dynflare_report::problem::Problem;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -101,11 +102,11 @@ pub(super) fn run(
     };
     let shared = [SERVICE_CONFIG_DIR, SERVICE_CONFIG].into_iter().find(can_others_change);
     if let Some(path) = shared.filter(|_| !config::is_handed_over()) {
-        let text = format!(
-            "error: the service was not upgraded, because other users than root can change {path}\n  \
-             hint: run `sudo dynflare service install`"
-        );
-        return Err(output.fail(&text, Exit::Failed));
+        let problem = Problem::error(format!(
+            "the service was not upgraded, because other users than root can change {path}"
+        ))
+        .with_hint("run `sudo dynflare service install`");
+        return Err(output.fail(&problem, Exit::Failed));
     }
 
     // The user has not stopped a service that has failed.

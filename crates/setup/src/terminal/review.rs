@@ -8,7 +8,9 @@ use crate::edit::prepared::{LongTtl, PreparedEdit};
 use crate::findings::record::describe_long_ttl;
 use crate::prompt;
 use dynflare_command::options::StepMode;
-use dynflare_daemon::page::capitalize;
+use dynflare_report::block::plain_text;
+use dynflare_report::problem::{Problem, ProblemLevel};
+use dynflare_report::words::capitalize;
 
 impl TerminalSession<'_> {
     /// Asks the providers what the change would do.
@@ -26,7 +28,7 @@ impl TerminalSession<'_> {
         let may_ask = self.may_ask(is_confirmed);
 
         if may_ask && (planned.is_destructive() || self.is_interactive && !planned.concerns.is_empty()) {
-            self.say(&planned.lines.join("\n"));
+            self.say(&plain_text(&planned.lines));
         }
         self.warn(&planned.concerns);
         if may_ask {
@@ -52,13 +54,13 @@ impl TerminalSession<'_> {
             Ok(planned) => planned,
             Err(_) if !self.is_interactive => DnsEffect::default(),
             Err(error) => {
-                self.say(&error.text());
+                self.say(&error.text(ProblemLevel::Error));
                 return require_yes("The names cannot be updated now. Continue anyway?").await;
             }
         };
 
         if self.is_interactive {
-            self.say(&planned.lines.join("\n"));
+            self.say(&plain_text(&planned.lines));
         }
         self.warn(&planned.concerns);
 
@@ -78,8 +80,7 @@ impl TerminalSession<'_> {
     /// This comes before the change, so that a command that is killed has warned, too.
     pub(crate) fn warn(&self, concerns: &[NameConcern]) {
         for NameConcern { message, hint, .. } in concerns {
-            let hint = hint.as_ref().map(|hint| format!("\n  hint: {hint}")).unwrap_or_default();
-            self.say(&format!("warning: {message}{hint}"));
+            self.output.problem(&Problem::warning(message).with_optional_hint(hint.as_deref()));
         }
     }
 
@@ -146,10 +147,10 @@ async fn offer_deletions(edit: &mut PreparedEdit, concerns: &[NameConcern]) -> R
 /// Tells a user who is not asked how to shorten long TTLs.
 fn note_long_ttls(edit: &mut PreparedEdit) {
     for (sentence, LongTtl { selector, recommended, .. }) in
-        describe_long_ttls(edit).into_iter().zip(&edit.long_ttls)
+        describe_long_ttls(edit).into_iter().zip(edit.long_ttls.clone())
     {
         let name = selector.label();
-        edit.notes.push(format!("{sentence}; to shorten this, run `dynflare set {name} ttl={recommended}`"));
+        edit.note(format!("{sentence}; to shorten this, run `dynflare set {name} ttl={recommended}`"));
     }
 }
 

@@ -9,10 +9,12 @@ use crate::edit::draft::ConfigDraft;
 use crate::edit::prepared::PreparedEdit;
 use crate::edit::{EditError, login, removal};
 use dynflare_config::SecretsToRead;
-use dynflare_daemon::page::{StatusIcon, capitalize, prose, text};
+use dynflare_daemon::page::{PageRoute, StatusIcon, text};
 use dynflare_net::encoding::percent;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
+use dynflare_report::cause::Explanation;
+use dynflare_report::problem::Problem;
 use dynflare_report::status::{RecordState, RecordStatus};
 use dynflare_report::words::join_some;
 use itertools::Itertools as _;
@@ -22,7 +24,7 @@ use std::collections::BTreeMap;
 pub(super) fn render(
     draft: &ConfigDraft,
     page: &FormPage,
-    problem: Option<&str>,
+    problems: &[Problem],
 ) -> Result<ServerResponse, EditError> {
     let (all, with_forms) = (accounts::all(draft)?, login::accounts(draft)?);
     let (settings, unused) = (draft.settings(SecretsToRead::None)?, removal::unused_accounts(draft)?);
@@ -36,7 +38,7 @@ pub(super) fn render(
 
     // A link from a problem leads to the form of its account, which comes first.
     let content = html! {
-        @if all.is_empty() { p.card.panel { "There is no account yet. " a href="add" { "Add a name" } " to create one." } }
+        @if all.is_empty() { p.card.panel { "There is no account yet. " a href=(PageRoute::Add.address()) { "Add a name" } " to create one." } }
         @for (account, info) in all.iter().sorted_by_key(|(account, _)| *account != chosen) {
             @let records = status.records.iter().filter(|record| record.record.account == *account).collect_vec();
             @let names = settings.all_records().filter(|record| record.account == *account).map(|record| record.key().name.as_str());
@@ -44,7 +46,7 @@ pub(super) fn render(
 
             div.card.panel {
                 h2 { (info.name) @if account != info.id { " " small { (text(account)) } } }
-                (render_state(&records))
+                (render_state(&records, &page))
                 @if !names.is_empty() { p.quiet { (text(&join_some(&names))) } }
                 @if let Some(index) = with_forms.iter().position(|(other, _)| other == account) {
                     (render_form(&page, (index, account, info), account == chosen))
@@ -55,11 +57,11 @@ pub(super) fn render(
             }
         }
     };
-    Ok(page.respond_with_boxes("Accounts", problem, &content))
+    Ok(page.respond_with_boxes("Accounts", problems, &content))
 }
 
 /// Whether the provider has accepted the last requests for these records. Other problems say nothing about the account.
-fn render_state(records: &[&RecordStatus]) -> Markup {
+fn render_state(records: &[&RecordStatus], page: &FormPage) -> Markup {
     let has_failed =
         |record: &&&RecordStatus| matches!(record.state, RecordState::Failed | RecordState::Unconfirmed);
     let failure = records.iter().find(has_failed);
@@ -74,7 +76,9 @@ fn render_state(records: &[&RecordStatus]) -> Markup {
     };
     html! {
         p { (icon.with_text(state)) }
-        @if let Some(cause) = failure.and_then(|record| record.cause.as_ref()) { p { (prose(&capitalize(cause))) } }
+        @if let Some(explanation) = failure.and_then(|record| record.explain_problems().next()) {
+            (page.frame.explanation(&Explanation { hint: None, ..explanation }, None))
+        }
     }
 }
 
@@ -104,7 +108,7 @@ fn saved_plain_values(draft: &ConfigDraft, accounts: &[(String, &ProviderInfo)])
 }
 
 pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {
-    let return_address = page.return_address("credentials");
+    let return_address = page.return_address(PageRoute::Accounts.address());
     if let Some(account) = page.form.get("remove") {
         let mut edit = PreparedEdit::new(draft);
         removal::forget_accounts(&mut edit, &[account.to_owned()])?;

@@ -3,22 +3,25 @@
 //! Each form repeats the earlier answers in hidden fields, so the server keeps nothing between them.
 
 use super::address_fields::{TYPES, source_field};
-use super::layout::{FormField, FormPage, choice, label, note, select};
+use super::layout::{FormField, FormPage, choice, label, select};
 use crate::edit::EditError;
 use crate::edit::accounts::NewAccount;
-use crate::edit::add::{self, AddError, AddOptions, MissingAccount};
+use crate::edit::add::{self, AccountRefusal, AddError, AddOptions, MissingAccount};
 use crate::edit::draft::ConfigDraft;
 use crate::edit::entries::{parse_address_types, split_records};
 use crate::edit::file_edit::is_reference;
 use crate::edit::prepared::PreparedEdit;
 use crate::providers::{self, asked_fields};
 use dynflare_config::{Environment, secret_from_prompt_answer};
-use dynflare_daemon::page::{PageAction, hidden, prose, text};
+use dynflare_daemon::page::{hidden, prose};
 use dynflare_net::encoding::percent;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::secret::Secret;
 use dynflare_provider::name_servers::COMMON;
 use dynflare_provider::registry::{self, FieldRequirement, FieldVisibility, ProviderInfo};
+use dynflare_report::cause::Explanation;
+use dynflare_report::hint::{Hint, HintAction};
+use dynflare_report::problem::Problem;
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 
@@ -45,30 +48,31 @@ pub(crate) async fn answer(
         .collect();
     options.types = parse_address_types(form.text("types")).ok().or(options.types);
     if !page.is_submitted || options.records.is_empty() {
-        return Err(names_page(page, None));
+        return Err(names_page(page, &[]));
     }
     if form.get("other").is_some() {
-        return Err(provider_page(page, None, &html! {}));
+        return Err(provider_page(page, &[], &html! {}));
     }
     // Without a provider, the accounts are tried again, because the user may have corrected the name.
     if let Some(text) = form.get("provider").filter(|text| !text.trim().is_empty()) {
-        let info = providers::find(text).map_err(|reason| provider_page(page, Some(&reason), &html! {}))?;
+        let info = providers::find(text)
+            .map_err(|reason| provider_page(page, &[Problem::error(reason)], &html! {}))?;
         if form.get("has_credentials").is_none() {
-            return Err(credentials_page(page, info, None, &html! {}));
+            return Err(credentials_page(page, info, &[], &html! {}));
         }
         let values = read_credentials(page, "", info)
-            .map_err(|error| credentials_page(page, info, Some(&error.text()), &html! {}))?;
+            .map_err(|error| credentials_page(page, info, &error.problems(), &html! {}))?;
         options.has_credentials = true;
         (options.provider, options.account) = (Some(info), Some(NewAccount { info, values }));
     }
     let missing = match add::prepare(draft.clone(), &options).await {
         Ok(edit) => return Ok(edit),
         Err(AddError::NoAccount(missing)) => missing,
-        Err(AddError::Other(error)) => return Err(names_page(page, Some(&error.text()))),
+        Err(AddError::Other(error)) => return Err(names_page(page, &error.problems())),
     };
 
     if let Some(account) = options.account {
-        return Err(credentials_page(page, account.info, Some(&missing.error().text()), &html! {}));
+        return Err(credentials_page(page, account.info, &missing.error().problems(), &html! {}));
     }
 
     // A further domain is a normal step, and not a problem.
@@ -86,16 +90,16 @@ pub(crate) async fn answer(
         None => add::suggest_provider(&draft, &missing.names).await,
     };
     Err(match provider {
-        Some(info) => credentials_page(page, info, None, &notes),
-        None => provider_page(page, None, &notes),
+        Some(info) => credentials_page(page, info, &[], &notes),
+        None => provider_page(page, &[], &notes),
     })
 }
 
 /// The form that was sent, after its change has failed.
-pub(super) fn form_again(page: &FormPage, problem: &str) -> ServerResponse {
+pub(super) fn form_again(page: &FormPage, problems: &[Problem]) -> ServerResponse {
     match registry::find(page.form.text("provider")) {
-        Some(info) => credentials_page(page, info, Some(problem), &html! {}),
-        None => names_page(page, Some(problem)),
+        Some(info) => credentials_page(page, info, problems, &html! {}),
+        None => names_page(page, problems),
     }
 }
 
@@ -117,16 +121,24 @@ fn failed_accounts(page: &FormPage, missing: &MissingAccount) -> Markup {
     html! {
         @for refusal in missing.refusals.iter().filter(|refusal| !refusal.lacks_zone) {
             div.problem {
-                @if matches!(refusal.error, EditError::Denied(_)) {
-                    p { "The credentials of the account " b { (text(&refusal.account)) } " were rejected. If this name belongs to it, replace them first." }
-                    (page.frame.buttons(&[PageAction::replace_credentials(&refusal.account)]))
-                } @else {
-                    p { "The account " b { (text(&refusal.account)) } " cannot update this name." }
-                }
-                details { summary { "Details" } @for line in refusal.error.text().lines() { (note(line)) } }
+                (page.frame.explanation(&explain_refusal(refusal), None))
             }
         }
     }
+}
+
+fn explain_refusal(AccountRefusal { account, error, .. }: &AccountRefusal) -> Explanation {
+    let cause = error.problems().iter().map(Problem::sentence).collect::<Vec<_>>().join("; ");
+    if !matches!(error, EditError::Denied(_)) {
+        let short_cause = Some(format!("the account `{account}` cannot update this name"));
+        return Explanation { cause, short_cause, hint: None };
+    }
+
+    let command = format!("run `dynflare login {account}`");
+    let hint = Hint::from("if this name belongs to it, replace them first")
+        .and_command(command, HintAction::LogIn(account.clone()));
+    let short_cause = Some(format!("the credentials of the account `{account}` were rejected"));
+    Explanation { cause, short_cause, hint: Some(hint) }
 }
 
 fn names_field(page: &FormPage, has_focus: bool) -> Markup {
@@ -137,7 +149,7 @@ fn names_field(page: &FormPage, has_focus: bool) -> Markup {
     )
 }
 
-fn names_page(page: &FormPage, problem: Option<&str>) -> ServerResponse {
+fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
     let types = [&[("", "Automatic")], &TYPES[..]].concat();
     let fields = html! {
         (names_field(page, true))
@@ -148,7 +160,7 @@ fn names_page(page: &FormPage, problem: Option<&str>) -> ServerResponse {
         }
         button.primary { "Continue" }
     };
-    page.respond("Which name should point to this machine?", problem, &page.form(&fields))
+    page.respond("Which name should point to this machine?", problems, &page.form(&fields))
 }
 
 /// The answers of the first page. The name stays visible, because a typing error in it can be why no account has it.
@@ -160,7 +172,7 @@ fn earlier_answers(page: &FormPage, notes: &Markup) -> Markup {
     }
 }
 
-fn provider_page(page: &FormPage, problem: Option<&str>, notes: &Markup) -> ServerResponse {
+fn provider_page(page: &FormPage, problems: &[Problem], notes: &Markup) -> ServerResponse {
     let mut all = providers::all();
     all.sort_by_key(|info| info.name.to_lowercase());
     let mut offered = providers::similar(page.form.text("provider"));
@@ -184,13 +196,13 @@ fn provider_page(page: &FormPage, problem: Option<&str>, notes: &Markup) -> Serv
             ul.choices { @for info in &all { li { button.link name="provider" value=(info.id) { (info.name) } } } }
         }
     };
-    page.respond("Who manages this domain?", problem, &page.form(&fields))
+    page.respond("Who manages this domain?", problems, &page.form(&fields))
 }
 
 fn credentials_page(
     page: &FormPage,
     info: &ProviderInfo,
-    problem: Option<&str>,
+    problems: &[Problem],
     notes: &Markup,
 ) -> ServerResponse {
     let fields = html! {
@@ -201,7 +213,7 @@ fn credentials_page(
         button.primary { "Check and continue" }
         p { button.link name="other" value="true" { "Choose another provider" } }
     };
-    page.respond(&format!("Access to {}", info.name), problem, &page.form(&fields))
+    page.respond(&format!("Access to {}", info.name), problems, &page.form(&fields))
 }
 
 /// The fields of an account. Their names start with `prefix`.

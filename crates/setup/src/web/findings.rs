@@ -2,12 +2,13 @@
 
 use super::layout::{self, FormPage};
 use crate::doctor;
-use crate::findings::{Finding, FindingLevel, FindingSubject};
+use crate::findings::{Finding, FindingLevel};
 use dynflare_config::{ConfigArguments, Environment};
 use dynflare_core::quantity::pluralize;
-use dynflare_daemon::page::{PageAction, StatusIcon, capitalize, prose};
+use dynflare_daemon::page::{PageButton, PageRoute, StatusIcon, paragraph};
 use dynflare_net::http_server::ServerResponse;
-use dynflare_report::words::group;
+use dynflare_report::cause::Explanation;
+use dynflare_report::words::{capitalize, group};
 use maud::{Markup, html};
 use std::cmp::Reverse;
 
@@ -17,7 +18,7 @@ pub(super) async fn answer(
     page: &FormPage,
 ) -> ServerResponse {
     if !page.is_submitted {
-        return layout::redirect("diagnosis");
+        return layout::redirect(PageRoute::Diagnosis.address());
     }
 
     let mut findings = doctor::check_configuration(configuration).await;
@@ -41,7 +42,7 @@ pub(super) async fn answer(
                 }
             }
         }
-        (page.frame.buttons(&[PageAction::doctor()]))
+        (page.frame.buttons(&[PageButton::doctor()]))
     };
 
     let title = if problems.is_empty() {
@@ -49,14 +50,16 @@ pub(super) async fn answer(
     } else {
         format!("Diagnosis: {}", pluralize(problems.len(), "problem"))
     };
-    page.respond_with_boxes(&title, None, &content)
+    page.respond_with_boxes(&title, &[], &content)
 }
 
 /// Combines the findings that have the same subject and the same remedy, such as those of many names.
 fn by_remedy(findings: Vec<&Finding>) -> Vec<Vec<&Finding>> {
     let groups = group(findings.into_iter().map(|finding| {
-        let remedy =
-            finding.hint.as_ref().filter(|_| finding.level > FindingLevel::Ok).unwrap_or(&finding.message);
+        let remedy = match finding.hint.as_deref() {
+            Some(hint) if finding.level > FindingLevel::Ok => hint,
+            Some(_) | None => &finding.message,
+        };
         ((finding.subject, finding.level, remedy), finding)
     }));
     groups.into_iter().map(|(_, findings)| findings).collect()
@@ -64,18 +67,20 @@ fn by_remedy(findings: Vec<&Finding>) -> Vec<Vec<&Finding>> {
 
 fn render(findings: &[&Finding], page: &FormPage) -> Markup {
     let [first, others @ ..] = findings else { return html! {} };
-    let needs_account = first.level == FindingLevel::Error
-        && matches!(first.subject, FindingSubject::Credential | FindingSubject::Record);
-    let message = |finding: &Finding| prose(&capitalize(&finding.message));
+    let explanation = Explanation {
+        cause: first.message.clone(),
+        short_cause: first.short_message.clone(),
+        hint: first.hint.clone(),
+    };
+
     html! {
-        p {
-            // Hints refer to other findings by their subject.
-            @if first.level >= FindingLevel::Warning {
-                strong { (capitalize(&first.level.to_string())) " (" (first.subject) "): " }
-            }
-            (message(first))
+        // Hints refer to other findings by their subject.
+        @if first.level >= FindingLevel::Warning {
+            p { strong { (capitalize(&first.level.to_string())) " (" (first.subject) ")" } }
         }
-        @if !others.is_empty() { details { summary { (others.len()) " more" } @for finding in others { p { (message(finding)) } } } }
-        @if let Some(hint) = &first.hint { (page.frame.advice_or(hint, needs_account.then(PageAction::accounts))) }
+        (page.frame.explanation(&explanation, None))
+        @if !others.is_empty() {
+            details { summary { (others.len()) " more" } @for finding in others { (paragraph(&finding.message)) } }
+        }
     }
 }

@@ -4,17 +4,20 @@
 
 use super::form::FormData;
 use crate::edit::concerns::NameConcern;
-use dynflare_daemon::page::{PageBody, PageFrame, PageViewer, capitalize, prose};
+use dynflare_daemon::page::{PageBody, PageFrame, PageRoute, PageViewer, paragraph, prose};
 use dynflare_daemon::status_server::status_pages::StatusPageData;
 use dynflare_net::http_server::{IncomingRequest, ServerResponse};
 use dynflare_provider::registry::FieldVisibility;
+use dynflare_report::block::Block;
+use dynflare_report::hint::Hint;
+use dynflare_report::problem::{Problem, ProblemLine};
+use dynflare_report::words::capitalize;
 use hyper::Method;
-use hyper::header::{HeaderValue, LOCATION, REFERRER_POLICY};
-use itertools::Itertools as _;
+use hyper::header::{CACHE_CONTROL, HeaderValue, LOCATION, REFERRER_POLICY};
 use maud::{Markup, html};
 use std::net::IpAddr;
 
-/// How many lines of an error or of a list of changes are visible at first.
+/// How many lines of a list of changes are visible at first.
 const VISIBLE_LINES: usize = 4;
 
 /// The request for a page by a browser that has access.
@@ -42,15 +45,14 @@ impl FormPage {
     /// `token` is that for the forms of the session.
     pub(crate) fn new(request: &IncomingRequest<'_>, viewer: PageViewer, token: String) -> Self {
         let form = FormData::of(request);
-        let is_own_page = |address: &&str| {
-            *address == "./"
-                || address.starts_with("name?") && address.bytes().all(|byte| byte.is_ascii_graphic())
+        let route = PageRoute::of(request.path);
+        let return_address = match route {
+            PageRoute::Home => Some(route.address()),
+            _ => form.get("back").filter(|address| is_return_address(address)),
         };
-        let return_address =
-            if request.path == "/" { Some("./") } else { form.get("back").filter(is_own_page) };
 
         let return_address = return_address.map(str::to_owned);
-        let frame = PageFrame { token, return_address, ..PageFrame::new(viewer, request.path) };
+        let frame = PageFrame { token, return_address, ..PageFrame::new(viewer, route) };
         Self { frame, is_submitted: request.method == Method::POST, form, ..Self::default() }
     }
 
@@ -60,10 +62,10 @@ impl FormPage {
     }
 
     /// A page with a heading, the reason why the last answers were not accepted, and one box.
-    pub(crate) fn respond(&self, title: &str, problem: Option<&str>, content: &Markup) -> ServerResponse {
+    pub(crate) fn respond(&self, title: &str, problems: &[Problem], content: &Markup) -> ServerResponse {
         self.respond_with_boxes(
             title,
-            problem,
+            problems,
             &html! { @if !content.0.is_empty() { div.card.panel { (content) } } },
         )
     }
@@ -72,42 +74,59 @@ impl FormPage {
     pub(super) fn respond_with_boxes(
         &self,
         title: &str,
-        problem: Option<&str>,
+        problems: &[Problem],
         content: &Markup,
     ) -> ServerResponse {
         let main = html! {
             h1 { (title) }
-            @if let Some(problem) = problem { (self.problem(problem)) }
+            (self.problems(problems))
             (content)
         };
-        let title = if problem.is_some() { format!("Error: {title}") } else { title.to_owned() };
-        self.frame.respond(200, &PageBody { title, main, ..PageBody::default() })
+        let title = if problems.is_empty() { title.to_owned() } else { format!("Error: {title}") };
+        self.respond_with_body(&PageBody { title, main, ..PageBody::default() })
     }
 
-    /// An error message: its first line, its cause and its hint. A line that repeats for several names is shown once.
-    pub(crate) fn problem(&self, text: &str) -> Markup {
-        // The lines to change in a file are indented, or start with a sign.
-        let is_listing =
-            |line: &&str| line.starts_with("    ") || line.starts_with("  + ") || line.starts_with("  - ");
-        let (listing, lines): (Vec<&str>, Vec<&str>) =
-            text.lines().filter(|line| !line.is_empty()).partition(is_listing);
-
-        let lines = lines.into_iter().unique().map(without_label).collect_vec();
-        let (visible, folded) = lines.split_at(lines.len().min(VISIBLE_LINES));
+    /// The box with the reasons why something was not done.
+    pub(crate) fn problems(&self, problems: &[Problem]) -> Markup {
+        let [first, others @ ..] = problems else { return html! {} };
         html! {
             div.problem #problem role="alert" {
-                @for (index, line) in visible.iter().enumerate() {
-                    @if index == 0 { p { strong { (prose(&capitalize(line))) } } } @else { (self.frame.advice(line)) }
+                (self.problem(first))
+                @if !others.is_empty() {
+                    details { summary { (others.len()) " more" } @for problem in others { (self.problem(problem)) } }
                 }
-                @if !folded.is_empty() { details { summary { "More" } @for line in folded { (self.frame.advice(line)) } } }
-                @if !listing.is_empty() { pre { (listing.join("\n")) } }
+                // These lines say what remains of a change, so they are never folded.
+                @for line in problems.iter().flat_map(|problem| &problem.lines) {
+                    @match line {
+                        ProblemLine::Sentence(text) => (paragraph(text)),
+                        ProblemLine::Listing(text) => pre { (text) },
+                    }
+                }
             }
         }
     }
 
+    fn problem(&self, problem: &Problem) -> Markup {
+        html! {
+            p { strong { (prose(&capitalize(&problem.title))) } }
+            (self.frame.explanation(&problem.explanation, None))
+        }
+    }
+
+    /// The response with this body.
+    pub(super) fn respond_with_body(&self, body: &PageBody) -> ServerResponse {
+        let response = self.frame.respond(200, body);
+        if !self.is_submitted {
+            return response;
+        }
+
+        // A browser can only go back to the result of a form if it may keep it.
+        response.with_header(CACHE_CONTROL, HeaderValue::from_static("private, no-cache"))
+    }
+
     /// A form that is sent to this page.
     pub(crate) fn form(&self, fields: &Markup) -> Markup {
-        self.frame.form(self.frame.path.trim_start_matches('/'), fields)
+        self.frame.form(self.frame.route, fields)
     }
 
     /// A field with its label and a hint. Only a field that is not secret keeps what was entered.
@@ -123,6 +142,16 @@ impl FormPage {
                     autocapitalize="none" spellcheck="false" aria-describedby=(hint_id);
             }
         }
+    }
+}
+
+/// Whether a task may lead back to this address, which comes from the browser.
+fn is_return_address(address: &str) -> bool {
+    match address.split_once('?') {
+        Some((page, query)) => {
+            page == PageRoute::Name.address() && query.bytes().all(|byte| byte.is_ascii_graphic())
+        }
+        None => address == PageRoute::Home.address(),
     }
 }
 
@@ -153,21 +182,31 @@ pub(crate) fn choice(kind: &str, (name, value): (&str, &str), is_checked: bool, 
 
 /// A remark below the main content.
 pub(crate) fn note(text: &str) -> Markup {
-    html! { p.remark { (prose(&capitalize(without_label(text)))) } }
+    html! { p.remark { (prose(&capitalize(text))) } }
+}
+
+/// A warning or a note with its hint, as a remark.
+pub(crate) fn remark(problem: &Problem) -> Markup {
+    note(&Hint::from(problem.sentence()).and(problem.explanation.hint.clone().unwrap_or_default()))
 }
 
 /// The changes to DNS, and the notes about them.
-pub(crate) fn changes(lines: &[String], notes: &[String]) -> Markup {
-    let lines = lines.iter().flat_map(|line| line.lines()).collect_vec();
-    let list = |lines: &[&str]| {
-        html! { ul.changes { @for line in lines { li { (prose(&capitalize(without_label(line)).replace(" -> ", " → "))) } } } }
-    };
+pub(crate) fn changes(blocks: &[Block]) -> Markup {
+    let mut lines = Vec::new();
+    let mut remarks = Vec::new();
+    for block in blocks {
+        match block {
+            Block::Problem(problem) => remarks.push(remark(problem)),
+            other => lines.push(capitalize(&other.plain()).replace(" -> ", " → ")),
+        }
+    }
 
+    let list = |lines: &[String]| html! { ul.changes { @for line in lines { li { (prose(line)) } } } };
     let (visible, folded) = lines.split_at(lines.len().min(VISIBLE_LINES));
     html! {
         @if !visible.is_empty() { (list(visible)) }
         @if !folded.is_empty() { details { summary { (folded.len()) " more" } (list(folded)) } }
-        @for text in notes { (note(text)) }
+        @for remark in remarks { (remark) }
     }
 }
 
@@ -195,10 +234,4 @@ pub(crate) fn redirect(address: &str) -> ServerResponse {
 /// A page without navigation that only contains a message.
 pub(crate) fn message(status: u16, title: &str, text: &str) -> ServerResponse {
     PageFrame::default().message(status, title, &html! { p { (prose(text)) } })
-}
-
-/// A line of a message without its label.
-pub(super) fn without_label(line: &str) -> &str {
-    let (line, labels) = (line.trim(), ["error: ", "warning: ", "note: ", "cause: ", "hint: "]);
-    labels.iter().find_map(|label| line.strip_prefix(label)).unwrap_or(line)
 }

@@ -9,12 +9,13 @@ use super::sessions::{self, BrowserSessions, KNOWN_BROWSER, SESSION};
 use super::{PageLog, foreign_form, password};
 use dynflare_config::Settings;
 use dynflare_core::quantity::format_rounded_duration;
-use dynflare_daemon::page::{PageFrame, PageViewer};
+use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer};
 use dynflare_engine::now;
 use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_net::http_server::connection_slots::client_prefix;
 use dynflare_net::http_server::{IncomingRequest, ServerResponse};
 use dynflare_net::secret::Secret;
+use dynflare_report::problem::Problem;
 use dynflare_server::update::lockouts::{LoginLockouts, LoginOrigin, LoginRefusal};
 use dynflare_server::update::password::PasswordChecker;
 use hyper::header::SET_COOKIE;
@@ -95,7 +96,9 @@ impl PageLogin {
     }
 
     pub(super) async fn log_in(&self, request: &IncomingRequest<'_>) -> ServerResponse {
-        let Some(configured) = self.state.lock().password.clone() else { return layout::redirect("./") };
+        let Some(configured) = self.state.lock().password.clone() else {
+            return layout::redirect(PageRoute::Home.address());
+        };
         if sessions::is_foreign_login(request) {
             return foreign_form(&PageFrame::default());
         }
@@ -114,7 +117,10 @@ impl PageLogin {
         (self.log)(format!("page: login from {sender}"));
 
         let session = self.state.lock().sessions.start(request, &configured, now());
-        self.remember_browser(request, layout::redirect("./").with_header(SET_COOKIE, session))
+        self.remember_browser(
+            request,
+            layout::redirect(PageRoute::Home.address()).with_header(SET_COOKIE, session),
+        )
     }
 
     pub(super) fn log_out(&self, request: &IncomingRequest<'_>) -> ServerResponse {
@@ -123,7 +129,7 @@ impl PageLogin {
         }
 
         // A session of an earlier version has no second cookie yet.
-        self.remember_browser(request, layout::redirect("login"))
+        self.remember_browser(request, layout::redirect(PageRoute::Login.address()))
     }
 
     fn remember_browser(&self, request: &IncomingRequest<'_>, response: ServerResponse) -> ServerResponse {
@@ -178,7 +184,7 @@ impl PageLogin {
         };
 
         (self.log)(format!("page: {event} from {}", self.sender(request)));
-        ServerResponse { status, ..page(request, Some(&problem)) }
+        ServerResponse { status, ..page(request, &[Problem::error(problem)]) }
     }
 }
 
@@ -188,9 +194,9 @@ fn any_password() -> Secret {
 }
 
 /// The page with the form.
-pub(super) fn page(request: &IncomingRequest<'_>, problem: Option<&str>) -> ServerResponse {
+pub(super) fn page(request: &IncomingRequest<'_>, problems: &[Problem]) -> ServerResponse {
     let is_exposed = !request.peer.ip().to_canonical().is_loopback() && !sessions::is_encrypted(request);
-    let page = FormPage { frame: PageFrame::new(PageViewer::Guest, "/login"), ..FormPage::default() };
+    let page = FormPage { frame: PageFrame::new(PageViewer::Guest, PageRoute::Login), ..FormPage::default() };
 
     let fields = html! {
         div.field {
@@ -204,5 +210,5 @@ pub(super) fn page(request: &IncomingRequest<'_>, problem: Option<&str>) -> Serv
         @if is_exposed { (layout::note(password::NO_ENCRYPTION)) }
         (layout::note("to set a new password, run `dynflare page` on the machine, or change `DYNFLARE_PAGE_PASSWORD` of the container"))
     };
-    page.respond("Log in", problem, &body).with_header(SET_COOKIE, sessions::login_page_cookie())
+    page.respond("Log in", problems, &body).with_header(SET_COOKIE, sessions::login_page_cookie())
 }

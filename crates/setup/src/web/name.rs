@@ -14,11 +14,12 @@ use crate::edit::{EditError, options};
 use dynflare_config::record::option_pairs;
 use dynflare_config::{RecordSettings, SecretsToRead};
 use dynflare_core::record_notation::split_options;
-use dynflare_daemon::page::{capitalize, hidden, name_address, name_page};
+use dynflare_daemon::page::{PageRoute, hidden, name_address, name_page};
 use dynflare_net::encoding::{from_form, percent};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, FieldVisibility, ProviderInfo};
-use dynflare_report::words::join_and;
+use dynflare_report::problem::Problem;
+use dynflare_report::words::{capitalize, join_and};
 use itertools::Itertools as _;
 use maud::{Markup, html};
 
@@ -118,11 +119,11 @@ fn changed_options(form: &FormData) -> Vec<(&'static str, &str)> {
 pub(super) fn render(
     draft: &ConfigDraft,
     page: &FormPage,
-    problem: Option<&str>,
+    problems: &[Problem],
 ) -> Result<ServerResponse, EditError> {
     let configured = match ConfiguredName::find(draft, page) {
         // The browser has gone back to a name that was removed.
-        Err(EditError::Failed(..)) if !page.is_submitted => return Ok(redirect("./")),
+        Err(EditError::Failed(..)) if !page.is_submitted => return Ok(redirect(PageRoute::Home.address())),
         found => found?,
     };
     let ConfiguredName { account, name, saved, .. } = &configured;
@@ -144,14 +145,14 @@ pub(super) fn render(
         .map(|data| data.with_content(&page.frame, |content| name_page(content, account, name)));
     let mut body = status.unwrap_or_default();
     body.main = html! {
-        @if let Some(problem) = problem { (page.problem(problem)) }
+        (page.problems(problems))
         (body.main)
         (render_forms(&configured, &page))
     };
 
     // The result of a form cannot be loaded again.
     body.reload_offer.take_if(|_| page.is_submitted);
-    Ok(page.frame.respond(200, &body))
+    Ok(page.respond_with_body(&body))
 }
 
 fn render_forms(configured: &ConfiguredName, page: &FormPage) -> Markup {
@@ -186,7 +187,9 @@ fn render_forms(configured: &ConfiguredName, page: &FormPage) -> Markup {
 
 pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {
     let (configured, selector) = (ConfiguredName::find(&draft, page)?, page.form.text("name"));
-    let remove = |draft, kind| Ok(PageTask::new(removal::remove(draft, &[selector.to_owned()], kind)?, "./"));
+    let remove = |draft, kind| {
+        Ok(PageTask::new(removal::remove(draft, &[selector.to_owned()], kind)?, PageRoute::Home.address()))
+    };
     let changed = match page.form.text("task") {
         "keep" => return remove(draft, RemovalKind::KeepRecords),
         "delete" => return remove(draft, RemovalKind::DeleteRecords),
@@ -207,10 +210,11 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
 
     let mut edit = options::set(draft, &selector, &given, RemovalKind::DeleteRecords)?;
     let result = join_and(&changed.into_iter().map(describe_option).collect_vec());
-    edit.summary = format!("{}: {result}", configured.name);
+    edit.summary = format!("{}: {result}", configured.name).into();
 
     // The status has many names.
-    let confirmation = if return_address == own_page { capitalize(&result) } else { edit.summary.clone() };
+    let confirmation =
+        if return_address == own_page { capitalize(&result) } else { edit.summary.to_string() };
     Ok(PageTask { confirmation, ..PageTask::new(edit, return_address) })
 }
 

@@ -4,10 +4,10 @@ use super::layout::{FormField, FormPage, choice, label};
 use crate::edit::prepared::PreparedEdit;
 use crate::edit::{EditError, notifications};
 use dynflare_config::{ConfigEditor, SecretsToRead};
-use dynflare_daemon::page::capitalize;
 use dynflare_notify::kinds::{
     ChannelField, ChannelFieldKind, ChannelFieldRequirement, ChannelKind, ChannelTransport, KINDS,
 };
+use dynflare_report::words::capitalize;
 use maud::{Markup, html};
 use toml_edit::Value;
 
@@ -130,7 +130,7 @@ pub(crate) async fn add_target(edit: &mut PreparedEdit, page: &FormPage) -> Resu
     let name = notifications::add(edit, kind.name, table, page.form.text("label"))?;
     let settings = edit.draft.settings(SecretsToRead::Notifications)?;
     notifications::test(&settings, std::slice::from_ref(&name)).await?;
-    edit.notes.push("a test message was sent; check that it has arrived".to_owned());
+    edit.note("a test message was sent; check that it has arrived");
     Ok(name)
 }
 

@@ -8,16 +8,15 @@ use crate::edit::draft::ConfigDraft;
 use crate::edit::prepared::PreparedEdit;
 use crate::edit::{EditError, notifications};
 use dynflare_config::SecretsToRead;
-use dynflare_daemon::page::text;
+use dynflare_daemon::page::{PageRoute, text};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::resource::Resource;
 use dynflare_notify::settings::{ChannelFieldValue, NotificationSettings};
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::clean::Cleaner;
+use dynflare_report::problem::Problem;
 use itertools::Itertools as _;
 use maud::html;
-
-const OWN_PAGE: &str = "notifications";
 
 /// The keys that name the receiver, and are no secrets.
 const RECEIVER_KEYS: [&str; 4] = ["chat_id", "room_id", "to", "topic"];
@@ -25,7 +24,7 @@ const RECEIVER_KEYS: [&str; 4] = ["chat_id", "room_id", "to", "topic"];
 pub(super) fn render(
     draft: &ConfigDraft,
     page: &FormPage,
-    problem: Option<&str>,
+    problems: &[Problem],
 ) -> Result<ServerResponse, EditError> {
     let settings = draft.settings(SecretsToRead::Notifications)?;
     let cleaner = Cleaner::new(settings.secrets());
@@ -51,7 +50,7 @@ pub(super) fn render(
         }
         div.card.panel { details open[is_open] { summary { @if settings.notify.is_empty() { "Get a message about problems and changes" } @else { "Add another target" } } (page.form(&fields)) } }
     };
-    Ok(page.respond_with_boxes("Notifications", problem, &content))
+    Ok(page.respond_with_boxes("Notifications", problems, &content))
 }
 
 /// The receiver and the server of a target, without secrets.
@@ -70,7 +69,10 @@ fn describe_receiver(target: &NotificationSettings) -> String {
 
 pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {
     if let Some(name) = page.form.get("remove") {
-        let task = PageTask::new(notifications::remove(draft, &[name.to_owned()])?, OWN_PAGE);
+        let task = PageTask::new(
+            notifications::remove(draft, &[name.to_owned()])?,
+            PageRoute::Notifications.address(),
+        );
         return Ok(PageTask {
             question: Some((format!("Send no more messages to {name}?"), "Remove the target")),
             ..task
@@ -79,8 +81,8 @@ pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
 
     let mut edit = PreparedEdit::new(draft);
     let name = notification_fields::add_target(&mut edit, page).await?;
-    edit.summary = format!("added the notification target {name}");
-    Ok(PageTask::new(edit, OWN_PAGE))
+    edit.summary = format!("added the notification target {name}").into();
+    Ok(PageTask::new(edit, PageRoute::Notifications.address()))
 }
 
 pub(super) async fn test(
@@ -90,11 +92,15 @@ pub(super) async fn test(
 ) -> Result<ServerResponse, EditError> {
     let (name, settings) = (page.form.text("test"), draft.settings(SecretsToRead::Notifications)?);
     if !settings.notify.contains_key(name) {
-        return render(draft, page, Some("this target no longer exists"));
+        return render(draft, page, &[Problem::error("this target no longer exists")]);
     }
 
     match notifications::test(&settings, &[name.to_owned()]).await {
-        Ok(()) => Ok(confirmations.redirect(OWN_PAGE, &format!("Sent a test message to {name}"), &html! {})),
-        Err(error) => render(draft, page, Some(&error.text())),
+        Ok(()) => Ok(confirmations.redirect(
+            PageRoute::Notifications.address(),
+            &format!("Sent a test message to {name}"),
+            &html! {},
+        )),
+        Err(error) => render(draft, page, &error.problems()),
     }
 }

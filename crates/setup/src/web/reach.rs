@@ -3,12 +3,14 @@
 use super::layout::{FormField, FormPage};
 use crate::edit::EditError;
 use crate::edit::draft::ConfigDraft;
-use crate::reach::link::{LinkOutcome, LinkState, consequence, title};
+use crate::reach::link::{LinkOutcome, LinkState, VisitorLink};
 use crate::reach::{self, ServiceTarget, VisitorPath};
 use dynflare_config::{RecordSelector, SecretsToRead};
-use dynflare_daemon::page::{StatusIcon, capitalize, hidden, name_address, prose};
+use dynflare_daemon::page::{PageRoute, StatusIcon, hidden, name_address, prose};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::FieldVisibility;
+use dynflare_report::problem::Problem;
+use dynflare_report::words::capitalize;
 use maud::{Markup, html};
 
 /// The form for the name with this selector.
@@ -19,7 +21,7 @@ pub(super) fn form(page: &FormPage, selector: &str) -> Markup {
         div.fields { (page.field(&FormField { name: "port", label: "Port", hint, visibility: FieldVisibility::Plain }, false)) }
         button.secondary { "Check the port" }
     };
-    page.frame.form("reach", &fields)
+    page.frame.form(PageRoute::Reach, &fields)
 }
 
 /// Runs the check. Only names in the configuration are accepted.
@@ -38,13 +40,15 @@ pub(super) async fn answer(draft: &ConfigDraft, page: &FormPage) -> Result<Serve
     };
     let target = match ServiceTarget::parse(&format!("{name}:{}", page.form.text("port").trim())) {
         Ok(target) if page.is_submitted => target,
-        result => return Ok(page.respond_with_boxes(&title, result.err().as_deref(), &form)),
+        result => {
+            return Ok(page.respond_with_boxes(&title, result.err().map(Problem::error).as_slice(), &form));
+        }
     };
 
     let paths = reach::follow(&target, &settings).await;
     Ok(page.respond_with_boxes(
         &title,
-        None,
+        &[],
         &html! { @for path in &paths { (render_path(path, page)) } (form) },
     ))
 }
@@ -56,7 +60,7 @@ fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
 
     let first_broken = path.first_broken().map(|(link, _)| link);
     let (icon, result) = match path.first_broken() {
-        Some((link, outcome)) => (StatusIcon::Bad, consequence(link, outcome)),
+        Some((link, outcome)) => (StatusIcon::Bad, link.consequence(outcome)),
         None if path.links().all(|(_, outcome)| outcome.state == LinkState::Ok) => {
             (StatusIcon::Good, "visitors can connect")
         }
@@ -71,7 +75,12 @@ fn render_path(path: &VisitorPath, page: &FormPage) -> Markup {
 }
 
 /// Only the first broken link gets a box. One that was not tested says why.
-fn render_link(link: &str, outcome: &LinkOutcome, first_broken: Option<&str>, page: &FormPage) -> Markup {
+fn render_link(
+    link: VisitorLink,
+    outcome: &LinkOutcome,
+    first_broken: Option<VisitorLink>,
+    page: &FormPage,
+) -> Markup {
     let (icon, state) = match outcome.state {
         LinkState::Ok => (StatusIcon::Good, "works"),
         LinkState::Broken => (StatusIcon::Bad, "broken"),
@@ -84,7 +93,7 @@ fn render_link(link: &str, outcome: &LinkOutcome, first_broken: Option<&str>, pa
 
     html! {
         li.broken[outcome.state == LinkState::Broken] {
-            (icon.with_text(&format!("{}: {state}", title(link))))
+            (icon.with_text(&format!("{}: {state}", link.title())))
             @if first_broken == Some(link) { div.problem { (explanation) } }
             @else if outcome.state == LinkState::NotTested { div.quiet { (explanation) } }
         }

@@ -2,6 +2,7 @@
 
 use super::form::FormData;
 use super::layout::FormPage;
+use dynflare_daemon::page::PageRoute;
 use dynflare_net::http_server::ServerResponse;
 use hyper::StatusCode;
 use std::time::{Duration, Instant};
@@ -11,7 +12,7 @@ const LOADING_TIME: Duration = Duration::from_secs(2);
 
 /// A form and its result. Its fields include the token of the session.
 pub(super) struct AnsweredForm {
-    path: String,
+    route: PageRoute,
     form: FormData,
     response: ServerResponse,
     /// After this time, the user has seen the result and wants another attempt.
@@ -21,12 +22,12 @@ pub(super) struct AnsweredForm {
 impl AnsweredForm {
     pub(super) fn new(page: &FormPage, response: ServerResponse, now: Instant) -> Self {
         let valid_until = if response.status == StatusCode::SEE_OTHER { now + LOADING_TIME } else { now };
-        Self { path: page.frame.path.clone(), form: page.form.clone(), response, valid_until }
+        Self { route: page.frame.route, form: page.form.clone(), response, valid_until }
     }
 
     /// The result, if the request that has arrived at this time is a second click.
     pub(super) fn response_for(&self, page: &FormPage, arrival: Instant) -> Option<ServerResponse> {
-        let is_same_form = page.frame.path == self.path && page.form == self.form;
+        let is_same_form = page.frame.route == self.route && page.form == self.form;
         (is_same_form && arrival < self.valid_until).then(|| self.response.clone())
     }
 }

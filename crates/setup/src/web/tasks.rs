@@ -5,27 +5,36 @@ use super::confirmations::PendingConfirmations;
 use super::layout::{self, FormPage, choice};
 use super::second_click::AnsweredForm;
 use super::{PageLog, accounts, add, findings, name, notifications, reach, sessions};
-use crate::edit::EditError;
 use crate::edit::add::AddOptions;
 use crate::edit::concerns::ConcernKind;
 use crate::edit::draft::ConfigDraft;
 use crate::edit::plan::DnsEffect;
 use crate::edit::prepared::PreparedEdit;
-use crate::edit::removal;
 use crate::edit::transaction::{self, TaskContext};
+use crate::edit::{EditError, removal};
 use crate::terminal::describe_long_ttls;
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{ConfigArguments, Environment};
-use dynflare_daemon::page::{capitalize, hidden, prose};
+use dynflare_daemon::page::{PageRoute, hidden, prose};
 use dynflare_daemon::trigger::{Trigger, TriggerSender};
 use dynflare_engine::round::Interrupt;
 use dynflare_net::http_server::ServerResponse;
+use dynflare_report::hint::Hint;
+use dynflare_report::problem::Problem;
+use dynflare_report::words::capitalize;
 use maud::{Markup, html};
 use std::time::Instant;
 
-/// The paths of the pages.
-pub(super) const PATHS: [&str; 7] =
-    ["/add", "/confirm", "/credentials", "/doctor", "/name", "/notifications", "/reach"];
+/// The pages of the tasks.
+pub(super) const ROUTES: [PageRoute; 7] = [
+    PageRoute::Accounts,
+    PageRoute::Add,
+    PageRoute::Confirm,
+    PageRoute::Doctor,
+    PageRoute::Name,
+    PageRoute::Notifications,
+    PageRoute::Reach,
+];
 
 const NOT_CHANGED: &str = "The configuration was not changed";
 
@@ -43,7 +52,7 @@ pub(super) struct PageTask {
 impl PageTask {
     /// A task whose summary is its confirmation.
     pub(super) fn new(edit: PreparedEdit, return_address: &str) -> Self {
-        let confirmation = capitalize(&edit.summary.replace('`', ""));
+        let confirmation = capitalize(&edit.summary.to_string().replace('`', ""));
         Self { edit, confirmation, return_address: return_address.to_owned(), question: None }
     }
 }
@@ -106,7 +115,7 @@ impl TaskPages {
 
     async fn answer_new_request(&mut self, page: &FormPage) -> ServerResponse {
         // This also works with an invalid configuration.
-        if page.frame.path == "/doctor" {
+        if page.frame.route == PageRoute::Doctor {
             return Box::pin(findings::answer((&self.environment, &self.arguments), page)).await;
         }
 
@@ -119,8 +128,8 @@ impl TaskPages {
                 _ if page.is_submitted => NOT_CHANGED,
                 _ => "This page needs a valid configuration",
             };
-            let back = html! { p { a href=(page.return_address("./")) { "Back" } } };
-            page.respond_with_boxes(title, Some(&error.text()), &back)
+            let back = html! { p { a href=(page.return_address(PageRoute::Home.address())) { "Back" } } };
+            page.respond_with_boxes(title, &error.problems(), &back)
         })
     }
 
@@ -142,15 +151,15 @@ impl TaskPages {
 
     async fn try_answer(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
         let draft = self.open_draft()?;
-        let (task, form_again): (_, PageRenderer) = match (page.frame.path.as_str(), page.is_submitted) {
-            ("/add", _) => return self.add_names(&draft, page).await,
-            ("/confirm", _) => return self.confirm(page).await,
-            ("/reach", _) => return reach::answer(&draft, page).await,
-            ("/name", false) => return name::render(&draft, page, None),
-            ("/name", true) => (name::change(draft.clone(), page), name::render),
-            ("/credentials", false) => return accounts::render(&draft, page, None),
-            ("/credentials", true) => (accounts::change(draft.clone(), page).await, accounts::render),
-            (_, false) => return notifications::render(&draft, page, None),
+        let (task, form_again): (_, PageRenderer) = match (page.frame.route, page.is_submitted) {
+            (PageRoute::Add, _) => return self.add_names(&draft, page).await,
+            (PageRoute::Confirm, _) => return self.confirm(page).await,
+            (PageRoute::Reach, _) => return reach::answer(&draft, page).await,
+            (PageRoute::Name, false) => return name::render(&draft, page, &[]),
+            (PageRoute::Name, true) => (name::change(draft.clone(), page), name::render),
+            (PageRoute::Accounts, false) => return accounts::render(&draft, page, &[]),
+            (PageRoute::Accounts, true) => (accounts::change(draft.clone(), page).await, accounts::render),
+            (_, false) => return notifications::render(&draft, page, &[]),
             (_, true) if page.form.get("test").is_some() => {
                 return notifications::test(&draft, page, &self.confirmations).await;
             }
@@ -163,7 +172,7 @@ impl TaskPages {
         };
         result.or_else(|error| match error {
             EditError::Incomplete(_) => Err(error),
-            error => form_again(&draft, page, Some(&error.text())),
+            error => form_again(&draft, page, &error.with_line(NOT_CHANGED).problems()),
         })
     }
 
@@ -174,12 +183,12 @@ impl TaskPages {
                 Ok(edit) => edit,
                 Err(question) => return Ok(question),
             };
-            match self.review(PageTask::new(edit, "./"), page).await {
+            match self.review(PageTask::new(edit, PageRoute::Home.address()), page).await {
                 Err(EditError::NameNotAllowed(_)) if !options.needs_new_account => {
                     options.needs_new_account = true;
                 }
                 result @ (Ok(_) | Err(EditError::Incomplete(_))) => return result,
-                Err(error) => return Ok(add::form_again(page, &format!("{}\n{NOT_CHANGED}", error.text()))),
+                Err(error) => return Ok(add::form_again(page, &error.with_line(NOT_CHANGED).problems())),
             }
         }
     }
@@ -213,7 +222,7 @@ impl TaskPages {
 
         let id = sessions::random_text().expose().to_owned();
         let fields = html! {
-            (layout::changes(&planned.lines, &[]))
+            (layout::changes(&planned.lines))
             @for consequence in &edit.consequences { p { (prose(&capitalize(consequence))) "." } }
             @for (index, concern) in planned.concerns.iter().enumerate() {
                 (layout::concern(concern))
@@ -223,7 +232,7 @@ impl TaskPages {
             (hidden("id", &id))
             div.buttons { button.primary { (button) } a.secondary href=(page.return_address(&task.return_address)) { "Cancel" } }
         };
-        let response = page.respond(title, None, &page.frame.form("confirm", &fields));
+        let response = page.respond(title, &[], &page.frame.form(PageRoute::Confirm, &fields));
         self.pending = Some(PendingTask { id, task, shown: planned });
         Ok(response)
     }
@@ -233,9 +242,9 @@ impl TaskPages {
         let Some(PendingTask { mut task, shown, .. }) = pending else {
             let content = html! {
                 p { "It was already answered, or another question has replaced it." }
-                p { a href="history" { "The history" } " shows what was changed." }
+                p { a href=(PageRoute::History.address()) { "The history" } " shows what was changed." }
             };
-            return Ok(page.respond("This question is no longer open", None, &content));
+            return Ok(page.respond("This question is no longer open", &[], &content));
         };
 
         // The question may have been open for long, and the user has only agreed to what it showed.
@@ -291,11 +300,11 @@ impl TaskPages {
         }
 
         let emptied = removal::emptied_accounts(edit)?.into_iter().map(|account| {
-            format!("the account `{account}` has no names now; you can remove it under Accounts")
+            Hint::from(format!("the account `{account}` has no names now; you can remove it under Accounts"))
         });
         let details = html! {
-            @if !result.lines.is_empty() { details { summary { "Changes in DNS" } (layout::changes(&result.lines, &[])) } }
-            @for note in result.notes.into_iter().chain(emptied) { (page.frame.advice(layout::without_label(&note))) }
+            @if !result.lines.is_empty() { details { summary { "Changes in DNS" } (layout::changes(&result.lines)) } }
+            @for note in result.notes.into_iter().chain(emptied) { (page.frame.advice(&note)) }
         };
         let headline = if has_changes { &task.confirmation } else { NOT_CHANGED };
         Ok(self.confirmations.redirect(&task.return_address, headline, &details))
@@ -308,7 +317,7 @@ fn deletion_field(index: usize) -> String {
 }
 
 /// Shows a form, and the reason why its last answers were not accepted.
-type PageRenderer = fn(&ConfigDraft, &FormPage, Option<&str>) -> Result<ServerResponse, EditError>;
+type PageRenderer = fn(&ConfigDraft, &FormPage, &[Problem]) -> Result<ServerResponse, EditError>;
 
 /// The offer to shorten long TTLs, if there are any.
 pub(crate) fn ttl_choice(edit: &PreparedEdit) -> Markup {

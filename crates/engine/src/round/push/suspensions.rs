@@ -195,7 +195,5 @@ fn hint(scope: &SuspensionScope, retries: Option<Backoff>) -> String {
             "check the credentials, and whether the account has this name: the update is tried again at least once a day"
         }
     };
-    format!(
-        "{advice}; if you fixed the cause at the provider, run `dynflare update --retry-stopped` or reload the daemon"
-    )
+    advice.to_owned()
 }

@@ -13,10 +13,12 @@ use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
+use dynflare_engine::event::CredentialSource;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
 use dynflare_net::Network;
 use dynflare_provider::{Adapter, CredentialPermissions, RequestBudgets};
+use dynflare_report::cause::credential_hint;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::shell;
@@ -125,19 +127,19 @@ pub(super) fn check_credentials(
         let facts = CredentialFacts { account, report, zones: &zones, now: dynflare_engine::now() };
         let source = settings.credential_sources.get(account);
         findings.extend(
-            credential::judge(&facts, cleaner).into_iter().map(|finding| with_source(finding, source)),
+            credential::judge(&facts, cleaner)
+                .into_iter()
+                .map(|finding| with_source(finding, account, source)),
         );
     }
     findings
 }
 
-/// Adds to the hint about an unusable credential where it is set, unless the hint already ends with it.
-fn with_source(mut finding: Finding, source: Option<&String>) -> Finding {
+/// Adds to the hint about an unusable credential where it is set.
+fn with_source(mut finding: Finding, account: &str, source: Option<&CredentialSource>) -> Finding {
     let is_unusable = finding.subject == FindingSubject::Credential && finding.level == FindingLevel::Error;
-    if let (true, Some(hint), Some(source)) = (is_unusable, &mut finding.hint, source)
-        && !hint.ends_with(source)
-    {
-        *hint = format!("{hint}; {source}");
+    if is_unusable && let Some(source) = source {
+        finding.hint = finding.hint.map(|hint| hint.and(credential_hint(account, source)));
     }
     finding
 }

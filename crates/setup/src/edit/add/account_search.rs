@@ -131,8 +131,7 @@ impl<'s> AccountSearch<'s> {
         accounts::name_default_account(&mut extended)?;
         extended.apply(&FileEdit::AddWildcardAccount { name: name.clone(), model: model.to_owned() })?;
         extended
-            .notes
-            .push(format!("the new account `{name}` has the token of `{model}`, and can update wildcards"));
+            .note(format!("the new account `{name}` has the token of `{model}`, and can update wildcards"));
 
         let count = self.pending.len();
         self.try_account(&mut extended, (&name, info), TrialKind::New, needs_adapter).await?;

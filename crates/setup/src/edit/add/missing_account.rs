@@ -7,6 +7,7 @@ use dynflare_core::name::DomainName;
 use dynflare_net::suggest::{nearest, quoted_alternatives};
 use dynflare_provider::name_servers::suitable_adapter;
 use dynflare_provider::registry::ProviderInfo;
+use dynflare_report::problem::ProblemLevel;
 use std::collections::BTreeSet;
 
 /// A name that no account can update.
@@ -33,10 +34,7 @@ impl MissingAccount {
     /// Why a further account is necessary, if there are others. It is normal that they lack the zone.
     pub(crate) fn explanation(&self) -> Vec<String> {
         let problems = self.refusals.iter().filter(|refusal| !refusal.lacks_zone);
-        problems
-            .map(|refusal| refusal.error.text().replacen("error:", "note:", 1))
-            .chain(self.zone_note())
-            .collect()
+        problems.map(|refusal| refusal.error.text(ProblemLevel::Note)).chain(self.zone_note()).collect()
     }
 
     /// The sentence about the accounts that only lack the zone, if there are any.

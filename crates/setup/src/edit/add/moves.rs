@@ -1,14 +1,13 @@
 //! Gives existing entries another account. Each keeps its place, its comments, its proxy and the options that the provider supports.
 
 use super::NewEntry;
-use crate::edit::EditError;
 use crate::edit::accounts::may_share_records;
 use crate::edit::entries::list_names;
 use crate::edit::entry_parts::{EntryEdit, EntryHead, EntryOptions};
 use crate::edit::file_edit::{FileEdit, provider_of};
-use crate::edit::lookup;
 use crate::edit::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer};
 use crate::edit::prepared::PreparedEdit;
+use crate::edit::{EditError, lookup};
 use dynflare_config::{AUTOMATIC_TTL, RecordSettings, supports_option};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::ExistingValues;
@@ -108,15 +107,14 @@ impl EntryMoves {
         if !may_share_records(&edit.draft, &first.account, account)
             || self.records.iter().any(|record| record.is_paused)
         {
-            edit.notes.push(format!(
+            edit.note(format!(
                 "the DNS records of {names} in the previous account keep their last address; {next_step}"
             ));
         }
 
         if !self.dropped_options.is_empty() {
             let options = self.dropped_options.iter().join(", ");
-            edit.notes
-                .push(format!("removed the options that do not apply at {}: {options}", self.target.name));
+            edit.note(format!("removed the options that do not apply at {}: {options}", self.target.name));
         }
 
         if !self.proxied.is_empty() {

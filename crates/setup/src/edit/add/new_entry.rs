@@ -80,7 +80,7 @@ pub(super) fn sort_requests(
 
     if !known_names.is_empty() {
         let verb = if known_names.iter().all_equal() { "is" } else { "are" };
-        edit.notes.push(format!("{} {verb} already in the configuration", list_names(&known_names)));
+        edit.note(format!("{} {verb} already in the configuration", list_names(&known_names)));
     }
 
     let identity =

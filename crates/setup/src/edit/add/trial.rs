@@ -17,6 +17,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_provider::{NEW_RECORD_TTL, rest};
+use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -115,7 +116,7 @@ impl AccountTrial<'_> {
 
         moves.apply(self.account, edit)?;
         if !untested.is_empty() {
-            edit.notes.push(format!(
+            edit.note(format!(
                 "{} could not be tested, because {} does not answer",
                 list_names(&untested),
                 self.info.name
@@ -126,16 +127,15 @@ impl AccountTrial<'_> {
             && self.info.adapter == AdapterKind::Push
         {
             let provider = self.info.name;
-            edit.notes.push(format!(
+            edit.note(format!(
                 "the credentials were not tested, because {provider} only checks them in an update"
             ));
         }
         if let [first, ..] = ipv4_only.as_slice() {
-            let hint = format!("to add IPv6, run `dynflare set {first} type=A+AAAA`");
-            edit.notes.push(format!(
-                "only IPv4 is published for {}, as for your other names; {hint}",
-                list_names(&ipv4_only)
-            ));
+            let note =
+                format!("only IPv4 is published for {}, as for your other names", list_names(&ipv4_only));
+            let command = format!("to add IPv6, run `dynflare set {first} type=A+AAAA`");
+            edit.note(Hint::from(note).and_command(command, HintAction::set(first, "type", "A+AAAA")));
         }
         Ok(rest)
     }
@@ -297,7 +297,9 @@ impl AccountTrial<'_> {
             )
         };
         match fault.class {
-            FaultClass::NoSuchZone => Ok(Some((EditError::Failed(error(fault).text(), Exit::Usage), true))),
+            FaultClass::NoSuchZone => {
+                Ok(Some((EditError::Failed(error(fault).problems(), Exit::Usage), true)))
+            }
             FaultClass::Denied => Ok(Some((error(fault), false))),
             _ if self.options.accepts_untested => Ok(None),
             _ => Err(error(fault)),
@@ -345,7 +347,7 @@ impl AccountTrial<'_> {
             && candidate.is_zone_assumed
             && found.is_empty()
         {
-            edit.notes.push(format!(
+            edit.note(format!(
                 "DNS does not show the zone of {}; if it is not {zone}, correct `{head}` in the file",
                 entry.name()
             ));

@@ -83,7 +83,7 @@ pub(super) fn remove_types(
             let provider =
                 provider_of(&edit.draft.file, &entry.record.account).map_or("the provider", |info| info.name);
             let RrSetKey { name, rtype } = entry.selected[0].key();
-            edit.notes.push(format!("if {name} has an {rtype} record, delete it at {provider}; otherwise, some visitors get an old address"));
+            edit.note(format!("if {name} has an {rtype} record, delete it at {provider}; otherwise, some visitors get an old address"));
         }
     }
     removal::keep_shared_records(edit)

@@ -33,7 +33,7 @@ impl Transaction<'_> {
 
         let warning =
             self.settings.state_dir.value.as_deref().and_then(|folder| History::open(folder).extend(&events));
-        self.result.notes.extend(warning.map(|warning| warning.to_string()));
+        self.result.notes.extend(warning.map(|warning| warning.to_string().into()));
     }
 
     /// One event for each name, because the summary only lists the first ones.
@@ -51,12 +51,9 @@ impl Transaction<'_> {
             removed,
         };
         if by_name.len() <= 1 {
-            return vec![event(&edit.summary, by_name.into_values().next().unwrap_or_default())];
+            return vec![event(&edit.summary.to_string(), by_name.into_values().next().unwrap_or_default())];
         }
-        by_name
-            .into_iter()
-            .map(|(name, records)| event(&edit.summary.replacen(&edit.listed_names, name, 1), records))
-            .collect()
+        by_name.into_iter().map(|(name, records)| event(&edit.summary.for_names(name), records)).collect()
     }
 
     /// Notes what the status shows about the updated records, and returns their changes. These still count as unreported,

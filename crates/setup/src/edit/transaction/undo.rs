@@ -21,11 +21,8 @@ impl Transaction<'_> {
             self.dns_changes.retain(|change| !self.edit.gives_up(&change.place.key));
             self.write_history();
             self.state.save_file();
-            return EditError::Incomplete(format!(
-                "{}\nthe change was saved and stays, because {reason}: {}",
-                error.text(),
-                self.edit.summary
-            ));
+            let end = format!("the change was saved and stays, because {reason}: {}", self.edit.summary);
+            return EditError::Incomplete(error.with_line(&end).problems());
         }
 
         let remains = self.restore_records().await;
@@ -34,7 +31,10 @@ impl Transaction<'_> {
             // The lock keeps the daemon from writing with the other files, and it loads these by itself if this fails.
             until_signal(&self.context.interrupt, self.wait_for_daemon()).await;
         }
-        error.with_lines(&remains)
+        if remains.is_empty() {
+            return error;
+        }
+        error.with_line("these changes in DNS may remain:").with_listing(&remains)
     }
 
     /// The error says why the files keep their new content.
@@ -87,8 +87,7 @@ impl Transaction<'_> {
         }
 
         self.restore_state(&remains.iter().map(|(change, _)| *change).collect_vec());
-        let head = (!remains.is_empty()).then(|| "these changes in DNS may remain:".to_owned());
-        head.into_iter().chain(remains.into_iter().map(|(_, line)| line)).collect()
+        remains.into_iter().map(|(_, line)| line).collect()
     }
 
     /// Returns to the state from before the task, except for the values that DNS still has. Checks can then replace

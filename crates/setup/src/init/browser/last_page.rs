@@ -3,7 +3,7 @@
 use crate::edit::EditError;
 use crate::edit::plan::DnsEffect;
 use crate::edit::prepared::PreparedEdit;
-use crate::init::choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
+use crate::init::choices::{SetupChoices, StartMethod};
 use crate::init::finish::{self, SetupResult};
 use crate::manage;
 use crate::service::{self, ServiceInstallation};
@@ -12,12 +12,12 @@ use crate::web::layout::{self, FormField, FormPage, choice};
 use crate::web::{notification_fields, ttl_choice};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::StepMode;
-use dynflare_daemon::page::capitalize;
+use dynflare_daemon::page::PageRoute;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::FieldVisibility;
+use dynflare_report::problem::Problem;
+use dynflare_report::words::capitalize;
 use maud::html;
-
-pub(super) const PATH: &str = "/save";
 
 /// The answers so far.
 pub(crate) struct LastPage<'t> {
@@ -39,13 +39,15 @@ impl LastPage<'_> {
 
     /// Returns the response, and the exit code if the setup has ended.
     pub(super) async fn answer(&self, page: &FormPage) -> (ServerResponse, Option<Exit>) {
-        let Some((edit, planned)) = &self.prepared else { return (layout::redirect("add"), None) };
+        let Some((edit, planned)) = &self.prepared else {
+            return (layout::redirect(PageRoute::Add.address()), None);
+        };
         if !page.is_submitted {
-            return (self.render(page, edit, planned, None), None);
+            return (self.render(page, edit, planned, &[]), None);
         }
         let mut result = match self.save(edit.clone(), page).await {
             Ok(result) => result,
-            Err(error) => return (self.render(page, edit, planned, Some(&error.text())), None),
+            Err(error) => return (self.render(page, edit, planned, &error.problems()), None),
         };
         let install = |config| service::install_without_password(config, self.terminal.output);
         let service = result.service.take().map(install);
@@ -76,7 +78,7 @@ impl LastPage<'_> {
         page: &FormPage,
         edit: &PreparedEdit,
         planned: &Result<DnsEffect, EditError>,
-        problem: Option<&str>,
+        problems: &[Problem],
     ) -> ServerResponse {
         let offered = StartMethod::offered();
         let selected = page.form.get("start").map_or(offered[0].to_string(), str::to_owned);
@@ -85,13 +87,14 @@ impl LastPage<'_> {
             h2 { "Changes to your records" }
             @match planned {
                 Ok(planned) => {
-                    (layout::changes(&planned.lines, &edit.notes))
+                    (layout::changes(&planned.lines))
+                    @for note in &edit.notes { (layout::note(note)) }
                     @for concern in &planned.concerns { (layout::concern(concern)) }
                 },
-                Err(error) => (page.problem(&error.text())),
+                Err(error) => (page.problems(&error.problems())),
             }
             (ttl_choice(edit))
-            p.quiet { "Nothing has been changed yet. " a href="add" { "Start again" } }
+            p.quiet { "Nothing has been changed yet. " a href=(PageRoute::Add.address()) { "Start again" } }
             h2 { "Notifications" }
             details open[!page.form.text("notify").is_empty()] {
                 summary { "Get a message about problems and changes" }
@@ -109,7 +112,7 @@ impl LastPage<'_> {
             }
             button.primary { "Save" }
         };
-        page.respond("Check and save", problem, &page.form(&fields))
+        page.respond("Check and save", problems, &page.form(&fields))
     }
 }
 
@@ -119,8 +122,10 @@ fn render_result(
     service: Option<ServiceInstallation>,
 ) -> ServerResponse {
     let (title, problem, body) = match service {
-        None if result.next_steps == NOTHING_WRITTEN => ("Nothing was written", None, html! {}),
-        None => ("Dynflare is set up", None, html! { pre { (result.next_steps) } }),
+        None => match &result.next_steps {
+            Some(steps) => ("Dynflare is set up", None, html! { pre { (steps) } }),
+            None => ("Nothing was written", None, html! {}),
+        },
         Some(ServiceInstallation::Done) => (
             "Dynflare is running",
             None,
@@ -138,10 +143,12 @@ fn render_result(
                 pre { (command) }
             },
         ),
-        Some(ServiceInstallation::Failed { errors }) => {
-            ("The service could not be installed", Some(errors), html! {})
-        }
+        Some(ServiceInstallation::Failed { errors }) => (
+            "The service could not be installed",
+            Some(Problem::error("the installation has failed").with_listing(errors)),
+            html! {},
+        ),
     };
-    let body = html! { (body) (layout::changes(&[], &result.notes)) p { "You can close this page." } };
-    page.respond(title, problem.as_deref(), &body)
+    let body = html! { (body) @for note in &result.notes { (layout::remark(note)) } p { "You can close this page." } };
+    page.respond(title, problem.as_slice(), &body)
 }

@@ -7,7 +7,7 @@ use crate::web::form::FormData;
 use crate::web::layout::{self, FormPage};
 use crate::web::sessions::{BrowserSessions, hash, is_own_form, random_text};
 use crate::web::{MAX_FORM_SIZE, foreign_form};
-use dynflare_daemon::page::{PageFrame, PageViewer};
+use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer};
 use dynflare_daemon::status_server::status_pages::unknown_host;
 use dynflare_engine::now;
 use dynflare_net::http_server::host_header::{host_name, is_local_host};
@@ -68,11 +68,11 @@ impl LinkService {
         let mut state = self.state.lock();
         let (is_submitted, form) = (request.method == Method::POST, FormData::of(request));
         if let Some(token) = state.sessions.form_token(request, &self.key, now()) {
-            return match (request.path, is_submitted) {
+            return match (PageRoute::of(request.path), is_submitted) {
                 // This also removes the key from the address bar.
-                ("/", _) => Err(layout::redirect("add")),
+                (PageRoute::Home, _) => Err(layout::redirect(PageRoute::Add.address())),
                 (_, true) if !is_own_form(request, &form, &token) => Err(foreign_form(&PageFrame::default())),
-                ("/add" | "/save", _) => Ok(FormPage::new(request, PageViewer::Guest, token)),
+                (PageRoute::Add | PageRoute::Save, _) => Ok(FormPage::new(request, PageViewer::Guest, token)),
                 _ => Err(ServerResponse::text(404, "not found")),
             };
         }
@@ -82,7 +82,7 @@ impl LinkService {
         match form.get("key").filter(|_| is_open) {
             Some(key) if hash(&[key]) == hash(&[self.key.expose()]) => {
                 state.is_key_used = true;
-                return Err(layout::redirect("add")
+                return Err(layout::redirect(PageRoute::Add.address())
                     .with_header(SET_COOKIE, state.sessions.start(request, &self.key, now())));
             }
             Some(_) => state.wrong_keys += 1,
@@ -113,6 +113,6 @@ impl HttpService for LinkService {
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {
-        matches!(path, "/add" | "/save").then_some(MAX_FORM_SIZE)
+        matches!(PageRoute::of(path), PageRoute::Add | PageRoute::Save).then_some(MAX_FORM_SIZE)
     }
 }

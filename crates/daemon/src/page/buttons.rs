@@ -1,0 +1,120 @@
+//! The buttons that a user gets after the login, mostly for the actions of hints.
+
+use super::frame::{PageFrame, hidden};
+use super::route::PageRoute;
+use dynflare_net::encoding::percent;
+use dynflare_report::hint::HintAction;
+use itertools::Itertools as _;
+use maud::{Markup, html};
+
+/// The options that the page of a name can set.
+const PAGE_OPTIONS: [&str; 4] = ["paused", "proxied", "ttl", "type"];
+
+/// A button.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PageButton {
+    label: String,
+    route: PageRoute,
+    request: Request,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Request {
+    Link,
+    /// A link with a key and a value.
+    Query(&'static str, String),
+    Form(Vec<(&'static str, String)>),
+}
+
+impl PageButton {
+    fn new(label: impl Into<String>, route: PageRoute, request: Request) -> Self {
+        Self { label: label.into(), route, request }
+    }
+
+    pub(super) fn add_name() -> Self {
+        Self::new("Add a name", PageRoute::Add, Request::Link)
+    }
+
+    pub(super) fn check_now() -> Self {
+        Self::new("Check now", PageRoute::Check, Request::Form(Vec::new()))
+    }
+
+    /// Runs the checks of `dynflare doctor`.
+    pub fn doctor() -> Self {
+        Self::new("Look for problems", PageRoute::Doctor, Request::Form(Vec::new()))
+    }
+
+    /// The button for an action. `None` if the page cannot do it.
+    pub(super) fn of(action: &HintAction) -> Option<Self> {
+        Some(match action.clone() {
+            HintAction::AddName(name) => {
+                Self::new("Add this name", PageRoute::Add, Request::Query("names", name))
+            }
+            HintAction::CheckPort => Self::new("Check a port of a name", PageRoute::Home, Request::Link),
+            HintAction::Diagnose => Self::doctor(),
+            HintAction::LogIn(account) => {
+                Self::new("Replace the credentials", PageRoute::Accounts, Request::Query("account", account))
+            }
+            HintAction::ShowAccounts => Self::new("Accounts", PageRoute::Accounts, Request::Link),
+            HintAction::ShowAnswers => Self::new("Show the answers", PageRoute::Diagnosis, Request::Link),
+            HintAction::SetOptions { selector, options } => Self::for_options(selector, options)?,
+            HintAction::TryAgain => {
+                Self::new("Try again", PageRoute::Check, Request::Form(vec![("retry", "true".to_owned())]))
+            }
+        })
+    }
+
+    fn for_options(selector: String, mut fields: Vec<(&'static str, String)>) -> Option<Self> {
+        if fields.iter().any(|(key, _)| !PAGE_OPTIONS.contains(key)) {
+            return None;
+        }
+
+        let name = selector.rsplit(':').next().unwrap_or_default();
+        let label = match fields.iter().map(|(key, value)| (*key, value.as_str())).collect_vec()[..] {
+            [("paused", "false")] => format!("Resume {name}"),
+            [("proxied", "true")] => format!("Turn the proxy on for {name}"),
+            [("proxied", "false")] => format!("Turn the proxy off for {name}"),
+            [("ttl", seconds)] => format!("Set a TTL of {seconds} for {name}"),
+            [("type", "A")] => format!("Only publish IPv4 for {name}"),
+            [("type", "AAAA")] => format!("Only publish IPv6 for {name}"),
+            [("type", _)] => format!("Publish IPv4 and IPv6 for {name}"),
+            _ => format!("Apply the settings to {name}"),
+        };
+
+        fields.insert(0, ("name", selector));
+        Some(Self::new(label, PageRoute::Name, Request::Form(fields)))
+    }
+}
+
+impl PageFrame {
+    /// A row of buttons, of which the first is the most important. Only a user who is logged in gets it.
+    pub fn buttons(&self, buttons: &[PageButton]) -> Markup {
+        let leads_elsewhere =
+            |button: &&PageButton| button.request != Request::Link || button.route != self.route;
+        let buttons = buttons.iter().filter(leads_elsewhere).collect_vec();
+
+        html! {
+            @if self.is_for_owner() && !buttons.is_empty() {
+                div.buttons { @for (index, button) in buttons.into_iter().enumerate() { (self.button(button, index == 0)) } }
+            }
+        }
+    }
+
+    fn button(&self, PageButton { label, route, request }: &PageButton, is_first: bool) -> Markup {
+        let class = if is_first { "primary" } else { "secondary" };
+        match request {
+            Request::Link => html! { a class=(class) href=(route.address()) { (label) } },
+            Request::Query(key, value) => {
+                let mut address = route.address_with(key, value);
+                if let Some(back) = &self.return_address {
+                    address.extend(["&back=", &percent(back)]);
+                }
+                html! { a class=(class) href=(address) { (label) } }
+            }
+            Request::Form(fields) => {
+                let fields = html! { @for (name, value) in fields { (hidden(name, value)) } };
+                self.form(*route, &html! { (fields) button class=(class) { (label) } })
+            }
+        }
+    }
+}

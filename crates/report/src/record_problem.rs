@@ -1,0 +1,126 @@
+//! Errors about records. Records with the same problem share one message.
+
+use super::cause::{Explanation, explain_outcome};
+use super::clean::Cleaner;
+use super::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
+use super::history_event::RecordIdentity;
+use super::problem::Problem;
+use super::words::{format_wait, join_and, join_some, pluralize};
+use std::fmt::Display;
+
+/// Why a record was not updated.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RecordProblem {
+    /// What could not be done, without the record: `cannot update`.
+    pub action: &'static str,
+    /// The reason, with a suggestion.
+    pub explanation: Explanation,
+    /// What has changed.
+    state: FailureEffect,
+    /// When the next attempt is made.
+    next_attempt: Option<String>,
+}
+
+/// What a failed update has changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum FailureEffect {
+    Unchanged,
+    PartlyUpdated,
+    /// The next check reads the record before it writes.
+    Unknown,
+    /// The next check writes again, because this provider does not return records.
+    SentAgain,
+}
+
+impl RecordProblem {
+    /// The problem of a record. `None` if the outcome is not an error.
+    pub fn of(event: &RecordEvent, cleaner: &Cleaner) -> Option<Self> {
+        let (action, state) = match &event.outcome {
+            RecordOutcome::NotAgreed(_) | RecordOutcome::Failed(_, ApplyProgress::Nothing) => {
+                ("cannot update", FailureEffect::Unchanged)
+            }
+            RecordOutcome::Refused(_) | RecordOutcome::Guarded(_) => {
+                ("will not update", FailureEffect::Unchanged)
+            }
+            RecordOutcome::Failed(_, ApplyProgress::Partial) => {
+                ("cannot finish the update of", FailureEffect::PartlyUpdated)
+            }
+            RecordOutcome::Unconfirmed(_) => match event.knowledge_origin {
+                KnowledgeOrigin::Provider => ("could not confirm the update of", FailureEffect::Unknown),
+                KnowledgeOrigin::EarlierRound => {
+                    ("could not confirm the update of", FailureEffect::SentAgain)
+                }
+            },
+            RecordOutcome::Unchanged(_)
+            | RecordOutcome::Changed(..)
+            | RecordOutcome::Pending(..)
+            | RecordOutcome::Absent(_)
+            | RecordOutcome::LeftOver(..)
+            | RecordOutcome::Grace(..) => return None,
+        };
+        let wait = event.outcome.fault().and_then(|fault| fault.retry_after);
+        let earliest = wait.map(|wait| format!("{} at the earliest", format_wait(wait.as_secs())));
+        let next_attempt =
+            event.next_try.map(format_wait).or(earliest).map(|time| format!("next attempt in {time}"));
+        Some(Self { action, explanation: explain_outcome(event, cleaner)?, state, next_attempt })
+    }
+
+    /// The error for these records.
+    pub fn for_records(&self, records: &[RecordIdentity], names: ListLength) -> Problem {
+        let state = match (self.state, records.len()) {
+            (FailureEffect::Unchanged, 1) => "the record was not changed".to_owned(),
+            (FailureEffect::Unchanged, _) => "the records were not changed".to_owned(),
+            (FailureEffect::PartlyUpdated, _) => {
+                "some changes were made; the next check makes the others".to_owned()
+            }
+            (FailureEffect::Unknown, _) => "the next check shows whether the update was applied".to_owned(),
+            (FailureEffect::SentAgain, _) => "the next check sends the update again".to_owned(),
+        };
+        let end: Vec<String> = [state].into_iter().chain(self.next_attempt.clone()).collect();
+        let head = format!("{} {}", self.action, describe_records(records, names));
+        Problem::error(head).with_explanation(self.explanation.clone()).with_line(end.join("; "))
+    }
+}
+
+/// How many names a list contains.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ListLength {
+    /// The first ones, and the number of the others.
+    Short,
+    /// All.
+    Complete,
+}
+
+impl ListLength {
+    /// Joins names: `a, b and c`, or `a, b, c and 9 more`.
+    pub fn join(self, names: &[impl Display]) -> String {
+        match self {
+            Self::Short => join_some(names),
+            Self::Complete => join_and(names),
+        }
+    }
+}
+
+/// Lists records as a part of a sentence: `home.example.org A, www.example.org A and 9 more at cloudflare`.
+pub fn list_records(records: &[&RecordIdentity], length: ListLength) -> String {
+    match records {
+        [first, others @ ..] if others.iter().all(|record| record.account == first.account) => {
+            let names: Vec<String> = records.iter().map(|record| record.name_and_type()).collect();
+            format!("{} at {}", length.join(&names), first.account)
+        }
+        _ => length.join(records),
+    }
+}
+
+/// Names records with their accounts: `home.example.org A at cloudflare`, or `12 records at cloudflare: …`.
+pub fn describe_records(records: &[RecordIdentity], length: ListLength) -> String {
+    let count = pluralize(records.len(), "record");
+    match records {
+        [record] => record.to_string(),
+        [first, others @ ..] if others.iter().all(|record| record.account == first.account) => {
+            let names: Vec<String> = records.iter().map(RecordIdentity::name_and_type).collect();
+            format!("{count} at {}: {}", first.account, length.join(&names))
+        }
+        _ => format!("{count}: {}", length.join(records)),
+    }
+}
