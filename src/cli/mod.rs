@@ -53,7 +53,10 @@ use dynflare_setup::manage::{self, EditCommand};
 #[cfg(all(feature = "setup", target_os = "linux"))]
 use dynflare_setup::service::unit_command::{CommandUnit, UnitInput};
 #[cfg(feature = "setup")]
-use dynflare_setup::{doctor, generate, init, reach, service, terminal::TerminalSession};
+use dynflare_setup::{
+    doctor, generate, init, reach, service, service_setup,
+    terminal::{TerminalSession, consent_prompt},
+};
 use exit::Exit;
 use std::ffi::OsString;
 use std::io;
@@ -270,7 +273,16 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
         #[cfg(feature = "setup")]
         CliCommand::Doctor(arguments) => {
             let confine = |settings: &Settings| drop(context.confine(settings, SandboxUse::Inspection));
-            block_on(format, doctor::run(*arguments, (invocation, environment), &context.machine, confine))
+            block_on(
+                format,
+                doctor::run(
+                    *arguments,
+                    (invocation, environment),
+                    &context.machine,
+                    confine,
+                    consent_prompt(),
+                ),
+            )
         }
         #[cfg(feature = "setup")]
         CliCommand::Reach(target) => context
@@ -316,7 +328,11 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
             }
         }
         #[cfg(feature = "setup")]
-        CliCommand::Service { command } => service::run(command, invocation, environment, &detailed),
+        CliCommand::Service { command } => {
+            let change_config =
+                |is_confirmed| service_setup::change_config(is_confirmed, invocation, environment, &detailed);
+            service::run(command, invocation, environment, &detailed, &change_config)
+        }
         #[cfg(feature = "setup")]
         CliCommand::Generate(arguments) => generate::run(arguments, invocation, environment, &plain),
         #[cfg(feature = "setup")]

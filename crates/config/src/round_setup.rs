@@ -6,6 +6,7 @@ use super::record::RecordSettings;
 use super::settings::Settings;
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, RecordTemplate};
+use dynflare_core::quorum::QuorumTimeouts;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
@@ -26,6 +27,7 @@ use dynflare_source::{AddressFilters, Source};
 use itertools::Itertools;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The network with the configured options, but without proxies: only requests to providers and notification targets
 /// use them.
@@ -255,4 +257,10 @@ pub fn load_saved_state(settings: &Settings) -> LoadedState {
 /// Loads the state of earlier runs for a command that changes nothing.
 pub fn read_saved_state(settings: &Settings) -> LoadedState {
     settings.state_dir.value.as_deref().map(state_file::load_read_only).unwrap_or_default()
+}
+
+/// Extends a time limit as much as the user has extended `deadline` for a slow network.
+pub fn time_limit(settings: &Settings, usual: Duration) -> Duration {
+    let factor = settings.general.deadline.value.div_duration_f64(QuorumTimeouts::default().deadline);
+    usual.mul_f64(factor.max(1.0))
 }

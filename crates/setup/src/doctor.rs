@@ -89,11 +89,13 @@ pub(crate) async fn check_configuration(
 }
 
 /// Runs all checks and shows the findings. `confine` limits the process before the first connection.
+/// `ask` asks for consent, if there is a terminal.
 pub async fn run(
     arguments: Args,
     (invocation, environment): (&Invocation, &Environment),
     machine: &MachineReport,
     confine: impl FnOnce(&Settings),
+    ask: Option<impl AsyncFn(&str) -> bool>,
 ) -> Exit {
     let config = LoadedConfig::load(environment, &invocation.arguments);
     let detail = Output::detail_level(invocation.verbosity);
@@ -103,7 +105,7 @@ pub async fn run(
     let is_usable = worst(&config.findings) < FindingLevel::Error;
     if arguments.write {
         if let Some(settings) = config.settings().filter(|_| config.has_accounts && is_usable) {
-            return Box::pin(write_test::run(settings, arguments.yes, &output)).await;
+            return Box::pin(write_test::run(settings, arguments.yes, ask, &output)).await;
         }
         render::print_findings(&config.findings, &[], Exit::Usage, &output);
         return Exit::Usage;

@@ -7,7 +7,7 @@ mod check;
 mod service;
 
 use crate::argument_settings::arguments_for;
-use crate::terminal::lock_for_saving;
+use crate::edit::transaction::lock_for_saving;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use dynflare_command::exit::Exit;

@@ -19,5 +19,6 @@ mod prompt;
 mod providers;
 pub mod reach;
 pub mod service;
+pub mod service_setup;
 pub mod terminal;
 pub mod web;

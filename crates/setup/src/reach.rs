@@ -9,7 +9,6 @@ mod name_links;
 mod port_links;
 mod target;
 
-pub(crate) use gather::time_limit;
 pub use target::ServiceTarget;
 
 use dynflare_command::exit::Exit;

@@ -3,9 +3,7 @@
 #[cfg(unix)]
 mod commands;
 #[cfg(unix)]
-mod configuration;
-#[cfg(unix)]
-mod extension;
+pub(crate) mod configuration;
 #[cfg(unix)]
 mod files;
 #[cfg(unix)]
@@ -25,6 +23,7 @@ pub mod unit_command;
 #[cfg(unix)]
 mod upgrade;
 
+use crate::edit::draft::ConfigDraft;
 use crate::generate::DeploymentKind;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
@@ -74,6 +73,21 @@ pub enum ServiceCommand {
     },
 }
 
+/// What the command adds to the configuration.
+#[derive(Default)]
+pub struct ConfigChange {
+    /// What the installation must save.
+    pub draft: Option<ConfigDraft>,
+    /// What was already saved, because only the service's user may do that.
+    pub steps: Vec<String>,
+    /// What the user should know.
+    pub notes: Vec<String>,
+}
+
+/// Prepares the configuration for `service install`, with the questions that this needs. The argument is whether the user has
+/// agreed in advance. The error is the exit code after a reported failure.
+pub type ConfigChanger<'c> = &'c dyn Fn(bool) -> Result<ConfigChange, Exit>;
+
 /// The kind of `dynflare generate` for the init system of this system, if `dynflare service` supports it.
 pub(crate) fn init_system_kind() -> Option<DeploymentKind> {
     #[cfg(unix)]
@@ -113,6 +127,8 @@ pub(crate) use from_setup::{
     add_names, apply_saved_config, check_page_is_possible, install_new_config, install_without_password,
     let_page_save,
 };
+#[cfg(unix)]
+pub(crate) use systemd::has_additions;
 #[cfg(not(unix))]
 pub use unsupported::upgrade_before_task;
 #[cfg(not(unix))]
@@ -166,6 +182,7 @@ pub fn run(
     invocation: &Invocation,
     environment: &Environment,
     output: &Output,
+    change_config: ConfigChanger<'_>,
 ) -> Exit {
     if Installation::current().container().is_some() {
         let problem = Problem::error("a container has no service")
@@ -175,9 +192,9 @@ pub fn run(
 
     #[cfg(unix)]
     if let Some(init_system) = init_system::InitSystem::find() {
-        return commands::run(init_system, command, invocation, environment, output);
+        return commands::run(init_system, command, invocation, environment, output, change_config);
     }
-    let _ = (command, invocation, environment);
+    let _ = (command, invocation, environment, change_config);
     let hint = if cfg!(windows) {
         "run `dynflare generate windows --output .`, which shows how to start Dynflare with the system"
     } else {

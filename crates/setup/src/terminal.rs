@@ -3,17 +3,16 @@
 mod review;
 
 use crate::edit::draft::ConfigDraft;
+use crate::edit::signals::ignore_suspension;
 use crate::edit::{EditError, transaction};
 use crate::prompt::{self, PromptError};
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::progress;
+use dynflare_config::Environment;
 use dynflare_config::open_adapters::OpenAdapters;
-use dynflare_config::{ConfigArguments, Environment};
 use dynflare_engine::config_lock::ConfigLock;
-use dynflare_engine::round::Interrupt;
 use dynflare_net::secret::Secret;
-pub(crate) use review::describe_long_ttls;
 use std::sync::Arc;
 use tokio::sync::OnceCell;
 
@@ -92,75 +91,8 @@ impl<'t> TerminalSession<'t> {
     }
 }
 
-/// The lock for a command that only saves a configuration, which may be invalid or missing now. `arguments` select it.
-pub(crate) async fn lock_for_saving(
-    environment: &Environment,
-    arguments: &ConfigArguments,
-) -> Result<ConfigLock, EditError> {
-    ignore_suspension();
-    let (state_dir, _) = dynflare_config::state_dir(environment, arguments);
-    Ok(ConfigLock::if_used(state_dir.value.as_deref()).await?)
-}
-
-/// Ignores Ctrl-Z from now on. A suspended command would keep the lock, and the daemon could not update any record.
-fn ignore_suspension() {
-    // The handler stays after its stream is dropped.
-    #[cfg(unix)]
-    tokio::signal::unix::signal(rustix::process::Signal::TSTP.as_raw().into()).ok();
-}
-
-/// Runs the questions until SIGINT, SIGTERM or SIGHUP. The handlers stay installed, so that these signals cannot
-/// interrupt the changes that follow.
-pub(crate) async fn until_interrupted<T>(
-    work: impl Future<Output = Result<T, EditError>>,
-) -> Result<T, EditError> {
-    until_set(&watch_signals(), work).await
-}
-
-/// Runs the questions until a signal has set `interrupt`.
-pub(crate) async fn until_set<T>(
-    interrupt: &Interrupt,
-    work: impl Future<Output = Result<T, EditError>>,
-) -> Result<T, EditError> {
-    tokio::select! {
-        biased;
-        () = interrupt.wait() => Err(EditError::Cancelled),
-        result = work => result,
-    }
-}
-
-/// Returns what SIGINT, SIGTERM and SIGHUP set from now on, instead of ending the process.
-pub(crate) fn watch_signals() -> Interrupt {
-    let (interrupt, signal) = (Interrupt::default(), wait_for_interrupt());
-    let result = interrupt.clone();
-    tokio::spawn(async move {
-        signal.await;
-        interrupt.set();
-    });
-    result
-}
-
-/// Completes on SIGINT, SIGTERM or SIGHUP. The handlers are installed by the call, not by the first poll, so
-/// that Ctrl-C at the first question is not missed.
-#[cfg(unix)]
-pub(crate) fn wait_for_interrupt() -> impl Future<Output = ()> {
-    use tokio::signal::unix::{SignalKind, signal};
-    let streams = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()].map(signal);
-    async {
-        let [Ok(mut interrupt), Ok(mut terminate), Ok(mut hangup)] = streams else {
-            return std::future::pending().await;
-        };
-        tokio::select! {
-            _ = interrupt.recv() => {}
-            _ = terminate.recv() => {}
-            _ = hangup.recv() => {}
-        }
-    }
-}
-
-#[cfg(not(unix))]
-pub(crate) async fn wait_for_interrupt() {
-    if tokio::signal::ctrl_c().await.is_err() {
-        std::future::pending::<()>().await;
-    }
+/// A function that asks a question, and returns whether the answer is yes. `None` without a terminal.
+pub fn consent_prompt() -> Option<impl AsyncFn(&str) -> bool> {
+    prompt::is_interactive()
+        .then_some(async |question: &str| prompt::confirm(question).await.unwrap_or(false))
 }

@@ -6,9 +6,8 @@
 
 use super::scratch_record::{ADDRESSES, Deletion, ScratchRecord};
 use crate::edit::lookup;
+use crate::edit::signals::wait_for_interrupt;
 use crate::findings::{Finding, FindingLevel, FindingSubject, worst};
-use crate::prompt;
-use crate::terminal::wait_for_interrupt;
 use dynflare_command::exit::Exit;
 use dynflare_command::output::Output;
 use dynflare_command::progress;
@@ -47,8 +46,14 @@ struct AccountResults<'a> {
 }
 
 /// Tests all accounts and prints the results. `is_confirmed` is whether the user has agreed in advance.
-pub(super) async fn run(settings: &Settings, is_confirmed: bool, output: &Output) -> Exit {
-    if !is_confirmed && !prompt::is_interactive() {
+/// `ask` asks a question, if there is a terminal.
+pub(super) async fn run(
+    settings: &Settings,
+    is_confirmed: bool,
+    ask: Option<impl AsyncFn(&str) -> bool>,
+    output: &Output,
+) -> Exit {
+    if !is_confirmed && ask.is_none() {
         let problem = Problem::error("cannot ask before writing, because there is no terminal")
             .with_hint("add `--yes`");
         return output.fail(&problem, Exit::Usage);
@@ -60,7 +65,7 @@ pub(super) async fn run(settings: &Settings, is_confirmed: bool, output: &Output
     });
     let setup = RoundSetup::new(settings, &RequestBudgets::new());
     let tests = WriteTests { settings, setup: &setup, output, is_interrupted };
-    let results = tests.run(is_confirmed).await;
+    let results = tests.run(if is_confirmed { None } else { ask }).await;
     setup.close().await;
     let Some(results) = results else { return output.cancelled("nothing was written") };
     let report: Vec<String> = results.iter().map(AccountResults::report).collect();
@@ -76,7 +81,7 @@ fn is_testable(provider: &ProviderInfo) -> bool {
 
 impl<'a> WriteTests<'a> {
     /// The results by account. `None` if the user does not agree.
-    async fn run(&self, is_confirmed: bool) -> Option<Vec<AccountResults<'a>>> {
+    async fn run(&self, ask: Option<impl AsyncFn(&str) -> bool>) -> Option<Vec<AccountResults<'a>>> {
         let mut tests = Vec::new();
         for (account, settings) in &self.settings.accounts {
             let provider = provider_of(settings);
@@ -88,9 +93,13 @@ impl<'a> WriteTests<'a> {
         }
         let names: Vec<String> =
             tests.iter().filter_map(|(record, _)| Some(record.as_ref()?.name())).collect();
-        if !is_confirmed && !names.is_empty() {
+        if let Some(ask) = ask
+            && !names.is_empty()
+        {
             let question = format!("Create, change and delete {}?", join_and(&names));
-            self.unless_interrupted(prompt::confirm(&question)).await?.ok()?.then_some(())?;
+            if !self.unless_interrupted(ask(&question)).await? {
+                return None;
+            }
         }
         for (record, results) in &mut tests {
             if let Some(record) = record {

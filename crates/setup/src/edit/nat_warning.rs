@@ -1,7 +1,7 @@
 //! Warns if a new name cannot lead visitors to this machine, as far as that is known without a delay.
 
-use crate::reach::time_limit;
 use dynflare_command::detection::detect_nat;
+use dynflare_config::round_setup::time_limit;
 use dynflare_config::{Settings, round_setup};
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;

@@ -6,13 +6,14 @@ use super::draft::ConfigDraft;
 use super::entries::record_labels;
 use super::entry_parts::EntryOptions;
 use super::file_edit::FileEdit;
+use super::long_ttl::LongTtl;
 use super::name_answer::NameAnswer;
 use super::options::{self, OptionRequest};
 use super::summary::TaskSummary;
 use dynflare_command::exit::Exit;
 use dynflare_config::record::removes_option;
 use dynflare_config::round_setup::{self, RoundSetup};
-use dynflare_config::{RecordSelector, SecretsToRead, Settings};
+use dynflare_config::{SecretsToRead, Settings};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::quantity::format_rounded_duration;
@@ -97,16 +98,6 @@ impl NamedRecord {
         self.options.extend(set.map(|(key, _)| key.to_owned()));
         self.turns_proxy_off |= options.get("proxied") == Some("false");
     }
-}
-
-/// The TTL of an existing record and the recommended one, in seconds.
-#[derive(Clone, Debug)]
-pub(crate) struct LongTtl {
-    /// The name, with its account if that is necessary.
-    pub(crate) selector: RecordSelector,
-    /// `None` if the record inherits the TTL of its zone.
-    pub(crate) current: Option<u32>,
-    pub(crate) recommended: u32,
 }
 
 impl PreparedEdit {

@@ -20,10 +20,11 @@ use super::dns_change::{self, DnsChange};
 use super::draft::ConfigDraft;
 use super::plan::DnsEffect;
 use super::prepared::PreparedEdit;
+use super::signals::ignore_suspension;
 use super::{EditError, lookup, option_notes, write_test};
 use dynflare_command::exit::Exit;
 use dynflare_command::output_file::{StagedFiles, WrittenFiles};
-use dynflare_config::{SecretsToRead, Settings, round_setup};
+use dynflare_config::{ConfigArguments, Environment, SecretsToRead, Settings, round_setup};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::config_lock::{ConfigLock, LockTimeoutError};
@@ -89,6 +90,16 @@ enum SavingProgress {
 pub(crate) async fn lock(draft: &ConfigDraft) -> Result<ConfigLock, EditError> {
     let settings = draft.settings(SecretsToRead::None)?;
     Ok(ConfigLock::for_task(settings.state_dir.value.as_deref()).await?)
+}
+
+/// The lock for a command that only saves a configuration, which may be invalid or missing now. `arguments` select it.
+pub(crate) async fn lock_for_saving(
+    environment: &Environment,
+    arguments: &ConfigArguments,
+) -> Result<ConfigLock, EditError> {
+    ignore_suspension();
+    let (state_dir, _) = dynflare_config::state_dir(environment, arguments);
+    Ok(ConfigLock::if_used(state_dir.value.as_deref()).await?)
 }
 
 impl From<LockTimeoutError> for EditError {

@@ -3,9 +3,9 @@
 
 use super::FindingSubject::{OtherClients, Record};
 use super::{Finding, FindingLevel};
+use crate::edit::long_ttl::describe_long_ttl;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{ObservedValue, PlanNote};
-use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::record_policy::GraceState;
 use dynflare_report::cause::{guard_cause, left_over_reason};
 use dynflare_report::clean::Cleaner;
@@ -86,11 +86,6 @@ fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
         let command = format!("if your provider allows a shorter TTL, run `dynflare set {name} ttl=60`");
         Finding::note(Record, message).hint(Hint::command(command, HintAction::set(name, "ttl", 60)))
     })
-}
-
-/// What a long TTL means for the visitors of a name.
-pub(crate) fn describe_long_ttl(name: &str, ttl: u32) -> String {
-    format!("visitors of {name} keep an old address for up to {}", format_rounded_duration(ttl.into()))
 }
 
 /// The finding about one record, unless reading it failed.

@@ -3,10 +3,10 @@
 
 use super::ServiceTarget;
 use dynflare_command::detection::detect_nat;
+use dynflare_config::round_setup::time_limit;
 use dynflare_config::{RecordSettings, Settings, round_setup};
 use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::fault::Fault;
-use dynflare_core::quorum::QuorumTimeouts;
 use dynflare_core::record::RrSetKey;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, ResolverAnswer};
 use dynflare_engine::round::ExpectedAddresses;
@@ -126,12 +126,6 @@ impl VisitorFacts {
 /// Whether an address belongs to Cloudflare's proxy.
 pub(super) fn is_proxy(address: IpAddr) -> bool {
     check_publishable(address).is_err_and(|special| special.purpose == "Cloudflare")
-}
-
-/// Extends a time limit as much as the user has extended `deadline` for a slow network.
-pub(crate) fn time_limit(settings: &Settings, usual: Duration) -> Duration {
-    let factor = settings.general.deadline.value.div_duration_f64(QuorumTimeouts::default().deadline);
-    usual.mul_f64(factor.max(1.0))
 }
 
 /// What the checks of both families share.

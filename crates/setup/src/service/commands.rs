@@ -3,7 +3,7 @@
 use super::configuration::{self, with_service_rights};
 use super::init_system::{InitSystem, succeeds, wait_until};
 use super::install::{self, StartPolicy};
-use super::{ServiceCommand, systemd, uninstall, upgrade};
+use super::{ConfigChange, ConfigChanger, ServiceCommand, systemd, uninstall, upgrade};
 use crate::generate::absolute_path;
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
@@ -32,6 +32,7 @@ pub(super) fn run(
     invocation: &Invocation,
     environment: &Environment,
     output: &Output,
+    change_config: ConfigChanger<'_>,
 ) -> Exit {
     let is_reading = matches!(command, ServiceCommand::Status | ServiceCommand::Logs { .. });
     if !is_reading && invocation.steps == StepMode::Apply && !is_root() {
@@ -40,7 +41,7 @@ pub(super) fn run(
     }
     match command {
         ServiceCommand::Install { yes, .. } => {
-            install(init_system, *yes, (invocation, environment), output).err().unwrap_or(Exit::Success)
+            install(init_system, || change_config(*yes), invocation, output).err().unwrap_or(Exit::Success)
         }
         ServiceCommand::Refresh => upgrade::start_in_own_unit(),
         ServiceCommand::Repair => {
@@ -60,8 +61,8 @@ pub(super) fn run(
 /// The error is the exit code after a reported failure.
 fn install(
     init_system: &'static InitSystem,
-    is_confirmed: bool,
-    (invocation, environment): (&Invocation, &Environment),
+    change_config: impl FnOnce() -> Result<ConfigChange, Exit>,
+    invocation: &Invocation,
     output: &Output,
 ) -> Result<(), Exit> {
     // A restored configuration can only be checked by the user that may have written it.
@@ -77,7 +78,7 @@ fn install(
         })?;
     }
 
-    let change = configuration::change(is_confirmed, (invocation, environment), output)?;
+    let change = change_config()?;
     let (steps, notes) =
         install::run(init_system, change.draft.as_ref(), StartPolicy::Enable, invocation, output)?;
     install::report(&[change.steps, steps].concat(), &[change.notes, notes].concat(), output);

@@ -1,27 +1,21 @@
-//! The configuration of the service: an existing one is kept. Otherwise, it is created from the user's configuration, or
-//! from names and credentials on the command line. Secrets get files of their own, which only root and the service can read.
+//! Reads and checks the configuration of the service, with the rights that the service has.
 
-use super::extension::{add_secrets, extend, note_ignored_settings};
 use super::init_system::InitSystem;
 use super::systemd::{has_additions, is_lost_at_restart};
-use crate::argument_settings::{arguments_for, set_arguments};
-use crate::edit::EditError;
+use crate::argument_settings::arguments_for;
 use crate::edit::draft::ConfigDraft;
-use crate::generate::absolute_path;
-use crate::providers;
-use crate::terminal::{TerminalSession, lock_for_saving, until_interrupted};
+use crate::edit::transaction::lock_for_saving;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::to_diagnostic;
-use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{FileMode, FileToWrite};
 use dynflare_command::runtime::try_block_on;
 use dynflare_command::service_identity::{IdentityScope, with_rights_for};
 use dynflare_config::{
     self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, Installation,
-    Origin, SERVICE_CONFIG, SecretsToRead, SeparatedConfig, Settings, default_config_paths, separate_secrets,
+    Origin, SERVICE_CONFIG, SecretsToRead, Settings,
 };
-use dynflare_core::record_notation::RecordNotation;
 use dynflare_daemon::status_server::control::{ControlRequest, ask};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_report::problem::Problem;
@@ -47,41 +41,13 @@ pub(super) struct ServiceConfig {
     pub(super) notes: Vec<String>,
 }
 
-/// What the command adds to the configuration.
-#[derive(Default)]
-pub(super) struct ConfigChange {
-    /// What the installation must save.
-    pub(super) draft: Option<ConfigDraft>,
-    /// What was already saved, because only the service's user may do that.
-    pub(super) steps: Vec<String>,
-    pub(super) notes: Vec<String>,
-}
-
-/// The names and accounts that the user has given.
-struct NewParts {
-    source: ConfigSource,
-    config: SeparatedConfig,
-    records: Vec<String>,
-}
-
-/// Where the configuration comes from.
-#[derive(Debug, PartialEq, Eq)]
-enum ConfigSource {
-    /// The service already has one.
-    Installed,
-    /// This file.
-    File(PathBuf),
-    /// Names and credentials in arguments and variables.
-    CommandLine,
-}
-
 /// The arguments that select the configuration of the service.
-pub(super) fn service_arguments() -> ConfigArguments {
+pub(crate) fn service_arguments() -> ConfigArguments {
     arguments_for(Path::new(SERVICE_CONFIG))
 }
 
 /// Runs `work` as the service's user if that can change the configuration. It gets no variables of this command.
-pub(super) fn with_service_rights<T: Send>(
+pub(crate) fn with_service_rights<T: Send>(
     work: impl FnOnce(&Environment) -> T + Send,
 ) -> Result<T, Problem> {
     with_rights_for(Path::new(SERVICE_CONFIG), (&Environment::default(), &[]), IdentityScope::Thread, work)
@@ -105,118 +71,6 @@ fn ask_for_status(init_system: &InitSystem, environment: &Environment) -> Option
         .ok()
 }
 
-/// Creates the configuration of the service, or adds what the command names to the existing one. The error is the exit code
-/// after a reported failure.
-pub(super) fn change(
-    is_confirmed: bool,
-    (invocation, environment): (&Invocation, &Environment),
-    output: &Output,
-) -> Result<ConfigChange, Exit> {
-    let report = |error: EditError| error.report("the service was not changed", output);
-    let mut change = ConfigChange::default();
-    let new = read_new_parts(invocation, environment, &mut change.notes);
-    let Some(new) = new.map_err(|errors| report(EditError::Invalid(errors)))? else { return Ok(change) };
-
-    let prepare = |service_environment: &Environment| {
-        let terminal = TerminalSession::new(invocation, environment, output);
-        let draft = try_block_on(output.format, async {
-            let draft = new.to_draft(service_environment, is_confirmed, &terminal, &mut change.notes);
-            let draft = until_interrupted(Box::pin(draft)).await;
-            terminal.adapters.close().await;
-            draft
-        });
-        let draft = draft?.map_err(report)?;
-
-        if !service_environment.is_for_service() {
-            change.draft = Some(draft);
-            return Ok(change);
-        }
-        let mut verb = "write";
-        if invocation.steps == StepMode::Apply {
-            let lock = lock(&draft, output)?;
-            draft.settings(SecretsToRead::None).and_then(|_| draft.save(&lock)).map_err(report)?;
-            verb = "wrote";
-        }
-        change.steps.extend(draft.files().iter().map(|file| format!("{verb} {}", file.path.display())));
-        Ok(change)
-    };
-    with_service_rights(prepare).map_err(|problem| output.fail(&problem, Exit::Failed))?
-}
-
-/// `None` if the existing configuration is used as it is.
-fn read_new_parts(
-    invocation: &Invocation,
-    environment: &Environment,
-    notes: &mut Vec<String>,
-) -> Result<Option<NewParts>, Vec<Diagnostic>> {
-    let source = find_source(invocation, environment)?;
-    notes.extend(ignored_settings(&source, invocation, environment));
-
-    let exists = Path::new(SERVICE_CONFIG).exists();
-    let (mut config, records) = match &source {
-        ConfigSource::File(path) if exists && invocation.arguments.file().is_none() => {
-            let path = path.display();
-            notes.push(format!(
-                "the service uses {SERVICE_CONFIG}; to add the names in {path}, add `--config {path}`"
-            ));
-            return Ok(None);
-        }
-        ConfigSource::File(path) => from_file(path, environment)?,
-        ConfigSource::Installed | ConfigSource::CommandLine => {
-            from_command_line(&invocation.arguments, environment, exists)?
-        }
-    };
-    if source == ConfigSource::CommandLine {
-        set_arguments(&mut config.file, &invocation.arguments.without_file_and_records());
-    }
-
-    let is_empty = source == ConfigSource::Installed && records.is_empty() && config.secrets.is_empty();
-    Ok((!exists || !is_empty).then_some(NewParts { source, config, records }))
-}
-
-impl NewParts {
-    /// The configuration of the service with these parts. Nothing is written.
-    async fn to_draft(
-        &self,
-        environment: &Environment,
-        is_confirmed: bool,
-        terminal: &TerminalSession<'_>,
-        notes: &mut Vec<String>,
-    ) -> Result<ConfigDraft, EditError> {
-        let mut draft = ConfigDraft::open(environment, &service_arguments())?;
-        draft.adapters = terminal.adapters.clone();
-
-        if draft.is_new() {
-            notes.push(format!(
-                "the service uses {SERVICE_CONFIG}; change it with `sudo dynflare add`, `set` and `remove`"
-            ));
-            if let ConfigSource::File(_) = self.source {
-                let mut file = self.config.file.clone();
-                add_secrets(&mut draft, &mut file, &self.config);
-                draft.file = file;
-                return Ok(draft);
-            }
-            set_arguments(&mut draft.file, &terminal.invocation.arguments.without_file_and_records());
-        } else if has_additions()
-            && self.config.secrets.is_empty()
-            && draft.settings(SecretsToRead::ReadRecords).is_err()
-        {
-            // The user's own additions pass credentials that only the service has, so the names cannot be tested.
-            let known = draft.file.records();
-            for record in self.records.iter().filter(|record| !known.contains(record)) {
-                draft.file.add_record(record);
-            }
-            notes.extend(note_ignored_settings(&draft, &self.config));
-            return Ok(draft);
-        }
-
-        let mut edit = extend(draft, &self.config, self.records.clone(), terminal).await?;
-        terminal.review_before_start(&mut edit, is_confirmed).await?;
-        notes.extend(edit.notes.into_iter().map(String::from));
-        Ok(edit.draft)
-    }
-}
-
 /// The files of a draft. The service can read a new configuration, whatever root's umask is.
 fn changed_files(draft: &ConfigDraft) -> Vec<FileToWrite> {
     let mut files = draft.files();
@@ -230,128 +84,18 @@ fn changed_files(draft: &ConfigDraft) -> Vec<FileToWrite> {
 
 /// Waits until the running service writes no record, and no other command changes its configuration. The error is the
 /// exit code after a reported failure.
-pub(super) fn lock(draft: &ConfigDraft, output: &Output) -> Result<ConfigLock, Exit> {
+pub(crate) fn lock(draft: &ConfigDraft, output: &Output) -> Result<ConfigLock, Exit> {
     let locked = try_block_on(output.format, lock_for_saving(&draft.environment, &service_arguments()))?;
     locked.map_err(|error| error.report("the service was not changed", output))
 }
 
-fn find_source(invocation: &Invocation, environment: &Environment) -> Result<ConfigSource, Vec<Diagnostic>> {
-    let arguments = &invocation.arguments;
-    let has_names = arguments.values().any(|(key, _)| key == "records");
-    let variable = |name: &str| environment.get(name);
-    let selected =
-        arguments.file().map(Path::to_owned).or_else(|| variable("DYNFLARE_CONFIG").map(PathBuf::from));
-    if let Some(path) = selected {
-        if has_names {
-            let message = "`--config` cannot be combined with names";
-            let hint = format!("add the names to `records` in {}", path.display());
-            return Err(vec![Diagnostic::without_location(message).with_hint(hint)]);
-        }
-        let path = absolute_path(&path);
-        let is_installed = path == Path::new(SERVICE_CONFIG);
-        return Ok(if is_installed { ConfigSource::Installed } else { ConfigSource::File(path) });
-    }
-    if has_names || variable("RECORDS").or_else(|| variable("DYNFLARE_RECORDS")).is_some() {
-        return Ok(ConfigSource::CommandLine);
-    }
-    if Path::new(SERVICE_CONFIG).exists() {
-        return Ok(ConfigSource::Installed);
-    }
-    user_config(environment).map(ConfigSource::File).ok_or_else(|| {
-        let hint = "run `dynflare init`, which also installs the service, or name what to update: \
-                    `sudo CLOUDFLARE_API_TOKEN=… dynflare service install home.example.org`";
-        vec![Diagnostic::without_location("there is no configuration for the service").with_hint(hint)]
-    })
-}
-
-/// The configuration of the current user, or of the user who runs this command with `sudo`.
-pub(super) fn user_config(environment: &Environment) -> Option<PathBuf> {
-    let of_sudo_user = sudo_home(environment).map(|home| Environment::default().with("HOME", &home));
-    std::iter::once(environment)
-        .chain(&of_sudo_user)
-        .flat_map(default_config_paths)
-        .find(|path| path.exists())
-}
-
 /// The home directory of the user who runs this command with `sudo`, according to `/etc/passwd` (passwd(5)).
-pub(super) fn sudo_home(environment: &Environment) -> Option<String> {
+pub(crate) fn sudo_home(environment: &Environment) -> Option<String> {
     let user = environment.get("SUDO_USER")?;
     let users = fs::read_to_string("/etc/passwd").ok()?;
     let fields =
         users.lines().map(|line| line.split(':').collect::<Vec<_>>()).find(|fields| fields[0] == user)?;
     fields.get(5).map(|home| (*home).to_owned())
-}
-
-/// Notes settings in arguments and variables that the service will not have.
-fn ignored_settings(
-    source: &ConfigSource,
-    invocation: &Invocation,
-    environment: &Environment,
-) -> Vec<String> {
-    let is_ignored = |name: &&str| {
-        name.starts_with("DYNFLARE_") && !matches!(*name, "DYNFLARE_CONFIG" | "DYNFLARE_RECORDS")
-    };
-    let variables =
-        environment.setting_variables().into_iter().filter(is_ignored).map(|name| format!("${name}"));
-    let arguments = invocation.arguments.without_file_and_records();
-    let arguments = arguments.values().filter(|_| *source != ConfigSource::CommandLine);
-    let arguments = arguments.map(|(key, _)| format!("the argument for `{key}`"));
-    let note = |origin| format!("the service does not use {origin}; write the setting into {SERVICE_CONFIG}");
-    variables.chain(arguments).map(note).collect()
-}
-
-/// The configuration in a file, and its records.
-fn from_file(
-    path: &Path,
-    environment: &Environment,
-) -> Result<(SeparatedConfig, Vec<String>), Vec<Diagnostic>> {
-    // Reports errors with their locations.
-    let (settings, _) = config::load(environment, &arguments_for(path), SecretsToRead::Run)?;
-    let mut new = separate_secrets(path, environment)?;
-    new.add_accounts(&settings.accounts, environment);
-    Ok((new, record_texts(&settings)))
-}
-
-/// The accounts in arguments and variables, and the records there. With an `installed` configuration, both are optional.
-fn from_command_line(
-    arguments: &ConfigArguments,
-    environment: &Environment,
-    installed: bool,
-) -> Result<(SeparatedConfig, Vec<String>), Vec<Diagnostic>> {
-    let load = |arguments: &ConfigArguments, secrets| {
-        config::load_text(environment, arguments, (Path::new(SERVICE_CONFIG), "version = 1\n"), secrets)
-    };
-    let mut arguments = arguments.clone();
-    let written = arguments.values().find(|(key, _)| *key == "records").map(|(_, records)| records.to_vec());
-    // A record can name an account that only the installed configuration has.
-    let records = written
-        .map_or_else(|| load(&arguments, SecretsToRead::None).map(|(found, _)| record_texts(&found)), Ok)?;
-    let in_variables = providers::in_variables(environment);
-    if records.is_empty() {
-        // Only the accounts of records are read.
-        let example = in_variables.first().map(|info| info.example_record());
-        arguments.set_values("records", "--record", example.into_iter().collect());
-    } else if installed && !in_variables.is_empty() {
-        // The other records use the saved credentials.
-        let has_variables = |record: &&String| {
-            let account = RecordNotation::parse(record).and_then(|notation| notation.account);
-            account.is_none_or(|account| in_variables.iter().any(|info| info.id == account.text))
-        };
-        arguments.set_values("records", "--record", records.iter().filter(has_variables).cloned().collect());
-    }
-    let mut new = SeparatedConfig::default();
-    match load(&arguments, SecretsToRead::Run) {
-        Ok((settings, _)) => new.add_accounts(&settings.accounts, environment),
-        Err(_) if installed && in_variables.is_empty() => {}
-        Err(errors) => return Err(errors),
-    }
-    Ok((new, crate::edit::entries::split_records(records.iter().map(String::as_str))))
-}
-
-/// The records as the user has written them.
-fn record_texts(settings: &Settings) -> Vec<String> {
-    // `A+AAAA` results in two records with the same text.
-    settings.all_records().map(|record| record.text.clone()).unique().collect()
 }
 
 /// Checks the configuration of the service, or the draft that replaces it, as the service will load it.

@@ -3,13 +3,11 @@
 use super::init_system::printed_text;
 use super::install::NOTE;
 use crate::generate::{is_hidden_from_service, quote_for_unit, steps::SYSTEMD_USER};
-use dynflare_command::output_file::FileToWrite;
-use dynflare_command::output_file::paths_in;
+use dynflare_command::output_file::{FileToWrite, paths_in};
 use dynflare_command::service_access::can_share;
-use dynflare_config::MANAGED_DIR;
 use dynflare_config::{
-    Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR,
-    credential_name,
+    Installation, MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR,
+    SERVICE_STATE_DIR, credential_name,
 };
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -78,8 +76,8 @@ fn additions() -> impl Iterator<Item = PathBuf> {
     paths_in("/etc/systemd/system/dynflare.service.d").filter(move |path| !is_own(path))
 }
 
-/// Whether there are any.
-pub(super) fn has_additions() -> bool {
+/// Whether the user has added settings to the unit.
+pub(crate) fn has_additions() -> bool {
     additions().next().is_some()
 }
 

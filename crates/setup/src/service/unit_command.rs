@@ -5,9 +5,9 @@
 //! command line.
 
 use super::init_system::{InitSystem, printed_text, succeeds};
+use crate::edit::signals::wait_for_interrupt;
 use crate::generate::is_hidden_from_service;
 use crate::machine_report::MachineReport;
-use crate::terminal::wait_for_interrupt;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;

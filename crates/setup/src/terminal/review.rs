@@ -4,8 +4,7 @@ use super::TerminalSession;
 use crate::edit::EditError;
 use crate::edit::concerns::{ConcernKind, NameConcern};
 use crate::edit::plan::DnsEffect;
-use crate::edit::prepared::{LongTtl, PreparedEdit};
-use crate::findings::record::describe_long_ttl;
+use crate::edit::prepared::PreparedEdit;
 use crate::prompt;
 use dynflare_command::options::StepMode;
 use dynflare_report::block::plain_text;
@@ -116,7 +115,9 @@ impl TerminalSession<'_> {
     /// Returns whether the user has accepted the offer.
     async fn offer_shorter_ttls(&self, edit: &mut PreparedEdit) -> Result<bool, EditError> {
         let Some(ttl) = edit.long_ttls.first().map(|long| long.recommended) else { return Ok(false) };
-        self.say(&describe_long_ttls(edit).join("\n"));
+        for long in &edit.long_ttls {
+            self.say(&long.description());
+        }
 
         let is_accepted = prompt::confirm(&format!("Shorten this to {ttl} s (ttl={ttl})?")).await?;
         if is_accepted {
@@ -146,21 +147,8 @@ async fn offer_deletions(edit: &mut PreparedEdit, concerns: &[NameConcern]) -> R
 
 /// Tells a user who is not asked how to shorten long TTLs.
 fn note_long_ttls(edit: &mut PreparedEdit) {
-    for (sentence, LongTtl { selector, recommended, .. }) in
-        describe_long_ttls(edit).into_iter().zip(edit.long_ttls.clone())
-    {
-        let name = selector.label();
-        edit.note(format!("{sentence}; to shorten this, run `dynflare set {name} ttl={recommended}`"));
+    for long in edit.long_ttls.clone() {
+        let command = format!("dynflare set {} ttl={}", long.selector.label(), long.recommended);
+        edit.note(format!("{}; to shorten this, run `{command}`", long.description()));
     }
-}
-
-/// What a long TTL means, for each name that has one.
-pub(crate) fn describe_long_ttls(edit: &PreparedEdit) -> Vec<String> {
-    let describe = |LongTtl { selector, current, .. }: &LongTtl| match current {
-        Some(ttl) => describe_long_ttl(&selector.label(), *ttl),
-        None => {
-            format!("visitors of {} keep an old address for the default TTL of its zone", selector.label())
-        }
-    };
-    edit.long_ttls.iter().map(describe).collect()
 }

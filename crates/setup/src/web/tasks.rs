@@ -12,7 +12,6 @@ use crate::edit::plan::DnsEffect;
 use crate::edit::prepared::PreparedEdit;
 use crate::edit::transaction::{self, TaskContext};
 use crate::edit::{EditError, removal};
-use crate::terminal::describe_long_ttls;
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{ConfigArguments, Environment};
 use dynflare_daemon::page::{PageRoute, hidden, prose};
@@ -322,7 +321,7 @@ type PageRenderer = fn(&ConfigDraft, &FormPage, &[Problem]) -> Result<ServerResp
 /// The offer to shorten long TTLs, if there are any.
 pub(crate) fn ttl_choice(edit: &PreparedEdit) -> Markup {
     html! {
-        @for sentence in describe_long_ttls(edit) { p { (capitalize(&sentence)) "." } }
+        @for long in &edit.long_ttls { p { (capitalize(&long.description())) "." } }
         @if let Some(ttl) = edit.long_ttls.first().map(|long| long.recommended) {
             (choice("checkbox", ("shorten_ttl", "true"), true, &format!("Shorten this to {ttl} seconds")))
         }
