@@ -10,10 +10,10 @@ pub mod fuzzing;
 
 pub use dynflare_config as config;
 pub use dynflare_daemon::{self as daemon, discovery, page, status_server};
+#[cfg(feature = "setup")]
+pub use dynflare_diagnose::findings as doctor;
 pub use dynflare_engine::{confirm, round, state_file};
 pub use dynflare_notify as notify;
 pub use dynflare_report::{self as report, history};
 #[cfg(feature = "serve")]
 pub use dynflare_serve::{demo_servers as demo, zone_updates};
-#[cfg(feature = "setup")]
-pub use dynflare_setup::findings as doctor;

@@ -9,9 +9,11 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
 use dynflare_config::ConfigArguments;
-use dynflare_net::secret::Secret;
 #[cfg(feature = "setup")]
-use dynflare_setup::{reach::ServiceTarget, service::ServiceCommand};
+use dynflare_diagnose::reach::ServiceTarget;
+#[cfg(feature = "setup")]
+use dynflare_install::service::ServiceCommand;
+use dynflare_net::secret::Secret;
 use std::convert::Infallible;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
@@ -80,7 +82,7 @@ pub enum CliCommand {
     #[command(
         after_help = "With a port or a URL, it finds out why visitors cannot connect:\n  sudo dynflare doctor home.example.org:443\n  sudo dynflare doctor home.example.org:51820/udp"
     )]
-    Doctor(dynflare_setup::doctor::Args),
+    Doctor(dynflare_diagnose::doctor::Args),
     /// `doctor` with a name and a port.
     #[cfg(feature = "setup")]
     #[command(skip)]
@@ -140,7 +142,7 @@ pub enum CliCommand {
     /// Generate service files for systemd, cron, Docker Compose, Kubernetes and others
     #[cfg(feature = "setup")]
     #[command(after_help = "Example:\n  dynflare generate systemd --output .")]
-    Generate(dynflare_setup::generate::Args),
+    Generate(dynflare_install::generate::Args),
     /// Print the completion script for a shell
     #[cfg(feature = "setup")]
     #[command(

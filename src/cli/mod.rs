@@ -26,22 +26,28 @@ mod update;
 
 use args::{CliCommand, EarlyExit, ParsedArguments};
 use dynflare_command::daemon_config::DaemonConfig;
-#[cfg(unix)]
-use dynflare_command::daemon_user::switch_user;
 pub use dynflare_command::exit;
 use dynflare_command::failure::{print_notices, report_errors};
 use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
 use dynflare_command::output::Output;
+#[cfg(unix)]
+use dynflare_command::privileges::daemon_user::switch_user;
+use dynflare_command::privileges::sandbox::{SandboxPolicy, SandboxUse};
+use dynflare_command::privileges::service_identity::{IdentityScope, with_rights_for};
 use dynflare_command::runtime::block_on;
-use dynflare_command::sandbox::{SandboxPolicy, SandboxUse};
-use dynflare_command::service_identity::{IdentityScope, with_rights_for};
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::terminal::{self, colour};
-use dynflare_command::{check, sandbox, status};
+use dynflare_command::{check, privileges::sandbox, status};
 use dynflare_config::{
     self as config, ConfigNotice, Diagnostic, Environment, Installation, SecretsToRead, Settings,
 };
 use dynflare_daemon::trigger::install_early_handlers;
+#[cfg(feature = "setup")]
+use dynflare_diagnose::{doctor, reach};
+#[cfg(all(feature = "setup", target_os = "linux"))]
+use dynflare_install::service::unit_command::{CommandUnit, UnitInput};
+#[cfg(feature = "setup")]
+use dynflare_install::{generate, service};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::{container, shell};
 #[cfg(feature = "serve")]
@@ -50,13 +56,10 @@ use dynflare_serve::{command as serve, demo};
 pub use dynflare_setup::import;
 #[cfg(feature = "setup")]
 use dynflare_setup::manage::{self, EditCommand};
-#[cfg(all(feature = "setup", target_os = "linux"))]
-use dynflare_setup::service::unit_command::{CommandUnit, UnitInput};
 #[cfg(feature = "setup")]
-use dynflare_setup::{
-    doctor, generate, init, reach, service, service_setup,
-    terminal::{TerminalSession, consent_prompt},
-};
+use dynflare_setup::terminal::{TerminalSession, consent_prompt};
+#[cfg(feature = "setup")]
+use dynflare_setup::{init, service_setup};
 use exit::Exit;
 use std::ffi::OsString;
 use std::io;

@@ -1,6 +1,6 @@
 //! Loads the configuration of a running daemon again, within the limits that it has had since its start.
 
-use dynflare_command::sandbox::SandboxPolicy;
+use dynflare_command::privileges::sandbox::SandboxPolicy;
 use dynflare_config::{self as config, ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings};
 use dynflare_daemon::{ConfigLoadError, ConfigLoadResult};
 use std::fs::File;
@@ -19,7 +19,7 @@ impl DaemonLimits {
     pub(super) fn new(arguments: &super::run::Args, sandbox: Option<SandboxPolicy>) -> Self {
         #[cfg(unix)]
         let has_kept_root = arguments.user.as_ref().is_some_and(|user| user != "root")
-            && dynflare_command::sandbox::is_root();
+            && dynflare_command::privileges::sandbox::is_root();
         #[cfg(not(unix))]
         let has_kept_root = false;
         Self { sandbox, has_kept_root }
@@ -46,7 +46,7 @@ pub(super) struct ConfigReloader {
     pub(super) arguments: ConfigArguments,
     pub(super) limits: DaemonLimits,
     #[cfg(feature = "setup")]
-    pub(super) tasks: std::sync::Arc<dynflare_setup::web::BrowserTasks>,
+    pub(super) tasks: std::sync::Arc<dynflare_forms::BrowserTasks>,
 }
 
 impl ConfigReloader {

@@ -7,7 +7,7 @@ use dynflare_command::event_logger::EventLogger;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
-use dynflare_command::sandbox::SandboxPolicy;
+use dynflare_command::privileges::sandbox::SandboxPolicy;
 use dynflare_config::{self as config, Environment, InheritedSocket, Settings, round_setup};
 use dynflare_daemon::service::ServiceManager;
 use dynflare_daemon::status_server::status_pages::{self, AllowedHostHeaders, StatusPageData};
@@ -15,11 +15,11 @@ use dynflare_daemon::{self as daemon, DaemonDependencies, Replica};
 use dynflare_engine::confirm;
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
+#[cfg(feature = "setup")]
+use dynflare_forms::BrowserTasks;
 use dynflare_net::http_server;
 use dynflare_report::event::LogEvent;
 use dynflare_report::problem::Problem;
-#[cfg(feature = "setup")]
-use dynflare_setup::web::BrowserTasks;
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;

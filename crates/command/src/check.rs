@@ -1,10 +1,10 @@
 //! `dynflare check` and `dynflare config`: check the configuration, and show its effective settings.
 
-use crate::access_report::AccessReport;
 use crate::exit::Exit;
 use crate::failure::{print_notices, report_errors};
 use crate::options::OutputFormat;
 use crate::output::Output;
+use crate::privileges::access_report::AccessReport;
 use crate::table::table;
 use dynflare_config::{Diagnostic, EffectiveSetting, Environment, ServeSettings, Settings};
 use dynflare_report::human::DetailLevel;

@@ -6,8 +6,6 @@
 mod check;
 mod service;
 
-use crate::argument_settings::arguments_for;
-use crate::edit::transaction::lock_for_saving;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use dynflare_command::exit::Exit;
@@ -17,11 +15,13 @@ use dynflare_command::output::Output;
 use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
 use dynflare_command::runtime::try_block_on;
 use dynflare_config::{Diagnostic, Environment};
+use dynflare_edit::transaction::lock_for_saving;
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_import::{
     ExtractedSecret, ImportError, ImportFile, ImportFinding, ImportFindingKind, ImportOptions,
     ImportedConfig, LIMIT, SecretPlacement, Tool,
 };
+use dynflare_install::argument_settings::arguments_for;
 use dynflare_net::error::os_error_text;
 use dynflare_report::shell::quote_path;
 use serde_json::{Value, json};
@@ -309,7 +309,7 @@ fn write_all(folders: &[PathBuf], report: Option<FileToWrite>, files: &[FileToWr
     output_file::write(&ordered).map_err(|FileError { path, error }| io_error("write", &path, &error))?;
 
     #[cfg(unix)]
-    crate::service::share_files(&files.iter().map(|file| file.path.clone()).collect::<Vec<_>>());
+    dynflare_install::service::share_files(&files.iter().map(|file| file.path.clone()).collect::<Vec<_>>());
     Ok(())
 }
 

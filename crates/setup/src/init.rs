@@ -11,17 +11,10 @@ mod first_start;
 mod missing_settings;
 mod relative_names;
 
-use crate::argument_settings::set_arguments;
-use crate::edit::EditError;
-use crate::edit::add::AddOptions;
-use crate::edit::draft::{ConfigDraft, RECORDS_VARIABLES, default_path};
-use crate::edit::entries::{parse_address_types, split_records};
-use crate::edit::prepared::PreparedEdit;
-use crate::edit::signals::until_interrupted;
 use crate::manage::credentials::{self, CredentialArgs};
 use crate::manage::{self, AddArgs, EditCommand, page};
+use crate::prompt;
 use crate::terminal::TerminalSession;
-use crate::{prompt, service};
 use browser::LastPage;
 use choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
 use dynflare_command::exit::Exit;
@@ -29,6 +22,14 @@ use dynflare_command::options::{Invocation, StepMode};
 use dynflare_command::output::Output;
 use dynflare_config::record::full_name;
 use dynflare_config::{ConfigEditor, Environment, Installation, SERVICE_CONFIG, SecretsToRead};
+use dynflare_edit::EditError;
+use dynflare_edit::add::AddOptions;
+use dynflare_edit::draft::{ConfigDraft, RECORDS_VARIABLES, default_path};
+use dynflare_edit::entries::{parse_address_types, split_records};
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::signals::until_interrupted;
+use dynflare_install::argument_settings::set_arguments;
+use dynflare_install::service;
 use dynflare_report::problem::ProblemLevel;
 use dynflare_report::words::join_some;
 pub use first_start::prepare_first_start;
@@ -108,7 +109,7 @@ async fn add_to_service(arguments: &Args, terminal: &TerminalSession<'_>) -> Res
         "{SERVICE_CONFIG} exists, so the names are added to it. To start again, use `--force`."
     ));
     let names = until_interrupted(ask_names(&arguments.names, terminal)).await?;
-    if !dynflare_command::sandbox::is_root() && !terminal.environment.is_for_service() {
+    if !dynflare_command::privileges::sandbox::is_root() && !terminal.environment.is_for_service() {
         return Ok(service::add_names(&names, terminal.output));
     }
     let Args { provider, credentials, base_url, types, yes, .. } = arguments.clone();

@@ -1,6 +1,6 @@
 //! The commands that change the configuration: `add`, `set`, `remove`, `login`, `notify` and `page`.
 //!
-//! They ask the questions and print the results. The changes themselves are in [`crate::edit`].
+//! They ask the questions and print the results. The changes themselves are in [`dynflare_edit`].
 
 mod arguments;
 pub(crate) mod credentials;
@@ -10,17 +10,8 @@ pub(crate) mod names;
 pub mod page;
 mod removal;
 
-use crate::edit::add::AddOptions;
-use crate::edit::concerns::NameConcern;
-use crate::edit::draft::ConfigDraft;
-use crate::edit::plan::DnsEffect;
-use crate::edit::prepared::PreparedEdit;
-use crate::edit::removal::RemovalKind;
-use crate::edit::signals::{until_set, watch_signals};
-use crate::edit::transaction::{self, TaskContext, TaskResult};
-use crate::edit::{EditError, notifications, options};
+use crate::prompt;
 use crate::terminal::TerminalSession;
-use crate::{other_instances, prompt, service};
 pub use arguments::{AddArgs, EditCommand, LoginArgs, RemoveArgs, SetArgs};
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
@@ -28,7 +19,18 @@ use dynflare_command::options::{OutputFormat, StepMode};
 use dynflare_config::{
     self as config, ConfigNotice, Installation, InstallationKind, SecretsToRead, Settings,
 };
+use dynflare_edit::add::AddOptions;
+use dynflare_edit::concerns::NameConcern;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::plan::DnsEffect;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::removal::RemovalKind;
+use dynflare_edit::signals::{until_set, watch_signals};
+use dynflare_edit::transaction::{self, TaskContext, TaskResult};
+use dynflare_edit::{EditError, notifications, options};
 use dynflare_engine::round::Interrupt;
+use dynflare_install::other_instances;
+use dynflare_install::service;
 use dynflare_net::suggest::quoted_list;
 use dynflare_report::block::Block;
 use dynflare_report::hint::Hint;

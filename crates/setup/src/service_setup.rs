@@ -15,6 +15,6 @@ pub fn change_config(
     _: &dynflare_command::options::Invocation,
     _: &dynflare_config::Environment,
     _: &dynflare_command::output::Output,
-) -> Result<crate::service::ConfigChange, dynflare_command::exit::Exit> {
-    Ok(crate::service::ConfigChange::default())
+) -> Result<dynflare_install::service::ConfigChange, dynflare_command::exit::Exit> {
+    Ok(dynflare_install::service::ConfigChange::default())
 }

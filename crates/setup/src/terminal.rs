@@ -2,15 +2,15 @@
 
 mod review;
 
-use crate::edit::draft::ConfigDraft;
-use crate::edit::signals::ignore_suspension;
-use crate::edit::{EditError, transaction};
 use crate::prompt::{self, PromptError};
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::Environment;
 use dynflare_config::open_adapters::OpenAdapters;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::signals::ignore_suspension;
+use dynflare_edit::{EditError, transaction};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_net::secret::Secret;
 use std::sync::Arc;

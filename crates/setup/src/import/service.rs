@@ -4,11 +4,11 @@
 //! a copy that refers to secrets in its own directory.
 
 use super::secrets_folder;
-use crate::generate::{self, DeploymentKind};
 use dynflare_command::output_file::FileMode;
 use dynflare_command::output_file::FileToWrite;
 use dynflare_config::SERVICE_CONFIG_DIR;
 use dynflare_import::{ImportedConfig, SecretPlacement};
+use dynflare_install::generate::{self, DeploymentKind};
 use std::path::{Path, PathBuf};
 
 /// The directory of these files: `dynflare.systemd` next to `dynflare.toml`.

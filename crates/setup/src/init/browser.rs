@@ -7,16 +7,16 @@ mod last_page;
 mod link;
 
 use super::Args;
-use crate::edit::EditError;
-use crate::edit::add::AddOptions;
-use crate::edit::draft::ConfigDraft;
-use crate::web::add;
-use crate::web::form::FormData;
-use crate::web::layout::{self, FormPage};
 use dynflare_command::exit::Exit;
 use dynflare_config::{Installation, SecretsToRead};
 use dynflare_daemon::page::PageRoute;
 use dynflare_daemon::status_server::status_pages::form_limits;
+use dynflare_edit::EditError;
+use dynflare_edit::add::AddOptions;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_forms::add;
+use dynflare_forms::form::FormData;
+use dynflare_forms::layout::{self, FormPage};
 use dynflare_net::encoding::percent;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::http_server::listen::HttpServer;
@@ -52,7 +52,7 @@ pub(super) async fn run(
     let terminal = last_page.terminal;
     if let (Some(info), None, true) = (options.provider, &options.account, arguments.credentials.is_given()) {
         let values = arguments.credentials.read(info, terminal).await?;
-        options.account = Some(crate::edit::accounts::NewAccount { info, values });
+        options.account = Some(dynflare_edit::accounts::NewAccount { info, values });
     }
     draft.is_for_browser = true;
     let address = arguments.listen.unwrap_or(DEFAULT_ADDRESS);

@@ -1,8 +1,8 @@
 //! What the user has chosen in the setup.
 
-use crate::edit::prepared::PreparedEdit;
-use crate::generate::DeploymentKind;
-use crate::service;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_install::generate::DeploymentKind;
+use dynflare_install::service;
 use dynflare_net::suggest::nearest;
 
 /// The last line of every error message.

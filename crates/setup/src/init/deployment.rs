@@ -3,10 +3,10 @@
 //! If the program will not be able to read the user's files (a service with its own user, a container), the
 //! directory also contains the secrets, and a configuration that refers to them in the way of that system.
 
-use crate::edit::draft::ConfigDraft;
-use crate::generate::steps::{self, DeploymentContent};
-use crate::generate::{self, DeploymentKind, EXAMPLE_SECRET};
 use dynflare_command::output_file::FileToWrite;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_install::generate::steps::{self, DeploymentContent};
+use dynflare_install::generate::{self, DeploymentKind, EXAMPLE_SECRET};
 use itertools::Itertools as _;
 use std::path::Path;
 

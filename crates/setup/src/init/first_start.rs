@@ -6,12 +6,12 @@
 
 use super::Args;
 use super::choices::NOTHING_WRITTEN;
-use crate::edit::draft::{ConfigDraft, RECORDS_VARIABLES};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::runtime::block_on;
 use dynflare_config::{self as config, Environment, Installation, SETUP_LISTEN, default_config_paths};
+use dynflare_edit::draft::{ConfigDraft, RECORDS_VARIABLES};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::state_file;
 use dynflare_report::problem::Problem;

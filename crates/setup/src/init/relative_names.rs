@@ -1,16 +1,16 @@
 //! Completes the names of `--name`, which are relative to `--zone` or to the only zone of the account.
 
 use super::Args;
-use crate::edit::accounts::{self, NewAccount};
-use crate::edit::add::AddOptions;
-use crate::edit::draft::ConfigDraft;
-use crate::edit::prepared::PreparedEdit;
-use crate::edit::{EditError, lookup};
 use crate::manage::credentials::ask_provider;
 use crate::prompt;
 use crate::terminal::TerminalSession;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
+use dynflare_edit::accounts::{self, NewAccount};
+use dynflare_edit::add::AddOptions;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::{EditError, lookup};
 use dynflare_net::idn;
 use dynflare_net::suggest::nearest;
 use dynflare_report::words::join_some;

@@ -2,12 +2,12 @@
 
 use super::credentials::{self, CredentialArgs};
 use super::page;
-use crate::edit::add::AddOptions;
-use crate::edit::draft::ConfigDraft;
-use crate::edit::entries::{parse_address_types, require_names, split_records};
-use crate::edit::{EditError, options};
 use crate::terminal::TerminalSession;
 use dynflare_core::record_notation::split_options;
+use dynflare_edit::add::AddOptions;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::entries::{parse_address_types, require_names, split_records};
+use dynflare_edit::{EditError, options};
 use dynflare_provider::registry;
 
 /// The options of `dynflare add`.

@@ -1,12 +1,12 @@
 //! Reads a provider and its credentials from arguments, variables and the terminal. An argument only refers to a secret
 //! and never contains it.
 
-use crate::edit::EditError;
-use crate::edit::file_edit::is_reference;
 use crate::prompt;
-use crate::providers::{self, asked_fields};
 use crate::terminal::TerminalSession;
 use dynflare_config::{ConfigArguments, secret_from_prompt_answer, secret_from_variables};
+use dynflare_edit::EditError;
+use dynflare_edit::file_edit::is_reference;
+use dynflare_edit::providers::{self, asked_fields};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest::nearest;
 use dynflare_provider::registry::{self, AccountField, FieldRequirement, FieldVisibility, ProviderInfo};

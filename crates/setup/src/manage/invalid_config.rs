@@ -2,17 +2,17 @@
 //! leaked. Only its line is read and changed.
 
 use super::page;
-use crate::edit::EditError;
-use crate::edit::draft::ConfigDraft;
-use crate::edit::prepared::PreparedEdit;
-use crate::edit::transaction::daemon::{confirm_change, reload_daemon};
-use crate::edit::transaction::{TaskResult, lock_for_saving};
 use crate::terminal::TerminalSession;
-use crate::web::password::KEY;
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::options::StepMode;
 use dynflare_command::output_file::{self, FileToWrite};
 use dynflare_config::{self as config, ConfigEditor, SecretsToRead};
+use dynflare_edit::EditError;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::transaction::daemon::{confirm_change, reload_daemon};
+use dynflare_edit::transaction::{TaskResult, lock_for_saving};
+use dynflare_forms::password::KEY;
 use dynflare_report::problem::Problem;
 use std::path::PathBuf;
 

@@ -1,15 +1,15 @@
 //! The questions of `dynflare login`.
 
 use super::LoginArgs;
-use crate::edit::accounts::NewAccount;
-use crate::edit::draft::ConfigDraft;
-use crate::edit::entries::ConfigEntries;
-use crate::edit::file_edit::is_reference;
-use crate::edit::prepared::PreparedEdit;
-use crate::edit::{EditError, login};
 use crate::prompt;
 use crate::terminal::TerminalSession;
 use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_edit::accounts::NewAccount;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::entries::ConfigEntries;
+use dynflare_edit::file_edit::is_reference;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::{EditError, login};
 use dynflare_net::suggest::{quoted_alternatives, quoted_list};
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use dynflare_report::shell::quote;

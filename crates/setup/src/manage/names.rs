@@ -1,18 +1,19 @@
 //! The questions of `dynflare add` and `dynflare init` if no account can update a name.
 
 use super::credentials::{CredentialArgs, ask_provider};
-use crate::edit::EditError;
-use crate::edit::accounts::NewAccount;
-use crate::edit::add::{self, AddError, AddOptions, MissingAccount};
-use crate::edit::draft::ConfigDraft;
-use crate::edit::prepared::PreparedEdit;
+use crate::prompt;
 use crate::terminal::TerminalSession;
-use crate::{prompt, providers};
 use dynflare_command::options::StepMode;
 use dynflare_config::Environment;
 use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
 use dynflare_core::record_notation::split_options;
+use dynflare_edit::EditError;
+use dynflare_edit::accounts::NewAccount;
+use dynflare_edit::add::{self, AddError, AddOptions, MissingAccount};
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::providers;
 use dynflare_provider::registry::ProviderInfo;
 use dynflare_report::problem::ProblemLevel;
 

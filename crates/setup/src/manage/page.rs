@@ -1,13 +1,13 @@
 //! `dynflare page`: turns changes in the browser on or off.
 
 use super::credentials::read_file;
-use crate::edit::EditError;
-use crate::edit::draft::{BackupPolicy, ConfigDraft};
-use crate::edit::prepared::{PreparedEdit, TaskKind};
-use crate::service;
 use crate::terminal::TerminalSession;
-use crate::web::password;
 use dynflare_config::SecretsToRead;
+use dynflare_edit::EditError;
+use dynflare_edit::draft::{BackupPolicy, ConfigDraft};
+use dynflare_edit::prepared::{PreparedEdit, TaskKind};
+use dynflare_forms::password;
+use dynflare_install::service;
 use dynflare_net::error::os_error_text;
 use dynflare_net::own_machine::link_address;
 use dynflare_report::problem::ProblemLevel;

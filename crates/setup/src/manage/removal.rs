@@ -1,14 +1,14 @@
 //! The questions of `dynflare remove`.
 
 use super::RemoveArgs;
-use crate::edit::draft::ConfigDraft;
-use crate::edit::entries::{list_names, split_records};
-use crate::edit::prepared::PreparedEdit;
-use crate::edit::removal::{self, RemovalKind};
-use crate::edit::{EditError, accounts};
 use crate::prompt;
 use crate::terminal::TerminalSession;
 use dynflare_command::options::StepMode;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::entries::{list_names, split_records};
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::removal::{self, RemovalKind};
+use dynflare_edit::{EditError, accounts};
 use dynflare_report::block::plain_text;
 use dynflare_report::problem::ProblemLevel;
 use dynflare_report::shell::quote;

@@ -1,18 +1,18 @@
 //! Adds names, accounts and credentials to the configuration of the service. Everything else in it is kept, and so is
 //! every secret that works. A note names the given settings that are therefore ignored.
 
-use crate::edit::accounts::name_default_account;
-use crate::edit::add::{self, AddError, AddOptions};
-use crate::edit::draft::ConfigDraft;
-use crate::edit::file_edit::{copy_connection_settings, provider_of};
-use crate::edit::prepared::PreparedEdit;
-use crate::edit::{EditError, login, transaction};
 use crate::terminal::TerminalSession;
 use dynflare_command::options::StepMode;
 use dynflare_command::output_file::unused_name;
 use dynflare_config::record::full_name;
 use dynflare_config::{ConfigEditor, SERVICE_CONFIG, SeparatedConfig};
 use dynflare_core::record_notation::split_options;
+use dynflare_edit::accounts::name_default_account;
+use dynflare_edit::add::{self, AddError, AddOptions};
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::file_edit::{copy_connection_settings, provider_of};
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::{EditError, login, transaction};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest::quoted_list;
 use dynflare_report::block::Block;

@@ -2,14 +2,6 @@
 //! one is extended. Secrets get files of their own, which only root and the service can read.
 
 use super::extension::{add_secrets, extend, note_ignored_settings};
-use crate::argument_settings::{arguments_for, set_arguments};
-use crate::edit::EditError;
-use crate::edit::draft::ConfigDraft;
-use crate::edit::signals::until_interrupted;
-use crate::generate::absolute_path;
-use crate::providers;
-use crate::service::configuration::{lock, service_arguments, sudo_home, with_service_rights};
-use crate::service::{ConfigChange, has_additions};
 use crate::terminal::TerminalSession;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, StepMode};
@@ -20,6 +12,14 @@ use dynflare_config::{
     Settings, default_config_paths, separate_secrets,
 };
 use dynflare_core::record_notation::RecordNotation;
+use dynflare_edit::EditError;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::providers;
+use dynflare_edit::signals::until_interrupted;
+use dynflare_install::argument_settings::{arguments_for, set_arguments};
+use dynflare_install::generate::absolute_path;
+use dynflare_install::service::configuration::{lock, service_arguments, sudo_home, with_service_rights};
+use dynflare_install::service::{ConfigChange, has_additions};
 use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
 
@@ -255,7 +255,7 @@ fn from_command_line(
         Err(_) if installed && in_variables.is_empty() => {}
         Err(errors) => return Err(errors),
     }
-    Ok((new, crate::edit::entries::split_records(records.iter().map(String::as_str))))
+    Ok((new, dynflare_edit::entries::split_records(records.iter().map(String::as_str))))
 }
 
 /// The records as the user has written them.

@@ -1,12 +1,12 @@
 //! Shows what a change does to DNS, and asks for the user's consent.
 
 use super::TerminalSession;
-use crate::edit::EditError;
-use crate::edit::concerns::{ConcernKind, NameConcern};
-use crate::edit::plan::DnsEffect;
-use crate::edit::prepared::PreparedEdit;
 use crate::prompt;
 use dynflare_command::options::StepMode;
+use dynflare_edit::EditError;
+use dynflare_edit::concerns::{ConcernKind, NameConcern};
+use dynflare_edit::plan::DnsEffect;
+use dynflare_edit::prepared::PreparedEdit;
 use dynflare_report::block::plain_text;
 use dynflare_report::problem::{Problem, ProblemLevel};
 use dynflare_report::words::capitalize;

@@ -1,18 +1,18 @@
 //! The last page of the setup in the browser: what will change, notifications, the password and the service.
 
-use crate::edit::EditError;
-use crate::edit::plan::DnsEffect;
-use crate::edit::prepared::PreparedEdit;
 use crate::init::choices::{SetupChoices, StartMethod};
 use crate::init::finish::{self, SetupResult};
 use crate::manage;
-use crate::service::{self, ServiceInstallation};
 use crate::terminal::TerminalSession;
-use crate::web::layout::{self, FormField, FormPage, choice};
-use crate::web::{notification_fields, ttl_choice};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::StepMode;
 use dynflare_daemon::page::PageRoute;
+use dynflare_edit::EditError;
+use dynflare_edit::plan::DnsEffect;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_forms::layout::{self, FormField, FormPage, choice};
+use dynflare_forms::{notification_fields, ttl_choice};
+use dynflare_install::service::{self, ServiceInstallation};
 use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::problem::Problem;

@@ -3,13 +3,13 @@
 //! The printed link contains a key. The first browser that opens the link gets a session for it, and the key becomes
 //! invalid. The `Host` header is checked against DNS rebinding. Another site could otherwise read the form and its token.
 
-use crate::web::form::FormData;
-use crate::web::layout::{self, FormPage};
-use crate::web::sessions::{BrowserSessions, hash, is_own_form, random_text};
-use crate::web::{MAX_FORM_SIZE, foreign_form};
 use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer};
 use dynflare_daemon::status_server::status_pages::unknown_host;
 use dynflare_engine::now;
+use dynflare_forms::form::FormData;
+use dynflare_forms::layout::{self, FormPage};
+use dynflare_forms::sessions::{BrowserSessions, hash, is_own_form, random_text};
+use dynflare_forms::{MAX_FORM_SIZE, foreign_form};
 use dynflare_net::http_server::host_header::{host_name, is_local_host};
 use dynflare_net::http_server::{
     EventualResponse, HttpService, IncomingRequest, ServerResponse, header_values,

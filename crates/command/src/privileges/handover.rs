@@ -1,0 +1,26 @@
+//! Gives the configuration to the service when the page is turned on.
+
+use crate::privileges::service_access::is_in_config_dir;
+use crate::privileges::service_secrets::repair;
+use dynflare_config::{MANAGED_DIR, SERVICE_CONFIG, ServiceUser};
+use dynflare_net::atomic_file;
+use dynflare_net::error::os_error_text;
+use std::os::unix::fs::chown;
+use std::path::{Path, PathBuf};
+
+/// Lets the service change its configuration, and these secrets if they are next to it. From then on, root no longer
+/// loads the configuration.
+pub fn hand_over(user: ServiceUser, secrets: impl IntoIterator<Item = PathBuf>) -> Result<(), String> {
+    let secrets = secrets.into_iter().filter(|path| path.is_file() && is_in_config_dir(path));
+    let files: Vec<PathBuf> = secrets.chain([SERVICE_CONFIG.into()]).collect();
+
+    let error = |error| format!("cannot let the service change {SERVICE_CONFIG}: {}", os_error_text(&error));
+    atomic_file::make_directory(Path::new(MANAGED_DIR)).map_err(error)?;
+    for path in files.iter().map(PathBuf::as_path).chain([Path::new(MANAGED_DIR)]) {
+        chown(path, Some(user.id), Some(user.group)).map_err(error)?;
+    }
+
+    // This adds them to root's list.
+    repair();
+    Ok(())
+}

@@ -1,0 +1,158 @@
+//! Gives the service its access again after root has replaced its files, or has restored them from another machine.
+//!
+//! Root only touches files that it has chosen itself, and follows no link. Without the page, those are the files that the
+//! configuration names. With the page, the service could name any file, so root keeps a list instead.
+
+use crate::output_file::paths_in;
+use crate::privileges::service_access::share;
+use crate::state_dirs::SERVICE_FILE_LIST;
+use dynflare_config::{
+    self as config, Installation, MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, ServiceUser,
+};
+use dynflare_net::atomic_file;
+use std::collections::BTreeMap;
+use std::fs::{self, Metadata};
+use std::os::unix::fs::{MetadataExt, lchown};
+use std::path::{Path, PathBuf};
+
+/// The list of the files that root has shared with the service, once the page is on.
+pub const SECRET_LIST: &str = "/etc/dynflare/service-secrets";
+
+const HEADING: &str = "# The service gets this access again if you replace one of these files.\n";
+
+#[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq, PartialOrd, Ord)]
+enum Access {
+    #[display("read")]
+    Read,
+    #[display("write")]
+    Write,
+}
+
+/// Corrects owners and permissions. The service reports the files that it still cannot use.
+pub fn repair() {
+    let Some(user) = Installation::current().service_user else { return };
+    if !config::is_handed_over() {
+        return share_named_files(user);
+    }
+
+    // On a new machine, the files can have the numbers that the user had on the old one.
+    let managed = Path::new(MANAGED_DIR);
+    let earlier = match managed.symlink_metadata() {
+        Ok(metadata) if metadata.uid() != 0 => ServiceUser { id: metadata.uid(), group: metadata.gid() },
+        Ok(_) | Err(_) => user,
+    };
+
+    for (path, access) in update_list(user, earlier) {
+        let Some(metadata) = plain_file(&path) else { continue };
+        if access == Access::Write {
+            give(user, &path, &metadata);
+        } else if earlier != user && metadata.gid() == earlier.group {
+            lchown(&path, None, Some(user.group)).ok();
+        }
+        share(user, [&path]);
+    }
+
+    if !user.owns(managed) && atomic_file::make_directory(managed).is_ok() {
+        give_directory(user, managed);
+    }
+}
+
+fn share_named_files(user: ServiceUser) {
+    let path = Path::new(SERVICE_CONFIG);
+    let text = config::read_config_text(path).unwrap_or_default();
+
+    // The page may have been turned on in the meantime.
+    if !config::is_handed_over() {
+        let mut files = config::secret_files(path, &text);
+        files.insert(path.to_owned());
+        share(user, files.iter().filter(|file| plain_file(file).is_some()));
+    }
+}
+
+/// Adds the files to the list that the service can use now, and returns it. Only root can have given it that access.
+fn update_list(user: ServiceUser, earlier: ServiceUser) -> BTreeMap<PathBuf, Access> {
+    let saved = fs::read_to_string(SECRET_LIST).ok();
+    let mut list = saved.as_deref().map_or_else(installed_files, parse_list);
+    list.insert(SERVICE_CONFIG.into(), Access::Write);
+
+    // An import has a directory for its secrets.
+    let directories = paths_in(SERVICE_CONFIG_DIR).filter(|path| path != Path::new(MANAGED_DIR));
+    for path in directories.chain([SERVICE_CONFIG_DIR.into()]).flat_map(paths_in) {
+        let Some(metadata) = plain_file(&path) else { continue };
+        if metadata.uid() == earlier.id {
+            list.insert(path, Access::Write);
+        } else if earlier == user && metadata.gid() == user.group && metadata.mode() & 0o040 != 0 {
+            list.entry(path).or_insert(Access::Read);
+        }
+    }
+
+    // Editors and tasks have hidden temporary files.
+    list.retain(|path, _| path.to_str().is_some_and(|text| !text.contains('\n') && !text.contains("/.")));
+    let lines: Vec<String> =
+        list.iter().map(|(path, access)| format!("{access} {}\n", path.display())).collect();
+    let text = format!("{HEADING}{}", lines.concat());
+    if saved.as_ref() != Some(&text) {
+        // The staged files of `output_file` would delete those of a task that is running.
+        atomic_file::replace(Path::new(SECRET_LIST), text.as_bytes()).ok();
+    }
+    list
+}
+
+fn parse_list(text: &str) -> BTreeMap<PathBuf, Access> {
+    let entry = |line: &str| match line.split_once(' ')? {
+        ("read", path) => Some((path.into(), Access::Read)),
+        ("write", path) => Some((path.into(), Access::Write)),
+        _ => None,
+    };
+    text.lines().filter_map(entry).collect()
+}
+
+/// The secrets that root's commands have saved for the service. Root may have replaced one before there was a list.
+fn installed_files() -> BTreeMap<PathBuf, Access> {
+    let text = fs::read_to_string(SERVICE_FILE_LIST).unwrap_or_default();
+    let paths =
+        text.lines().filter(|line| *line != SECRET_LIST && !line.contains(".backup")).map(PathBuf::from);
+    paths.filter(|path| plain_file(path).is_some()).map(|path| (path, Access::Write)).collect()
+}
+
+/// The metadata of a regular file with one name, in a part of the configuration's directory that only root can change.
+fn plain_file(path: &Path) -> Option<Metadata> {
+    let relative = path.strip_prefix(SERVICE_CONFIG_DIR).ok()?;
+    let directory = Path::new(SERVICE_CONFIG_DIR).canonicalize().ok()?;
+    let real = path.canonicalize().ok()?;
+    if path.starts_with(MANAGED_DIR) || real != directory.join(relative) {
+        return None;
+    }
+
+    let is_of_root = |parent: &Path| {
+        parent.metadata().is_ok_and(|found| {
+            found.uid() == 0 && (found.gid() == 0 || found.mode() & 0o020 == 0) && found.mode() & 0o002 == 0
+        })
+    };
+    let mut parents = real.ancestors().skip(1).take_while(|parent| parent.starts_with(&directory));
+    if !parents.all(is_of_root) {
+        return None;
+    }
+    path.symlink_metadata().ok().filter(has_one_name)
+}
+
+fn has_one_name(metadata: &Metadata) -> bool {
+    metadata.is_file() && metadata.nlink() == 1
+}
+
+/// A file that the user has already stays untouched, because the daemon reloads after each change.
+fn give(user: ServiceUser, path: &Path, metadata: &Metadata) {
+    if metadata.uid() != user.id {
+        lchown(path, Some(user.id), Some(user.group)).ok();
+    }
+}
+
+/// The directory changes last, so the user cannot replace its files in the meantime.
+fn give_directory(user: ServiceUser, directory: &Path) {
+    for path in paths_in(directory) {
+        if let Some(metadata) = path.symlink_metadata().ok().filter(has_one_name) {
+            give(user, &path, &metadata);
+        }
+    }
+    lchown(directory, Some(user.id), Some(user.group)).ok();
+}

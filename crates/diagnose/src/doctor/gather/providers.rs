@@ -1,0 +1,153 @@
+//! Checks of the providers: the records, read by a round that changes nothing, and the permissions of each
+//! credential.
+
+use crate::findings::credential::{self, CredentialFacts, CredentialReport};
+use crate::findings::{Finding, FindingLevel, FindingSubject, record};
+use dynflare_config::open_adapters::OpenAdapters;
+use dynflare_config::round_setup::{self, RoundSetup};
+use dynflare_config::{AccountSettings, Settings};
+use dynflare_core::fault::FaultClass;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::RecordType;
+use dynflare_core::saved_state::SavedState;
+use dynflare_edit::concerns::describe_other_family;
+use dynflare_edit::lookup;
+use dynflare_edit::name_answer::read_from_dns;
+use dynflare_engine::event::CredentialSource;
+use dynflare_engine::round::RoundMode;
+use dynflare_engine::state::StateHandle;
+use dynflare_net::Network;
+use dynflare_provider::{Adapter, CredentialPermissions, RequestBudgets};
+use dynflare_report::cause::credential_hint;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::shell;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The result of a round that changes nothing.
+pub(super) fn plan_changes(
+    settings: &Settings,
+    saved_state: SavedState,
+    network: &Network,
+) -> impl Future<Output = Vec<RecordEvent>> + Send + use<> {
+    let setup = RoundSetup::with_network(network.clone(), settings, &RequestBudgets::new());
+    let round =
+        setup.round(settings, setup.records.clone(), StateHandle::new(saved_state, None), RoundMode::Plan);
+    async move {
+        let outcome = round.run().await;
+        setup.close().await;
+        outcome.records
+    }
+}
+
+/// Warns about the values of a family that this machine lacks. Some visitors use them, which the user cannot see from here.
+pub(super) async fn check_skipped_families(
+    settings: &Settings,
+    events: &[RecordEvent],
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let is_skipped = |event: &&RecordEvent| {
+        matches!(event.outcome, RecordOutcome::Absent(_)) && event.key.rtype.family().is_some()
+    };
+    let skipped: BTreeMap<_, _> =
+        events.iter().filter(is_skipped).map(|event| (event.account_rrset_key(), event)).collect();
+
+    let records = settings.records.iter().filter(|record| skipped.contains_key(&record.account_rrset_key()));
+    let in_dns = read_from_dns(&lookup::places(records, settings, &OpenAdapters::default()), settings).await;
+
+    let mut findings = Vec::new();
+    for (key, event) in skipped {
+        let existing = in_dns.get(&key).or(event.existing.as_ref());
+        if let Some(existing) = existing.filter(|existing| !existing.values.is_empty()) {
+            let message = describe_other_family(&key.key, &existing.values, event.is_proxied() == Some(true));
+            let other_type = if key.key.rtype == RecordType::A { RecordType::Aaaa } else { RecordType::A };
+            let hint = format!(
+                "delete it at the provider; if you need it, run `dynflare set {} type={other_type} --keep-records`",
+                shell::quote(key.key.name.as_str())
+            );
+            findings.push(Finding::warning(FindingSubject::Record, cleaner.clean(&message)).hint(hint));
+        }
+    }
+    findings
+}
+
+/// Whether the provider has answered while this record was read.
+pub(super) fn has_answered(event: &RecordEvent) -> bool {
+    match &event.outcome {
+        RecordOutcome::Failed(fault, _) => fault.class != FaultClass::Unavailable,
+        RecordOutcome::NotAgreed(_) | RecordOutcome::Absent(_) => false,
+        _ => true,
+    }
+}
+
+/// The permissions of each account's credential, if the provider reports them.
+pub(super) fn query_permissions(
+    settings: &Settings,
+    network: &Network,
+) -> impl Future<Output = BTreeMap<String, CredentialPermissions>> + Send + use<> {
+    let accounts = round_setup::open_accounts(settings, network);
+    async move {
+        let mut tasks = tokio::task::JoinSet::new();
+        for (name, adapter) in accounts {
+            tasks.spawn(async move {
+                let Adapter::Records(records) = &adapter else { return None };
+                Some((name, records.permissions()?.await))
+            });
+        }
+        let mut permissions = BTreeMap::new();
+        while let Some(result) = tasks.join_next().await {
+            // A panic is ignored here. If the account has a problem, reading its records reports it.
+            permissions.extend(result.ok().flatten());
+        }
+        permissions
+    }
+}
+
+/// The findings about the credentials, from their permissions and from the results of reading the records.
+pub(super) fn check_credentials(
+    settings: &Settings,
+    events: &[RecordEvent],
+    permissions: &BTreeMap<String, CredentialPermissions>,
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    let adapters = round_setup::open_accounts(settings, &round_setup::network(settings));
+    for account in settings.accounts.keys() {
+        let account_events = || events.iter().filter(|event| event.account == *account);
+        let zones: BTreeSet<DomainName> = account_events().filter_map(|event| event.zone.clone()).collect();
+        let report = match (permissions.get(account), record::credential_fault(events, account)) {
+            (Some(permissions), _) => CredentialReport::Permissions(permissions),
+            (None, Some(fault)) => CredentialReport::Refused(fault),
+            (None, None) if matches!(adapters.get(account), Some(Adapter::Push(_))) => {
+                CredentialReport::NotTried
+            }
+            (None, None) if record::has_read_record(events, account) => CredentialReport::Accepted,
+            (None, None) => CredentialReport::NoRequest,
+        };
+        let facts = CredentialFacts { account, report, zones: &zones, now: dynflare_engine::now() };
+        let source = settings.credential_sources.get(account);
+        findings.extend(
+            credential::judge(&facts, cleaner)
+                .into_iter()
+                .map(|finding| with_source(finding, account, source)),
+        );
+    }
+    findings
+}
+
+/// Adds to the hint about an unusable credential where it is set.
+fn with_source(mut finding: Finding, account: &str, source: Option<&CredentialSource>) -> Finding {
+    let is_unusable = finding.subject == FindingSubject::Credential && finding.level == FindingLevel::Error;
+    if is_unusable && let Some(source) = source {
+        finding.hint = finding.hint.map(|hint| hint.and(credential_hint(account, source)));
+    }
+    finding
+}
+
+/// The accounts whose signatures include the time (TSIG, RFC 8945 §5.2.3).
+pub(super) fn signed_accounts(settings: &Settings) -> Vec<&str> {
+    // Only the adapters of the other accounts know whether they sign messages.
+    let is_signed =
+        |account: &AccountSettings| account.name_server().is_some_and(|server| server.key.is_some());
+    settings.accounts.iter().filter_map(|(name, account)| is_signed(account).then_some(&**name)).collect()
+}

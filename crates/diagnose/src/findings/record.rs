@@ -1,0 +1,313 @@
+//! Judges the records and their zones, as the provider shows them: whether they are up to date, or what an
+//! update would change.
+
+use super::FindingSubject::{OtherClients, Record};
+use super::{Finding, FindingLevel};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::plan::{ObservedValue, PlanNote};
+use dynflare_core::record_policy::GraceState;
+use dynflare_edit::long_ttl::describe_long_ttl;
+use dynflare_report::cause::{guard_cause, left_over_reason};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::dns_text::remark;
+use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::hint::{Hint, HintAction};
+use dynflare_report::outcome_text::{outcome_text, step_lines};
+use dynflare_report::warning::{dns_problem, explain_warnings, has_difference, is_difference};
+use dynflare_report::words::{group, join_some, refusal_cause, refusal_hint};
+
+/// The longest TTL that needs no note, in seconds.
+const MAX_USUAL_TTL: u32 = 300;
+
+/// The findings about the records, from the results of a round that changes nothing.
+pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
+    let mut findings: Vec<Finding> =
+        events.iter().filter_map(|event| outcome_finding(event, cleaner)).collect();
+    // A failure that affects several records is reported once.
+    let failed = events.iter().filter_map(|event| match &event.outcome {
+        RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
+            Some(((&event.account, fault), &event.key))
+        }
+        _ => None,
+    });
+    for ((account, fault), keys) in group(failed) {
+        let message = format!("cannot read {} at {account}", join_some(&keys));
+        // Even a temporary failure is an error here, because the records cannot be read now.
+        findings.push(if fault.class == FaultClass::Denied {
+            Finding::error(Record, format!("{message}: {}", cleaner.clean(&fault.what)))
+                .hint("see `credential`")
+        } else {
+            Finding::error(Record, message).caused_by(fault, cleaner)
+        });
+    }
+    let warned = events.iter().flat_map(|event| {
+        explain_warnings(event, cleaner)
+            .into_iter()
+            .map(move |warning| ((&event.account, warning), &event.key))
+    });
+    findings.extend(group(warned).into_iter().map(|((account, warning), keys)| {
+        let message = format!("{} at {account}: {}", join_some(&keys), warning.cause);
+        Finding { hint: warning.hint, ..Finding::warning(Record, message) }
+    }));
+    findings.extend(events.iter().filter_map(|event| dns_finding(event, cleaner)));
+    findings.extend(events.iter().flat_map(|event| note_findings(event, cleaner)));
+    findings.extend(ttl_findings(events));
+    findings
+}
+
+/// The finding about a record whose values a name server does not return.
+fn dns_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
+    let record = format!("{} at {}", event.key, event.account);
+    if let Some(problem) = dns_problem(event, cleaner) {
+        let subject = if is_overwritten(event) { OtherClients } else { Record };
+        return Some(Finding {
+            hint: problem.hint.map(Hint::from),
+            ..Finding::error(subject, format!("{record}: {}", problem.cause))
+        });
+    }
+
+    let publishing = event.dns.as_ref().filter(|finding| finding.other_values().is_some())?;
+    let message = format!("{record}: not confirmed by DNS: {}", remark(publishing, cleaner)?);
+    Some(
+        Finding::note(Record, message)
+            .hint("wait until the provider has published the update on all its servers"),
+    )
+}
+
+/// One note for each name whose old address stays in the caches of resolvers for long.
+fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
+    let long_ttls = events.iter().filter_map(|event| {
+        event.key.rtype.family()?;
+        let ttl = event.existing.as_ref().filter(|existing| !existing.is_proxied)?.ttl?;
+        (ttl > MAX_USUAL_TTL).then_some((&event.key.name, ttl))
+    });
+    group(long_ttls).into_iter().map(|(name, ttls)| {
+        let message = describe_long_ttl(name.as_str(), ttls.into_iter().max().unwrap_or_default());
+        let command = format!("if your provider allows a shorter TTL, run `dynflare set {name} ttl=60`");
+        Finding::note(Record, message).hint(Hint::command(command, HintAction::set(name, "ttl", 60)))
+    })
+}
+
+/// The finding about one record, unless reading it failed.
+fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
+    let record = format!("{} at {}", event.key, event.account);
+    let finding = |level, message: String| Finding::new(level, Record, format!("{record}: {message}"));
+    Some(match &event.outcome {
+        // The warning is the finding.
+        RecordOutcome::Unchanged(_) if has_difference(event) => return None,
+        // So is what DNS shows.
+        _ if event.dns.as_ref().is_some_and(|dns| dns.other_values().is_some()) => return None,
+        RecordOutcome::Unchanged(_) => {
+            let text = outcome_text(event, cleaner)?;
+            match event.dns.as_ref().and_then(|dns| remark(dns, cleaner)) {
+                Some(remark) => finding(FindingLevel::Ok, format!("{text} {remark}")),
+                None => finding(FindingLevel::Ok, text),
+            }
+        }
+        RecordOutcome::Changed(steps, _) | RecordOutcome::Pending(steps, _) => {
+            finding(FindingLevel::Note, format!("pending change: {}", step_lines(steps, cleaner).join("; ")))
+                .hint(Hint::command(
+                    "run `dynflare update`, or `dynflare run` to keep it up to date",
+                    HintAction::TryAgain,
+                ))
+        }
+        RecordOutcome::Absent(family) | RecordOutcome::LeftOver(family, _, GraceState::NotYet) => {
+            finding(FindingLevel::Note, outcome_text(event, cleaner)?)
+                .hint(format!("no action needed if you do not want {family}; otherwise, see `quorum`"))
+        }
+        RecordOutcome::LeftOver(family, values, _) => {
+            let explanation = left_over_reason(event, *family, values, cleaner);
+            Finding { hint: explanation.hint, ..finding(FindingLevel::Warning, explanation.cause) }
+        }
+        RecordOutcome::Grace(..) => finding(FindingLevel::Note, outcome_text(event, cleaner)?)
+            .hint("no action needed if you want this; otherwise, set `on_no_address = \"keep\"`"),
+        RecordOutcome::NotAgreed(family) => {
+            let message = format!("cannot be updated, because the {family} address is unknown");
+            let is_held = event.detections.iter().any(|report| report.is_held());
+            let hint = if is_held { "see `connection`" } else { "see `quorum`" };
+            finding(FindingLevel::Error, message).hint(hint)
+        }
+        RecordOutcome::Refused(refusal) => finding(FindingLevel::Error, refusal_cause(refusal, cleaner))
+            .hint(refusal_hint(refusal, event.desired.as_ref())),
+        RecordOutcome::Guarded(refusal) => {
+            let explanation = guard_cause(refusal, event);
+            let message =
+                format!("a safety check prevents the update: {}", cleaner.clean(&explanation.cause));
+            Finding { hint: explanation.hint, ..finding(FindingLevel::Warning, message) }
+        }
+        RecordOutcome::Failed(..) | RecordOutcome::Unconfirmed(_) => return None,
+    })
+}
+
+/// Whether the name servers return other values than the last update contained.
+pub(super) fn is_overwritten(event: &RecordEvent) -> bool {
+    event.dns_difference().is_some_and(|difference| difference.is_sent_again && !difference.values.is_empty())
+}
+
+/// The findings from the notes about a record.
+fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
+    let record = format!("{} at {}", event.key, event.account);
+    let value = |observed: &ObservedValue| cleaner.excerpt(&observed.content);
+    let finding_of = |note: &PlanNote| {
+        let (message, hint) = match note {
+            _ if is_difference(event, note) => return None,
+            PlanNote::Satisfied(_)
+            | PlanNote::Adopted(_)
+            | PlanNote::Left(..)
+            | PlanNote::Overwritten { .. }
+            | PlanNote::Drift { .. } => return None,
+            PlanNote::Unmarked(observed) => (
+                format!("the comment of {} does not mark it as managed by Dynflare", value(observed)),
+                "add `dynflare` to the comment (`dynflare:OWNER` if `owner` is set), or later runs will not recognize it",
+            ),
+            PlanNote::NotCreated(observed) => (
+                format!(
+                    "{} is no longer needed, but there is no proof that Dynflare created it",
+                    value(observed)
+                ),
+                "delete it at the provider if you do not need it",
+            ),
+            PlanNote::Replaces(_) => (
+                "each update replaces all addresses of the name, also those from other clients".to_owned(),
+                "do not update this name with another client",
+            ),
+            PlanNote::Delegated(part) => (
+                format!(
+                    "the zone delegates {part} to other name servers, so this record would have no effect"
+                ),
+                "write the delegated zone and its provider in the record, or delete the NS records of this zone",
+            ),
+        };
+        Some(Finding::note(Record, format!("{record}: {message}")).hint(hint))
+    };
+    event.notes.iter().filter_map(finding_of).collect()
+}
+
+/// The first failure of the account's records that is caused by its credential.
+pub fn credential_fault<'e>(events: &'e [RecordEvent], account: &str) -> Option<&'e Fault> {
+    let denied_fault = |event: &'e RecordEvent| match &event.outcome {
+        RecordOutcome::Failed(fault, _) if fault.class == FaultClass::Denied => Some(fault),
+        _ => None,
+    };
+    events.iter().filter(|event| event.account == account).find_map(denied_fault)
+}
+
+/// Whether a record of the account was read.
+pub fn has_read_record(events: &[RecordEvent], account: &str) -> bool {
+    let is_read = |event: &RecordEvent| match &event.outcome {
+        RecordOutcome::Unchanged(_)
+        | RecordOutcome::Changed(..)
+        | RecordOutcome::Pending(..)
+        | RecordOutcome::LeftOver(..)
+        | RecordOutcome::Refused(_)
+        | RecordOutcome::Guarded(_) => true,
+        // These outcomes needed no request to the provider, or the request failed.
+        RecordOutcome::Absent(_)
+        | RecordOutcome::Grace(..)
+        | RecordOutcome::NotAgreed(_)
+        | RecordOutcome::Failed(..)
+        | RecordOutcome::Unconfirmed(_) => false,
+    };
+    events.iter().any(|event| event.account == account && is_read(event))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::level_and_message;
+    use super::*;
+    use dynflare_core::address::Family;
+    use dynflare_core::name::DomainName;
+    use dynflare_core::plan::{ObservedValue, PlanRefusal, RecordChange};
+    use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
+    use dynflare_report::event::{ApplyProgress, Steps};
+
+    fn key(rtype: RecordType) -> RrSetKey {
+        RrSetKey { name: DomainName::parse("home.example.org").expect("a name"), rtype }
+    }
+
+    fn event(rtype: RecordType, outcome: RecordOutcome) -> RecordEvent {
+        RecordEvent::new("cf", key(rtype), outcome)
+    }
+
+    fn failed(class: FaultClass) -> RecordOutcome {
+        let fault = Fault::new(class, "it was refused").with_status("HTTP 403").with_hint("make a new one");
+        RecordOutcome::Failed(fault, ApplyProgress::Nothing)
+    }
+
+    fn update() -> RecordOutcome {
+        let attributes = RecordAttributes::default();
+        let record = Record {
+            id: "1".to_owned(),
+            key: key(RecordType::A),
+            content: "198.51.100.4".to_owned(),
+            attributes: attributes.clone(),
+        };
+        let change = RecordChange::Update { record, content: Some("203.0.113.7".to_owned()), attributes };
+        let effect = dynflare_core::plan::PlanEffect {
+            key: key(RecordType::A),
+            added: vec![],
+            removed: vec![],
+            deletions: 0,
+        };
+        RecordOutcome::Pending(Steps::Records(vec![change]), effect)
+    }
+
+    #[test]
+    fn each_outcome_has_its_level_and_its_sentence() {
+        let observed =
+            |content: &str| ObservedValue { content: content.to_owned(), id: Some("1".to_owned()) };
+        let record = "home.example.org A at cf";
+        for (outcome, level, message) in [
+            (
+                RecordOutcome::Unchanged(vec!["203.0.113.7".to_owned()]),
+                FindingLevel::Ok,
+                "up to date (203.0.113.7)",
+            ),
+            (update(), FindingLevel::Note, "pending change: 198.51.100.4 -> 203.0.113.7"),
+            (
+                RecordOutcome::Absent(Family::V4),
+                FindingLevel::Note,
+                "skipped (no source in `pool` supports IPv4)",
+            ),
+            (
+                RecordOutcome::Grace(Family::V4, 60),
+                FindingLevel::Note,
+                "this machine has no IPv4 address; the record is deleted in 60 s unless one appears",
+            ),
+            (
+                RecordOutcome::NotAgreed(Family::V4),
+                FindingLevel::Error,
+                "cannot be updated, because the IPv4 address is unknown",
+            ),
+            (
+                RecordOutcome::Refused(PlanRefusal::Cname(observed("www.example.net"))),
+                FindingLevel::Error,
+                "the name is an alias (CNAME) of www.example.net",
+            ),
+        ] {
+            let found = judge(&[event(RecordType::A, outcome)], &Cleaner::default());
+            assert_eq!(level_and_message(found), [(level, format!("{record}: {message}"))]);
+        }
+    }
+
+    #[test]
+    fn reports_a_failure_of_several_records_once() {
+        for (class, message, hint) in [
+            (FaultClass::Denied, "it was refused", "see `credential`"),
+            (FaultClass::Unavailable, "it was refused (HTTP 403)", "make a new one"),
+        ] {
+            let events = [event(RecordType::A, failed(class)), event(RecordType::Aaaa, failed(class))];
+            let found = judge(&events, &Cleaner::default());
+            let [finding] = &found[..] else { panic!("{found:?}") };
+            let names = "cannot read home.example.org A and home.example.org AAAA at cf";
+            assert_eq!(
+                (finding.level, finding.message.clone()),
+                (FindingLevel::Error, format!("{names}: {message}"))
+            );
+            assert_eq!(finding.hint.as_deref(), Some(hint));
+            assert_eq!(credential_fault(&events, "cf").is_some(), class == FaultClass::Denied);
+            assert!(credential_fault(&events, "other").is_none() && !has_read_record(&events, "cf"));
+        }
+        assert!(has_read_record(&[event(RecordType::A, update())], "cf"));
+    }
+}

@@ -1,0 +1,145 @@
+//! `dynflare doctor NAME:PORT`: follows the way of a visitor to a service, and names the first link that is broken.
+//!
+//! [`gather`] collects the facts for each address family, and [`name_links`] and [`port_links`] judge them. Nothing is
+//! changed, and no provider is asked.
+
+mod gather;
+pub mod link;
+mod name_links;
+mod port_links;
+mod target;
+
+pub use target::ServiceTarget;
+
+use dynflare_command::exit::Exit;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_command::progress;
+use dynflare_config::Settings;
+use dynflare_core::address::Family;
+use dynflare_report::block::Block;
+use dynflare_report::human::DetailLevel;
+use gather::VisitorFacts;
+use link::{LinkOutcome, LinkRelevance, LinkState, VisitorLink};
+use serde_json::{Value, json};
+use strum::VariantArray as _;
+
+/// The way of a visitor over one address family.
+pub struct VisitorPath {
+    pub family: Family,
+    /// The outcomes of the links, in their order.
+    outcomes: Vec<LinkOutcome>,
+}
+
+/// Checks the way to a service, and prints the result.
+pub async fn run(target: &ServiceTarget, settings: &Settings, output: &Output) -> Exit {
+    let paths =
+        progress::show_while("following the way of a visitor", output, follow(target, settings)).await;
+    let is_broken = |path: &&VisitorPath| path.first_broken().is_some();
+    let exit = if paths.iter().any(|path| is_broken(&path)) { Exit::Failed } else { Exit::Success };
+    match output.format {
+        OutputFormat::Json => output.json(&json!({
+            "name": target.name.as_str(),
+            "port": target.port,
+            "protocol": target.protocol.as_str().to_lowercase(),
+            "families": paths.iter().map(VisitorPath::value).collect::<Vec<_>>(),
+            "exit": exit.code(),
+        })),
+        OutputFormat::Text if output.detail == DetailLevel::Quiet => {
+            output.blocks(&paths.iter().filter(is_broken).map(VisitorPath::summary).collect::<Vec<_>>());
+        }
+        OutputFormat::Text => {
+            let tables = paths.iter().filter_map(VisitorPath::table);
+            output.blocks(&paths.iter().map(VisitorPath::summary).chain(tables).collect::<Vec<_>>());
+        }
+    }
+    exit
+}
+
+/// Checks the way to a service over both address families.
+pub async fn follow(target: &ServiceTarget, settings: &Settings) -> [VisitorPath; 2] {
+    let [v4, v6] = Box::pin(gather::gather(target, settings)).await;
+    // A name without any address is reported once.
+    let is_unused = !v4.is_used() && !v6.is_used();
+    [VisitorPath::judge(target, &v4, is_unused), VisitorPath::judge(target, &v6, false)]
+}
+
+impl VisitorPath {
+    /// Judges all links. A family that the name does not use is skipped, unless it `is_required`.
+    fn judge(target: &ServiceTarget, facts: &VisitorFacts, is_required: bool) -> Self {
+        let mut outcomes = Vec::new();
+        let mut skipped = format!("{} has no {} record", facts.key.name, facts.key.rtype);
+        if facts.is_used() || is_required {
+            outcomes.extend(name_links::judge(target, facts));
+            outcomes.extend(facts.port.iter().flat_map(|port| port_links::judge(target, facts, port)));
+            "it is unknown at which address the service should be".clone_into(&mut skipped);
+        }
+        outcomes.resize(VisitorLink::VARIANTS.len(), LinkOutcome::not_tested(skipped));
+        // Later links often fail because of the first broken one, so their hints would mislead.
+        let first_broken = outcomes.iter().position(|outcome| outcome.state == LinkState::Broken);
+        for (index, outcome) in outcomes.iter_mut().enumerate() {
+            outcome.hint.take_if(|_| first_broken.is_some_and(|first| first != index));
+        }
+        Self { family: facts.family, outcomes }
+    }
+
+    /// The links with their names, in the order in which a visitor needs them.
+    pub fn links(&self) -> impl Iterator<Item = (VisitorLink, &LinkOutcome)> {
+        VisitorLink::VARIANTS.iter().copied().zip(&self.outcomes)
+    }
+
+    /// The same without those that do not apply.
+    pub fn used_links(&self) -> impl Iterator<Item = (VisitorLink, &LinkOutcome)> {
+        self.links().filter(|(_, outcome)| outcome.relevance != LinkRelevance::Nobody)
+    }
+
+    pub fn first_broken(&self) -> Option<(VisitorLink, &LinkOutcome)> {
+        self.links().find(|(_, outcome)| outcome.state == LinkState::Broken)
+    }
+
+    /// Whether at least one link was tested.
+    pub fn is_tested(&self) -> bool {
+        self.outcomes.iter().any(|outcome| outcome.state != LinkState::NotTested)
+    }
+
+    /// The result in one sentence.
+    pub fn headline(&self) -> String {
+        let untested = self.links().filter(|(_, outcome)| outcome.state == LinkState::NotTested);
+        let untested: Vec<String> = untested.map(|(link, _)| link.to_string()).collect();
+        match self.first_broken() {
+            Some((name, outcome)) => {
+                format!("{}, because the step `{name}` fails: {}", name.consequence(outcome), outcome.message)
+            }
+            None if !self.is_tested() => format!("not tested: {}", self.outcomes[0].message),
+            None if untested.is_empty() => "all links work".to_owned(),
+            None => format!("no broken link was found; not tested: {}", untested.join(", ")),
+        }
+    }
+
+    /// The fix for the first broken link, or how to test the links that were not tested.
+    fn hints(&self) -> impl Iterator<Item = &str> {
+        self.outcomes.iter().filter_map(|outcome| outcome.hint.as_deref())
+    }
+
+    fn summary(&self) -> Block {
+        let hints = self.hints().map(|hint| format!("\n  hint: {hint}")).collect::<Vec<_>>().concat();
+        Block::Text(format!("{}: {}{hints}", self.family, self.headline()))
+    }
+
+    fn table(&self) -> Option<Block> {
+        let row = |(name, outcome): (VisitorLink, &LinkOutcome)| {
+            vec![name.to_string(), outcome.state.paint(), outcome.message.clone()]
+        };
+        let headings = vec![self.family.as_str(), "result", "details"];
+        self.is_tested().then(|| Block::Table(headings, self.used_links().map(row).collect()))
+    }
+
+    fn value(&self) -> Value {
+        let link = |(name, outcome): (VisitorLink, &LinkOutcome)| json!({ "link": name.to_string(), "state": outcome.state, "what": outcome.message, "hint": outcome.hint });
+        json!({
+            "family": self.family.as_str(),
+            "first_broken": self.first_broken().map(|(link, _)| link.to_string()),
+            "links": self.links().map(link).collect::<Vec<_>>(),
+        })
+    }
+}

@@ -1,0 +1,135 @@
+//! The links between a visitor and a service, and the outcome of checking one.
+
+use dynflare_report::hint::Hint;
+use dynflare_report::style::Style;
+
+/// The links, in the order in which a visitor needs them. Their names are part of `--json`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::VariantArray)]
+#[strum(serialize_all = "lowercase")]
+pub enum VisitorLink {
+    /// The name servers return the address.
+    Record,
+    /// This machine's resolver returns it.
+    Resolver,
+    /// Cloudflare's proxy passes the port.
+    Proxy,
+    /// The address leads to this connection.
+    Connection,
+    /// A program has the port.
+    Listener,
+    /// The port is open from the Internet.
+    Outside,
+    /// The port is open from the home network.
+    Inside,
+}
+
+impl VisitorLink {
+    /// Its name on the page.
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::Record => "DNS record",
+            Self::Resolver => "Name lookup",
+            Self::Proxy => "Proxy",
+            Self::Connection => "Internet connection",
+            Self::Listener => "Program",
+            Self::Outside => "From the Internet",
+            Self::Inside => "From your network",
+        }
+    }
+
+    /// What it means for visitors if it is broken.
+    pub fn consequence(self, outcome: &LinkOutcome) -> &'static str {
+        match self {
+            _ if outcome.relevance == LinkRelevance::AllVisitors => "visitors probably cannot connect",
+            Self::Record | Self::Resolver => "the name does not lead here",
+            Self::Listener => "visitors cannot connect",
+            Self::Inside => "visitors in your own network cannot connect",
+            Self::Proxy | Self::Connection | Self::Outside => "visitors from the Internet cannot connect",
+        }
+    }
+}
+
+/// Whether a link works.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum LinkState {
+    Ok,
+    Broken,
+    NotTested,
+}
+
+impl LinkState {
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Self::Ok => "ok",
+            Self::Broken => "broken",
+            Self::NotTested => "not tested",
+        }
+    }
+
+    pub(super) fn paint(self) -> String {
+        let style = match self {
+            Self::Ok => Style::Good,
+            Self::Broken => Style::Bad,
+            Self::NotTested => Style::Warning,
+        };
+        style.paint(self.as_str())
+    }
+}
+
+/// Whom the result for a link concerns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum LinkRelevance {
+    /// Nobody uses the link, so only `--json` lists it.
+    Nobody,
+    OwnVisitors,
+    /// The likely cause also stops those who use another link.
+    AllVisitors,
+}
+
+/// The result for one link.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LinkOutcome {
+    pub state: LinkState,
+    pub message: String,
+    /// How to fix the link, or how to test it in another way.
+    pub hint: Option<Hint>,
+    pub(super) relevance: LinkRelevance,
+}
+
+impl LinkOutcome {
+    pub(super) fn ok(message: impl Into<String>) -> Self {
+        Self {
+            state: LinkState::Ok,
+            message: message.into(),
+            hint: None,
+            relevance: LinkRelevance::OwnVisitors,
+        }
+    }
+
+    pub(super) fn broken(message: impl Into<String>, fix: impl Into<Hint>) -> Self {
+        Self {
+            state: LinkState::Broken,
+            message: message.into(),
+            hint: Some(fix.into()),
+            relevance: LinkRelevance::OwnVisitors,
+        }
+    }
+
+    pub(super) fn not_tested(message: impl Into<String>) -> Self {
+        Self {
+            state: LinkState::NotTested,
+            message: message.into(),
+            hint: None,
+            relevance: LinkRelevance::OwnVisitors,
+        }
+    }
+
+    pub(super) fn concerning(self, relevance: LinkRelevance) -> Self {
+        Self { relevance, ..self }
+    }
+
+    pub(super) fn with_hint(self, hint: impl Into<Hint>) -> Self {
+        Self { hint: Some(hint.into()), ..self }
+    }
+}

@@ -1,0 +1,108 @@
+//! Lists and adds the accounts of a draft.
+
+use super::EditError;
+use super::draft::ConfigDraft;
+use super::file_edit::{FileEdit, provider_of};
+use super::prepared::PreparedEdit;
+use dynflare_command::output_file::unused_name;
+use dynflare_config::{SecretsToRead, secret_from_variables};
+use dynflare_core::record_notation::split_options;
+use dynflare_provider::registry::ProviderInfo;
+use std::collections::{BTreeMap, BTreeSet};
+use toml_edit::Item;
+
+/// The credentials that the user has entered for a provider.
+#[derive(Clone)]
+pub struct NewAccount {
+    pub info: &'static ProviderInfo,
+    pub values: BTreeMap<String, String>,
+}
+
+/// The variables that set the fields of the account that has the name of this provider.
+pub(super) fn variables(info: &ProviderInfo) -> Vec<String> {
+    let of_fields = info.setup_fields().iter().chain(info.fields).flat_map(|field| field.variables(info.id));
+    info.variables().into_iter().map(|(name, _)| name).chain(of_fields).collect()
+}
+
+/// The accounts with their providers: those with a table, and those from variables.
+pub fn all(draft: &ConfigDraft) -> Result<BTreeMap<String, &'static ProviderInfo>, EditError> {
+    let settings = draft.settings(SecretsToRead::None)?;
+    let used = settings.all_records().map(|record| record.account.as_str());
+    let unused = settings.unused_accounts.iter().map(|account| account.value.as_str());
+
+    let names: BTreeSet<&str> = used.chain(unused).chain(draft.file.keys(&["providers"])).collect();
+    Ok(names
+        .into_iter()
+        .filter_map(|name| Some((name.to_owned(), provider_of(&draft.file, name)?)))
+        .collect())
+}
+
+/// Whether two accounts are at the same provider and server, so that a name can be the same record in both.
+pub(super) fn may_share_records(draft: &ConfigDraft, first: &str, second: &str) -> bool {
+    let server = |account: &str| {
+        let setting = |key| draft.file.get(&["providers", account, key]).and_then(Item::as_str);
+        ["base_url", "server"].map(setting)
+    };
+
+    match [first, second].map(|account| provider_of(&draft.file, account)) {
+        // The two APIs of a provider have different addresses.
+        [Some(one), Some(other)] if one.id != other.id => main_id(one) == main_id(other),
+        [Some(_), Some(_)] | [None, None] => server(first) == server(second),
+        [Some(_), None] | [None, Some(_)] => false,
+    }
+}
+
+/// The ID without the ending that marks a provider's second API for the same zones.
+fn main_id(info: &ProviderInfo) -> &'static str {
+    let endings = ["-admin", "-dynamic", "-dyndns", "-dynhost"];
+    endings.iter().find_map(|ending| info.id.strip_suffix(ending)).unwrap_or(info.id)
+}
+
+/// The other accounts whose table has the same text for this secret.
+pub(super) fn with_same_secret(draft: &ConfigDraft, account: &str, key: &str) -> Vec<String> {
+    let secret = |account: &str| draft.file.get(&["providers", account, key]).and_then(Item::as_str);
+    let Some(own) = secret(account) else { return Vec::new() };
+
+    let accounts = draft.file.keys(&["providers"]).into_iter();
+    accounts.filter(|other| *other != account && secret(other) == Some(own)).map(str::to_owned).collect()
+}
+
+/// Lets the names without an account keep theirs if there is a further one.
+pub fn name_default_account(edit: &mut PreparedEdit) -> Result<(), EditError> {
+    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let unnamed = settings.all_records().find(|record| !split_options(&record.text).0.contains(':'));
+
+    // The domains of `[discovery]` can only lack an account if there is just one.
+    let only = Some(all(&edit.draft)?)
+        .filter(|accounts| accounts.len() == 1)
+        .and_then(|accounts| accounts.into_keys().next());
+    match unnamed.map(|record| record.account.clone()).or(only).filter(|account| !account.is_empty()) {
+        Some(account) => edit.apply(&FileEdit::NameAccount(account)),
+        None => Ok(()),
+    }
+}
+
+/// Adds an account, and returns its name.
+pub fn add(
+    edit: &mut PreparedEdit,
+    account: &NewAccount,
+    base_url: Option<&str>,
+) -> Result<String, EditError> {
+    let existing = all(&edit.draft)?;
+    // Variables would replace some of the new values, so a secret in them could reach another server.
+    let is_reserved =
+        secret_from_variables(&variables(account.info), "the value", &edit.draft.environment).is_some();
+    let name = unused_name(account.info.id, |name| {
+        !(existing.contains_key(name) || is_reserved && name == account.info.id)
+    });
+
+    name_default_account(edit)?;
+    let (provider, values) = (account.info.id.to_owned(), account.values.clone());
+    edit.apply(&FileEdit::SetAccount { name: name.clone(), provider, values, references: BTreeMap::new() })?;
+    if let Some(base_url) = base_url {
+        edit.draft.file.set(&["providers", &name, "base_url"], base_url);
+    }
+
+    edit.new_credentials = Some(name.clone());
+    Ok(name)
+}

@@ -1,0 +1,234 @@
+//! Adds names, or moves them to another account. [`account_search`] finds the account that can update each of them.
+
+mod account_search;
+mod missing_account;
+mod moves;
+mod new_entry;
+mod trial;
+
+use super::accounts::{self, NewAccount};
+use super::draft::ConfigDraft;
+use super::entries::{ConfigEntries, ConfigEntry, list_names};
+use super::entry_parts::{EntryEdit, EntryHead};
+use super::file_edit::{FileEdit, provider_of};
+use super::nat_warning::nat_warning;
+use super::options::OptionRequest;
+use super::prepared::{PreparedEdit, TaskKind};
+use super::removal::RemovalKind;
+use super::summary::TaskSummary;
+use super::{EditError, options, write_test};
+use account_search::AccountSearch;
+use dynflare_config::{RecordSelector, RecordSettings, SecretsToRead, Settings};
+use dynflare_core::name::DomainName;
+use dynflare_core::record::RecordType;
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_engine::round::{Interrupt, RoundMode};
+use dynflare_net::suggest::quoted_list;
+use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
+use itertools::Itertools as _;
+pub use missing_account::{AccountRefusal, MissingAccount, similar_name, suggest_provider};
+use new_entry::{NewEntry, sort_requests};
+use std::collections::{BTreeMap, BTreeSet};
+use toml_edit::Item;
+
+/// What to add.
+#[derive(Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent choices of the user and the command")]
+pub struct AddOptions {
+    /// Names or records, with their options.
+    pub records: Vec<String>,
+    /// Only accounts at this provider are tried.
+    pub provider: Option<&'static ProviderInfo>,
+    /// An account for the names that no other one can update.
+    pub account: Option<NewAccount>,
+    /// The URL of the new account's API, if it is not the default.
+    pub base_url: Option<String>,
+    /// The values of `--credential`. An account with another server or user is not meant.
+    pub given_fields: BTreeMap<String, String>,
+    /// Whether the user has given credentials without being asked.
+    pub has_credentials: bool,
+    /// Whether the existing accounts get no new names, because one has turned out to be unable to write.
+    pub needs_new_account: bool,
+    pub zone: Option<DomainName>,
+    /// A, AAAA or both. Without them, the other names and the addresses of this machine decide.
+    pub types: Option<Vec<RecordType>>,
+    /// Whether a name is also added if its provider does not answer.
+    pub accepts_untested: bool,
+    /// Whether a new account must show now that it can write, because the task updates no records.
+    pub tests_writing: bool,
+    /// Whether the names leave the account that they have.
+    pub moves_names: bool,
+}
+
+impl AddOptions {
+    /// Whether an account has the server and the other plain values that the user has given.
+    fn fits(&self, account: &str, draft: &ConfigDraft) -> bool {
+        let saved = |key: &str| draft.file.get(&["providers", account, key]).and_then(Item::as_str);
+        let fields = provider_of(&draft.file, account).map(ProviderInfo::setup_fields).unwrap_or_default();
+        let is_same = |key: &str, value: &str| saved(key).is_none_or(|saved| saved == value);
+
+        let has_value = |(key, value): (&String, &String)| {
+            let field = fields.iter().find(|field| field.key == key);
+            field.is_some_and(|field| field.visibility == FieldVisibility::Secret || is_same(key, value))
+        };
+        self.given_fields.iter().all(has_value)
+            && self.base_url.as_ref().is_none_or(|url| is_same("base_url", url))
+    }
+}
+
+/// Why no name was added.
+pub enum AddError {
+    NoAccount(Box<MissingAccount>),
+    Other(EditError),
+}
+
+impl From<EditError> for AddError {
+    fn from(error: EditError) -> Self {
+        Self::Other(error)
+    }
+}
+
+/// Adds the records to the draft. A name that the account has already only gets the given options.
+pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<PreparedEdit, AddError> {
+    let mut edit = PreparedEdit { kind: TaskKind::Add, ..PreparedEdit::new(draft) };
+    let before = edit.draft.settings(SecretsToRead::None)?;
+    let accounts = accounts::all(&edit.draft)?;
+
+    let (new, existing) = sort_requests(&mut edit, options, &accounts)?;
+    let has_automatic_types = new.iter().any(|entry| entry.types.is_none());
+    let new_names = new.iter().map(|entry| entry.record.key().name.to_string()).collect_vec();
+
+    Box::pin(moves::read_previous_answers(&mut edit, &new)).await?;
+    AccountSearch { options, accounts: &accounts, before: &before, pending: new }.run(&mut edit).await?;
+    summarize(&mut edit, &new_names, &existing, options, accounts.len());
+    options::change(&mut edit, &existing, RemovalKind::DeleteRecords)?;
+    note_other_accounts(&mut edit, &before);
+
+    if !has_automatic_types && !options.tests_writing {
+        return Ok(edit);
+    }
+    let settings = edit.round_settings()?;
+    let events = edit.round(&settings, &edit.saved_state()?, RoundMode::Plan, &Interrupt::default()).await;
+    edit.planned = Some(events.clone());
+
+    if options.tests_writing {
+        Box::pin(test_new_account(&mut edit, &events, &settings)).await?;
+    }
+    if has_automatic_types {
+        edit.note_all(Box::pin(nat_warning(&settings, &events)).await);
+        leave_out_unknown_ipv6(&mut edit, &events, &before)?;
+    }
+    Ok(edit)
+}
+
+/// Fails if the new account cannot write. `events` are its planned updates.
+async fn test_new_account(
+    edit: &mut PreparedEdit,
+    events: &[RecordEvent],
+    settings: &Settings,
+) -> Result<(), AddError> {
+    let (Some(account), Some(first)) = (edit.new_credentials.clone(), events.first()) else { return Ok(()) };
+    match write_test::run(&account, events, settings, &edit.draft.adapters).await {
+        Ok(notes) => edit.note_all(notes),
+        Err(error @ EditError::Denied(_)) => {
+            let name = first.key.name.clone();
+            let refusals = vec![AccountRefusal { account, error, lacks_zone: false }];
+            let missing = MissingAccount { names: vec![name.clone()], name, provider: None, refusals };
+            return Err(AddError::NoAccount(Box::new(missing)));
+        }
+        Err(_) => edit.note("writing was not tested, because the provider does not answer"),
+    }
+    Ok(())
+}
+
+fn summarize(
+    edit: &mut PreparedEdit,
+    new_names: &[String],
+    existing: &[OptionRequest],
+    options: &AddOptions,
+    saved_accounts: usize,
+) {
+    let existing_names = existing.iter().map(|request| request.selector.name.clone()).collect_vec();
+    let names = list_names(if new_names.is_empty() { &existing_names } else { new_names });
+    let targets = quoted_list(edit.named.keys().map(|key| key.account.as_str()).unique());
+
+    let (verb, end) = match &edit.new_credentials {
+        _ if new_names.is_empty() => ("changed", String::new()),
+        _ if options.moves_names => ("moved", format!(" to the account {targets}")),
+        Some(account) => ("added", format!(", and the account `{account}`")),
+        None if saved_accounts > 1 => ("added", format!(" to the account {targets}")),
+        None => ("added", String::new()),
+    };
+    edit.summary = TaskSummary::of_names(verb, names);
+    edit.summary.append(&end);
+}
+
+/// Says which of the added names another account updates, too.
+fn note_other_accounts(edit: &mut PreparedEdit, before: &Settings) {
+    let added: BTreeSet<_> = edit.named.keys().map(|key| &key.key).collect();
+    let is_other = |record: &&RecordSettings| {
+        let key = record.account_rrset_key();
+        added.contains(record.key()) && !edit.named.contains_key(&key) && !edit.removed.contains(&key)
+    };
+
+    let others = before
+        .all_records()
+        .filter(is_other)
+        .map(|record| format!("{}:{}", record.account, record.key().name));
+    let others = others.collect_vec();
+    if !others.is_empty() {
+        edit.note(format!("the configuration also keeps {}", list_names(&others)));
+    }
+}
+
+/// Limits the new records to IPv4 if the IPv6 address cannot be found. A family that this machine certainly lacks is
+/// skipped until it has one, but an unknown address would be reported as a failure in every check.
+fn leave_out_unknown_ipv6(
+    edit: &mut PreparedEdit,
+    events: &[RecordEvent],
+    before: &Settings,
+) -> Result<(), EditError> {
+    let is_unknown = |event: &&RecordEvent| matches!(event.outcome, RecordOutcome::NotAgreed(_));
+    let without_ipv4 = events.iter().filter(is_unknown).filter(|event| event.key.rtype == RecordType::A);
+    let without_ipv4: BTreeSet<_> = without_ipv4.map(|event| &event.record_text).collect();
+    let configured: BTreeSet<_> = before.all_records().map(RecordSettings::account_rrset_key).collect();
+
+    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let entries = ConfigEntries::new(&settings);
+    let (mut heads, mut names) = (BTreeMap::new(), Vec::new());
+    for event in events.iter().filter(is_unknown).filter(|event| !without_ipv4.contains(&event.record_text)) {
+        let selector = RecordSelector {
+            account: Some(event.account.clone()),
+            name: event.key.name.to_string(),
+            types: vec![event.key.rtype],
+        };
+        let is_new = |entry: &ConfigEntry<'_>| {
+            entry.is_partly_selected() && !configured.contains(&event.account_rrset_key())
+        };
+
+        for entry in entries.find(&selector).into_iter().filter(is_new) {
+            let zone = events
+                .iter()
+                .find(|other| other.record_text == event.record_text)
+                .and_then(|ipv4| ipv4.zone.as_ref());
+            let head = EntryHead::Complete {
+                account: event.account.clone(),
+                zone: zone.cloned(),
+                types: vec![RecordType::A],
+                name: event.key.name.clone(),
+            };
+            heads.extend(entry.edits(EntryEdit::of_head(head)));
+            edit.named.remove(&event.account_rrset_key());
+            names.push(entry.label);
+        }
+    }
+
+    if !heads.is_empty() {
+        edit.apply(&FileEdit::ChangeEntries(heads))?;
+        edit.note(format!(
+            "only IPv4 is published for {}, because IPv6 does not work here",
+            list_names(&names)
+        ));
+    }
+    Ok(())
+}

@@ -1,0 +1,95 @@
+//! Explains why no account can update a name, and guesses what the user needs.
+
+use crate::draft::ConfigDraft;
+use crate::{EditError, lookup};
+use dynflare_config::SecretsToRead;
+use dynflare_core::name::DomainName;
+use dynflare_net::suggest::{nearest, quoted_alternatives};
+use dynflare_provider::name_servers::suitable_adapter;
+use dynflare_provider::registry::ProviderInfo;
+use dynflare_report::problem::ProblemLevel;
+use std::collections::BTreeSet;
+
+/// A name that no account can update.
+pub struct MissingAccount {
+    pub name: DomainName,
+    /// All names without an account, starting with this one.
+    pub names: Vec<DomainName>,
+    /// The provider that the user has named.
+    pub provider: Option<&'static ProviderInfo>,
+    /// The accounts that were tried, with their errors. The new one is the last.
+    pub refusals: Vec<AccountRefusal>,
+}
+
+/// Why an account cannot update a name.
+#[derive(Clone)]
+pub struct AccountRefusal {
+    pub account: String,
+    pub error: EditError,
+    /// Whether the account works, and only lacks the zone. That is normal for a further domain.
+    pub lacks_zone: bool,
+}
+
+impl MissingAccount {
+    /// Why a further account is necessary, if there are others. It is normal that they lack the zone.
+    pub fn explanation(&self) -> Vec<String> {
+        let problems = self.refusals.iter().filter(|refusal| !refusal.lacks_zone);
+        problems.map(|refusal| refusal.error.text(ProblemLevel::Note)).chain(self.zone_note()).collect()
+    }
+
+    /// The sentence about the accounts that only lack the zone, if there are any.
+    pub fn zone_note(&self) -> Option<String> {
+        let mut refusals = self.refusals.iter().filter(|refusal| refusal.lacks_zone).peekable();
+        refusals.peek()?;
+
+        let accounts = quoted_alternatives(refusals.map(|refusal| refusal.account.as_str()));
+        Some(format!("{} is not in the account {accounts}, so it needs another one.", self.name))
+    }
+
+    /// Whether the last account that was tried does not work at all.
+    pub fn has_rejected_credentials(&self) -> bool {
+        self.refusals
+            .last()
+            .is_some_and(|last| !last.lacks_zone && matches!(last.error, EditError::Denied(_)))
+    }
+
+    /// The error of the last account that was tried.
+    pub fn error(&self) -> EditError {
+        let Self { name, refusals, .. } = self;
+        if let Some(refusal) = refusals.last() {
+            return refusal.error.clone();
+        }
+        let hint = format!("run `dynflare add {name}` alone, which asks for credentials");
+        EditError::usage(&format!("cannot add {name}"), "no account can update it", Some(&hint))
+    }
+}
+
+/// The provider of the first name, according to its domain or its name servers. The adapter suits all names.
+pub async fn suggest_provider(draft: &ConfigDraft, names: &[DomainName]) -> Option<&'static ProviderInfo> {
+    let first = names.first()?;
+    if let Some(owner) = lookup::domain_owner(first) {
+        return Some(owner);
+    }
+
+    let (zone, operator) = lookup::public_zone(&*draft.settings(SecretsToRead::None).ok()?, first).await?;
+    Some(suitable_adapter(operator?, names, &zone))
+}
+
+/// The name in a domain of the configuration that the user may have meant.
+pub fn similar_name(draft: &ConfigDraft, name: &DomainName) -> Option<String> {
+    let settings = draft.settings(SecretsToRead::None).ok()?;
+    let known: BTreeSet<DomainName> =
+        settings.all_records().map(|record| lookup::likely_domain(&record.key().name)).collect();
+
+    let domain = lookup::likely_domain(name);
+    if known.contains(&domain) {
+        return None;
+    }
+
+    // The same domain with another ending is more likely to be a further one.
+    let candidates = known.iter().filter(|other| {
+        other.parent() == domain.parent() && other.as_str().len().abs_diff(domain.as_str().len()) <= 1
+    });
+    let similar = nearest(domain.as_str(), candidates.map(DomainName::as_str))?;
+    Some(format!("{}{similar}", name.as_str().strip_suffix(domain.as_str())?))
+}

@@ -1,0 +1,170 @@
+//! Gives existing entries another account. Each keeps its place, its comments, its proxy and the options that the provider supports.
+
+use super::NewEntry;
+use crate::accounts::may_share_records;
+use crate::entries::list_names;
+use crate::entry_parts::{EntryEdit, EntryHead, EntryOptions};
+use crate::file_edit::{FileEdit, provider_of};
+use crate::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer};
+use crate::prepared::PreparedEdit;
+use crate::{EditError, lookup};
+use dynflare_config::{AUTOMATIC_TTL, RecordSettings, supports_option};
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::event::ExistingValues;
+use dynflare_provider::registry::{AttributeKind, ProviderInfo};
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The entries that move to one account.
+pub(super) struct EntryMoves {
+    target: &'static ProviderInfo,
+    /// The first record of each entry, before the move.
+    records: Vec<RecordSettings>,
+    /// The changes, by the old text.
+    edits: BTreeMap<String, EntryEdit>,
+    /// The names that get an option for the proxy that they had without one.
+    proxied: Vec<String>,
+    dropped_options: BTreeSet<String>,
+}
+
+impl EntryMoves {
+    pub(super) fn to(target: &'static ProviderInfo) -> Self {
+        Self {
+            target,
+            records: Vec::new(),
+            edits: BTreeMap::new(),
+            proxied: Vec::new(),
+            dropped_options: BTreeSet::new(),
+        }
+    }
+
+    /// Adds the entry of a record. `given` are the options that the user has written.
+    pub(super) fn add(
+        &mut self,
+        record: &RecordSettings,
+        head: &EntryHead,
+        given: &EntryOptions,
+        was_proxied: bool,
+    ) {
+        let is_unusable = |key: &&str| match *key {
+            "zone_id" => true,
+            "ttl" if record.attributes.ttl.is_some_and(|ttl| !self.accepts_ttl(ttl)) => true,
+            key => !supports_option(self.target, key),
+        };
+        let dropped =
+            record.option_keys().filter(is_unusable).filter(|key| given.get(key).is_none()).collect_vec();
+        let mut options: EntryOptions = dropped.iter().map(|key| (*key, "")).chain(given.pairs()).collect();
+
+        let can_be_proxied =
+            self.target.supports(AttributeKind::Proxied) && ANSWERING_TYPES.contains(&record.key().rtype);
+        if was_proxied
+            && can_be_proxied
+            && record.attributes.proxied.is_none()
+            && given.get("proxied").is_none()
+        {
+            options.push("proxied", "true");
+            self.proxied.push(record.key().name.to_string());
+        }
+
+        // If the target is a new account, each name without an account has got its previous one.
+        let texts = std::iter::once(&record.text).chain(&record.duplicate_texts);
+        for text in texts.flat_map(|text| [text.clone(), format!("{}:{}", record.account, text.trim())]) {
+            self.edits.insert(text, EntryEdit { head: Some(head.clone()), options: options.clone() });
+        }
+
+        self.dropped_options.extend(dropped.into_iter().map(str::to_owned));
+        self.records.push(record.clone());
+    }
+
+    fn accepts_ttl(&self, ttl: u32) -> bool {
+        if ttl == AUTOMATIC_TTL {
+            self.target.supports(AttributeKind::Proxied)
+        } else {
+            self.target.check_ttl(ttl).is_ok()
+        }
+    }
+
+    pub(super) fn apply(self, account: &str, edit: &mut PreparedEdit) -> Result<(), EditError> {
+        let Some(first) = self.records.first() else { return Ok(()) };
+
+        let next_step = match self
+            .records
+            .iter()
+            .find(|record| record.is_paused)
+            .map(|record| &record.key().name)
+        {
+            Some(name) => format!(
+                "{name} is paused, so it only gets records in the new account after `dynflare set {name} paused=false`"
+            ),
+            None => format!(
+                "to delete them, run `dynflare remove {}:{} --delete-records`",
+                first.account,
+                first.key().name
+            ),
+        };
+        let names =
+            list_names(&self.records.iter().map(|record| record.key().name.to_string()).collect_vec());
+        if !may_share_records(&edit.draft, &first.account, account)
+            || self.records.iter().any(|record| record.is_paused)
+        {
+            edit.note(format!(
+                "the DNS records of {names} in the previous account keep their last address; {next_step}"
+            ));
+        }
+
+        if !self.dropped_options.is_empty() {
+            let options = self.dropped_options.iter().join(", ");
+            edit.note(format!("removed the options that do not apply at {}: {options}", self.target.name));
+        }
+
+        if !self.proxied.is_empty() {
+            edit.note_kept_proxy(&self.proxied);
+        }
+        edit.apply(&FileEdit::ChangeEntries(self.edits))
+    }
+}
+
+/// Notes what the previous accounts answer for the names that move. Only a provider with a proxy is asked.
+pub(super) async fn read_previous_answers(
+    edit: &mut PreparedEdit,
+    entries: &[NewEntry],
+) -> Result<(), EditError> {
+    let moved = entries.iter().flat_map(|entry| &entry.moved);
+    let moved = moved.filter(|record| ANSWERING_TYPES.contains(&record.key().rtype));
+
+    for (account, records) in moved.into_group_map_by(|record| &record.account) {
+        let state = edit.saved_state()?;
+        for (name, records) in records.iter().copied().into_group_map_by(|record| &record.key().name) {
+            edit.moved.insert(name.clone(), saved_answer(&records, &state.lock()));
+        }
+
+        if !provider_of(&edit.draft.file, account).is_some_and(|info| info.supports(AttributeKind::Proxied)) {
+            continue;
+        }
+
+        // A name often moves because its account no longer works, or no longer has it. The saved answer then counts.
+        let Ok(settings) = edit.draft.settings_for(|other| other == account) else { continue };
+        let places = lookup::places(records, &settings, &edit.draft.adapters);
+        let mut known = KnownRecords::default();
+        known.read_names(&places, &edit.draft, &settings).await.ok();
+        for place in places {
+            if let Some(answer) = known.own_answer(&place).filter(|answer| !answer.is_empty()) {
+                edit.moved.insert(place.key.key.name, Some(answer));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// What the last check has left for the records of one name.
+fn saved_answer(records: &[&RecordSettings], state: &SavedState) -> Option<NameAnswer> {
+    let mut answer = NameAnswer::default();
+    for key in records.iter().map(|record| record.account_rrset_key()) {
+        let is_proxied = state.details(&key).is_some_and(|details| details.proxied);
+        answer.sets.insert(
+            key.key.rtype,
+            ExistingValues { values: state.managed_values(&key), is_proxied, ttl: None },
+        );
+    }
+    (!answer.is_empty()).then_some(answer)
+}

@@ -1,0 +1,236 @@
+//! The effects of a task on a whole name that the user may not expect. Each is a question, or a warning for scripts.
+
+use super::EditError;
+use super::dns_change::is_among;
+use super::file_edit::provider_of;
+use super::lookup::RecordPlace;
+use super::name_answer::{ADDRESS_TYPES, ANSWERING_TYPES, NameAnswer};
+use super::name_change::AnswerChange;
+use super::prepared::PreparedEdit;
+use dynflare_config::{RecordSettings, SecretsToRead};
+use dynflare_core::dns_finding::has_only_local_addresses;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_provider::registry::AttributeKind;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::words::join_some;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// One effect on one name.
+#[derive(Clone)]
+pub struct NameConcern {
+    pub kind: ConcernKind,
+    pub message: String,
+    pub hint: Option<String>,
+}
+
+#[derive(Clone)]
+pub enum ConcernKind {
+    /// DNS shows an address that the proxy has hidden.
+    RevealsAddress,
+    /// The name leads elsewhere now: through a wildcard or an alias, or at a write-only provider.
+    Redirects,
+    /// A record of the other family stays. Contains its place and its values if the task can delete it.
+    OtherFamily(Option<(RecordPlace, Vec<String>)>),
+}
+
+impl NameConcern {
+    /// The message with its hint.
+    pub fn sentence(&self) -> String {
+        self.hint.as_ref().map_or_else(|| self.message.clone(), |hint| format!("{}; {hint}", self.message))
+    }
+
+    /// The offer to delete the record that causes it, if the task can do that.
+    pub fn deletion_offer(&self) -> Option<String> {
+        let ConcernKind::OtherFamily(Some((place, _))) = &self.kind else { return None };
+        let RrSetKey { name, rtype } = &place.key.key;
+        Some(format!("Delete the {rtype} record of {name}"))
+    }
+}
+
+/// What it means that a name has these values next to those of the other family.
+pub fn describe_other_family(key: &RrSetKey, values: &[String], is_proxied: bool) -> String {
+    let effect = match key.rtype {
+        _ if is_proxied => "Cloudflare's proxy may send visitors there",
+        RecordType::A => "visitors with IPv4 go there",
+        _ => "visitors with IPv6 go there",
+    };
+    let RrSetKey { name, rtype } = key;
+    format!(
+        "{name} also has the {rtype} record {}, which Dynflare does not update; {effect}",
+        join_some(values)
+    )
+}
+
+/// What decides whether a change is a concern.
+struct Facts<'f> {
+    edit: &'f PreparedEdit,
+    state: &'f SavedState,
+    /// The records of the new configuration.
+    configured: BTreeMap<AccountRrSetKey, &'f RecordSettings>,
+    /// Those of them for which this machine has no address.
+    skipped: BTreeSet<AccountRrSetKey>,
+}
+
+/// The concerns about these names. `events` are the planned steps.
+pub(super) fn find(
+    edit: &PreparedEdit,
+    changes: &[AnswerChange],
+    events: &[RecordEvent],
+    state: &SavedState,
+) -> Result<Vec<NameConcern>, EditError> {
+    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let is_skipped = |event: &&RecordEvent| {
+        matches!(event.outcome, RecordOutcome::Absent(_) | RecordOutcome::NotAgreed(_))
+    };
+    let facts = Facts {
+        edit,
+        state,
+        configured: settings.all_records().map(|record| (record.account_rrset_key(), record)).collect(),
+        skipped: events.iter().filter(is_skipped).map(RecordEvent::account_rrset_key).collect(),
+    };
+
+    let mut concerns = Vec::new();
+    for change in changes {
+        concerns.extend(facts.redirection(change));
+        concerns.extend(facts.remaining_alias(change));
+        concerns.extend(facts.revealed_address(change));
+        concerns.extend(facts.other_family(change));
+    }
+
+    let cleaner = Cleaner::new(settings.secrets());
+    for concern in &mut concerns {
+        concern.message = cleaner.clean(&concern.message);
+    }
+    Ok(concerns)
+}
+
+impl Facts<'_> {
+    fn revealed_address(&self, change: &AnswerChange) -> Option<NameConcern> {
+        let keys = ANSWERING_TYPES.map(|rtype| change.place.with_type(rtype).key);
+        let is_requested =
+            keys.iter().filter_map(|key| self.edit.named.get(key)).any(|named| named.turns_proxy_off);
+        if !change.loses_proxy() || is_requested {
+            return None;
+        }
+
+        let entry = keys.iter().find_map(|key| self.configured.get(key));
+        let becomes_public = match &change.after {
+            Some(after) if !after.is_empty() && after.wildcard.is_none() => {
+                !has_only_local_addresses(&after.values())
+            }
+            // A later check creates the record.
+            _ => entry.is_some_and(|record| record.attributes.proxied != Some(true)),
+        };
+        if !becomes_public {
+            return None;
+        }
+
+        let provider = provider_of(&self.edit.draft.file, &change.place.key.account);
+        let hint = match provider {
+            Some(info) if !info.supports(AttributeKind::Proxied) => {
+                format!("{} has no such proxy", info.name)
+            }
+            _ if entry.is_none() => {
+                "to keep it hidden, turn on the proxy for its other records at Cloudflare".to_owned()
+            }
+            _ if self.edit.draft.is_for_browser => {
+                "to keep it hidden, cancel, and choose the proxy for this name".to_owned()
+            }
+            _ => format!("to keep it hidden, give the name an option: `'{}?proxied=true'`", change.name()),
+        };
+        let message = format!("{} leaves Cloudflare's proxy, so its address becomes public", change.name());
+        Some(NameConcern { kind: ConcernKind::RevealsAddress, message, hint: Some(hint) })
+    }
+
+    /// The plan of the round shows all other redirections.
+    fn redirection(&self, change: &AnswerChange) -> Option<NameConcern> {
+        let before = change.before.as_ref()?;
+        let after = change.after.as_ref()?;
+        if self.edit.moved.contains_key(change.name()) || after.wildcard.is_some() {
+            return None;
+        }
+
+        let is_redirected = match &before.wildcard {
+            Some(wildcard) => !self.leads_here(change, wildcard, before, after),
+            None => change.place.is_write_only() && self.loses_foreign_value(change, before, after),
+        };
+
+        let mut lost = before.clone();
+        lost.sets.retain(|rtype, set| after.sets.get(rtype).is_none_or(|kept| kept.values != set.values));
+        let message = format!("{} no longer leads to {lost}", change.name());
+        is_redirected.then_some(NameConcern { kind: ConcernKind::Redirects, message, hint: None })
+    }
+
+    /// A write-only provider may accept an address for an alias, and never publish it.
+    fn remaining_alias(&self, change: &AnswerChange) -> Option<NameConcern> {
+        let alias = change.place.with_type(RecordType::Cname);
+        if !alias.is_write_only() || self.configured.contains_key(&alias.key) {
+            return None;
+        }
+
+        let target = change.after.as_ref()?.sets.get(&RecordType::Cname)?.values.first()?;
+        let message = format!("{} is an alias for {target}, so visitors may still go there", change.name());
+        let hint = Some("if it has a CNAME record of its own, delete that at the provider".to_owned());
+        Some(NameConcern { kind: ConcernKind::Redirects, message, hint })
+    }
+
+    /// Whether a wildcard has the new address, or follows a name of the configuration.
+    fn leads_here(
+        &self,
+        change: &AnswerChange,
+        wildcard: &DomainName,
+        before: &NameAnswer,
+        after: &NameAnswer,
+    ) -> bool {
+        let is_configured = |name: &DomainName| {
+            let key = |rtype| change.place.with_key(RrSetKey { name: name.clone(), rtype }).key;
+            ANSWERING_TYPES.into_iter().any(|rtype| self.configured.contains_key(&key(rtype)))
+        };
+        let is_own = |value: &String| {
+            after.values().contains(value)
+                || DomainName::parse(value).is_ok_and(|target| is_configured(&target))
+        };
+        is_configured(wildcard) || before.values().iter().any(is_own)
+    }
+
+    fn loses_foreign_value(&self, change: &AnswerChange, before: &NameAnswer, after: &NameAnswer) -> bool {
+        before.sets.iter().any(|(rtype, set)| {
+            let own =
+                [after.values(), self.state.managed_values(&change.place.with_type(*rtype).key)].concat();
+            set.values.iter().any(|value| !is_among(*rtype, value, &own))
+        })
+    }
+
+    fn other_family(&self, change: &AnswerChange) -> Option<NameConcern> {
+        let after = change.after.as_ref().filter(|after| after.wildcard.is_none())?;
+        let is_updated = |place: &RecordPlace| {
+            let is_skipped =
+                self.skipped.contains(&place.key) && self.state.managed_values(&place.key).is_empty();
+            self.configured.contains_key(&place.key) && !is_skipped
+        };
+        let [ipv4, ipv6] = ADDRESS_TYPES.map(|rtype| change.place.with_type(rtype));
+        let (updated, other) = match (is_updated(&ipv4), is_updated(&ipv6)) {
+            (true, false) => (ipv4, ipv6),
+            (false, true) => (ipv6, ipv4),
+            _ => return None,
+        };
+
+        // The task says itself what happens to a record that it removes.
+        let set = after.sets.get(&other.key.key.rtype)?;
+        if set.values.is_empty() || self.edit.removed.contains(&other.key) {
+            return None;
+        }
+
+        let provider =
+            provider_of(&self.edit.draft.file, &other.key.account).map_or("the provider", |info| info.name);
+        let message = describe_other_family(&other.key.key, &set.values, after.is_proxied());
+        let hint = Some(format!("unless you need it, delete it at {provider}"));
+
+        let hides_address = set.is_proxied && !after.sets.get(&updated.key.key.rtype)?.is_proxied;
+        let deletable = (!other.is_write_only() && !hides_address).then(|| (other, set.values.clone()));
+        Some(NameConcern { kind: ConcernKind::OtherFamily(deletable), message, hint })
+    }
+}

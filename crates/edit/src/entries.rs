@@ -1,0 +1,166 @@
+//! Finds the records that the user means, and the entries of the list `records` that they come from.
+
+use super::EditError;
+use super::entry_parts::{EntryEdit, EntryHead};
+use dynflare_command::status::missing_name_hint;
+use dynflare_config::{RecordSelector, RecordSettings, Settings, round_setup};
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_report::history_event::RecordIdentity;
+use dynflare_report::words::join_some;
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The entries of a configuration, by name.
+pub struct ConfigEntries<'s> {
+    settings: &'s Settings,
+    by_name: BTreeMap<&'s str, Vec<&'s RecordSettings>>,
+}
+
+/// One entry, which has two records if its types are `A+AAAA`.
+pub struct ConfigEntry<'s> {
+    /// The first selected record. The account, the name and the options are the same for all.
+    pub record: &'s RecordSettings,
+    /// The records that the user has selected.
+    pub(crate) selected: Vec<&'s RecordSettings>,
+    /// The types of all its records.
+    pub types: Vec<RecordType>,
+    /// The name in messages. It has the account if the name is in several.
+    pub(crate) label: String,
+}
+
+impl<'s> ConfigEntries<'s> {
+    pub fn new(settings: &'s Settings) -> Self {
+        let mut by_name: BTreeMap<&str, Vec<&RecordSettings>> = BTreeMap::new();
+        for record in settings.all_records() {
+            by_name.entry(record.key().name.as_str()).or_default().push(record);
+        }
+        Self { settings, by_name }
+    }
+
+    /// The entries that have a selected record.
+    pub fn find(&self, selector: &RecordSelector) -> Vec<ConfigEntry<'s>> {
+        let records = self.by_name.get(selector.name.as_str()).map_or(&[][..], Vec::as_slice);
+        let has_one_account = records.iter().map(|record| &record.account).all_equal();
+
+        let entry = |text: &String| {
+            let own = records.iter().copied().filter(|record| record.text == *text);
+            let selected = own.clone().filter(|record| selector.selects(record)).collect_vec();
+            let record = *selected.first()?;
+            let account = if has_one_account { String::new() } else { format!("{}:", record.account) };
+            let label = format!("{account}{}", record.key().name);
+            Some(ConfigEntry {
+                record,
+                selected,
+                types: own.map(|record| record.key().rtype).collect(),
+                label,
+            })
+        };
+        records.iter().map(|record| &record.text).unique().filter_map(entry).collect()
+    }
+
+    /// The same for a text of the user, which must select something. `verb` is the task in the error.
+    pub fn require(&self, text: &str, verb: &str) -> Result<Vec<ConfigEntry<'s>>, EditError> {
+        let found = self.find(&RecordSelector::parse(text));
+        if found.is_empty() { Err(self.missing_error(text, verb)) } else { Ok(found) }
+    }
+
+    /// The error for a text that selects nothing.
+    pub(crate) fn missing_error(&self, text: &str, verb: &str) -> EditError {
+        let selector = RecordSelector::parse(text);
+        let head = format!("cannot {verb} {text}");
+        if self.is_requested_by_service(&selector.name) {
+            let hint = "change the labels of this service, or stop it";
+            return EditError::usage(&head, "a service requests this name", Some(hint));
+        }
+
+        let records =
+            self.settings.all_records().map(|record| RecordIdentity::from(&record.account_rrset_key()));
+        let hint = missing_name_hint(&selector, records.collect_vec().iter());
+        let file =
+            self.settings.config_file().map_or("the configuration".into(), |path| path.to_string_lossy());
+        EditError::usage(&head, &format!("it is not in {file}"), Some(&hint))
+    }
+
+    /// Whether a service has requested this name in an earlier check.
+    pub(crate) fn is_requested_by_service(&self, name: &str) -> bool {
+        let requests = || round_setup::read_saved_state(self.settings).saved_state.services.requests(0);
+        self.settings.discovery.is_some() && requests().keys().any(|requested| requested.as_str() == name)
+    }
+}
+
+impl ConfigEntry<'_> {
+    /// The texts in the file. There are several if it lists the same records again.
+    pub(crate) fn texts(&self) -> impl Iterator<Item = String> {
+        std::iter::once(&self.record.text).chain(&self.record.duplicate_texts).cloned()
+    }
+
+    /// Whether its records are of type A or AAAA.
+    pub fn has_addresses(&self) -> bool {
+        self.record.key().rtype.family().is_some()
+    }
+
+    /// Whether the user has selected only one of its two records.
+    pub(crate) fn is_partly_selected(&self) -> bool {
+        self.selected.len() < self.types.len()
+    }
+
+    /// The part before the options, for other types.
+    pub(crate) fn head_with_types(&self, types: &[RecordType]) -> EntryHead {
+        EntryHead::Complete {
+            account: self.record.account.clone(),
+            zone: self.record.zone.clone(),
+            types: types.to_vec(),
+            name: self.record.key().name.clone(),
+        }
+    }
+
+    /// The same change for each of its texts.
+    pub(crate) fn edits(&self, edit: EntryEdit) -> impl Iterator<Item = (String, EntryEdit)> {
+        self.texts().zip(std::iter::repeat(edit))
+    }
+}
+
+/// Parses the types of address records.
+pub fn parse_address_types(text: &str) -> Result<Vec<RecordType>, String> {
+    // In the options of a record, a plus stands for a space.
+    match text.to_lowercase().split(['+', ' ']).filter(|part| !part.is_empty()).sorted().join("+").as_str() {
+        "a" | "ipv4" => Ok(vec![RecordType::A]),
+        "aaaa" | "ipv6" => Ok(vec![RecordType::Aaaa]),
+        "a+aaaa" | "both" | "ipv4+ipv6" => Ok(vec![RecordType::A, RecordType::Aaaa]),
+        _ => Err(format!("expected A, AAAA or A+AAAA, found `{text}`")),
+    }
+}
+
+/// Returns the name and the type of a record for messages, with the account if `keys` contains them twice.
+pub(super) fn record_labels<'k>(
+    keys: impl Iterator<Item = &'k RrSetKey>,
+) -> impl Fn(&AccountRrSetKey) -> String {
+    let repeated: BTreeSet<RrSetKey> = keys.duplicates().cloned().collect();
+    move |record| {
+        if repeated.contains(&record.key) {
+            RecordIdentity::from(record).to_string()
+        } else {
+            record.key.to_string()
+        }
+    }
+}
+
+/// Lists names for a message, each of them once.
+pub fn list_names<'n>(names: impl IntoIterator<Item = &'n String>) -> String {
+    join_some(&names.into_iter().unique().collect_vec())
+}
+
+/// Splits what the user has typed into records. A comma in options does not separate.
+pub fn split_records<'w>(words: impl IntoIterator<Item = &'w str>) -> Vec<String> {
+    let words = words.into_iter().flat_map(|word| word.split(|c| c == ',' && !word.contains('?')));
+    words.map(str::trim).filter(|word| !word.is_empty()).map(str::to_owned).collect()
+}
+
+/// Fails if the user has only typed empty names. `verb` is the task in the error.
+pub fn require_names(names: &[String], verb: &str) -> Result<(), EditError> {
+    if names.iter().all(|name| name.trim().is_empty()) {
+        let hint = "write the complete name, such as `home.example.org`";
+        return Err(EditError::usage(&format!("cannot {verb} a name"), "it is empty", Some(hint)));
+    }
+    Ok(())
+}

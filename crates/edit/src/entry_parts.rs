@@ -1,0 +1,94 @@
+//! The parts of an entry of the list `records`. They only become text when they are written to the file.
+
+use dynflare_config::record::option_pairs;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::RecordType;
+use itertools::Itertools as _;
+use std::fmt;
+
+/// The part before the options.
+#[derive(Clone, Debug)]
+pub(crate) enum EntryHead {
+    /// All address types of a name whose zone the provider finds.
+    Name { account: Option<String>, name: DomainName },
+    /// A record with all four fields.
+    Complete { account: String, zone: Option<DomainName>, types: Vec<RecordType>, name: DomainName },
+}
+
+impl fmt::Display for EntryHead {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Name { account: None, name } => write!(formatter, "{name}"),
+            Self::Name { account: Some(account), name } => write!(formatter, "{account}:{name}"),
+            Self::Complete { account, zone, types, name } => {
+                let (zone, name) = match zone {
+                    None => ("auto", name.as_str()),
+                    Some(zone) if zone == name => (zone.as_str(), "@"),
+                    Some(zone) => (zone.as_str(), name.relative_to(zone).unwrap_or(name.as_str())),
+                };
+                write!(formatter, "{account}:{zone}:{}:{name}", types.iter().join("+"))
+            }
+        }
+    }
+}
+
+/// Options in their order. The values keep the user's spelling, with its percent signs. An empty one removes its option.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct EntryOptions(Vec<(String, String)>);
+
+impl EntryOptions {
+    /// Reads options as the user writes them behind a name.
+    pub(crate) fn parse(text: &str) -> Self {
+        option_pairs(text).collect()
+    }
+
+    pub(crate) fn one(key: &str, value: impl fmt::Display) -> Self {
+        Self(vec![(key.to_owned(), value.to_string())])
+    }
+
+    pub(crate) fn pairs(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(key, value)| (key.as_str(), value.as_str()))
+    }
+
+    /// The value that applies.
+    pub(crate) fn get(&self, wanted: &str) -> Option<&str> {
+        self.pairs().filter(|(key, _)| *key == wanted).map(|(_, value)| value).last()
+    }
+
+    pub(crate) fn push(&mut self, key: &str, value: impl fmt::Display) {
+        self.0.push((key.to_owned(), value.to_string()));
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+impl<K: Into<String>, V: Into<String>> FromIterator<(K, V)> for EntryOptions {
+    fn from_iter<I: IntoIterator<Item = (K, V)>>(pairs: I) -> Self {
+        Self(pairs.into_iter().map(|(key, value)| (key.into(), value.into())).collect())
+    }
+}
+
+impl fmt::Display for EntryOptions {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.pairs().map(|(key, value)| format!("{key}={value}")).join("&"))
+    }
+}
+
+/// What changes in an existing entry. Everything else keeps the user's spelling.
+#[derive(Clone, Debug)]
+pub(crate) struct EntryEdit {
+    pub(crate) head: Option<EntryHead>,
+    pub(crate) options: EntryOptions,
+}
+
+impl EntryEdit {
+    pub(crate) fn of_head(head: EntryHead) -> Self {
+        Self { head: Some(head), options: EntryOptions::default() }
+    }
+
+    pub(crate) fn of_options(options: EntryOptions) -> Self {
+        Self { head: None, options }
+    }
+}

@@ -1,0 +1,309 @@
+//! The changes to the text of a configuration, as data.
+//!
+//! The browser can only cause these changes, and only those that pass [`FileEdit::check_for_browser`]. None of them can
+//! name a file or a program, or pair a saved secret with another server.
+
+use super::EditError;
+use super::draft::ConfigDraft;
+use super::entry_parts::{EntryEdit, EntryHead, EntryOptions};
+use dynflare_config::record::{option_pairs, with_options};
+use dynflare_config::{ConfigEditor, account_keys};
+use dynflare_core::record_notation::split_options;
+use dynflare_net::encoding::from_form;
+use dynflare_net::secret::Secret;
+use dynflare_notify::kinds::{self, ChannelKind, ChannelTransport};
+use dynflare_provider::name_servers::wildcard_adapter;
+use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
+use std::collections::{BTreeMap, BTreeSet};
+use toml_edit::Item;
+
+/// The options that the browser may set.
+const BROWSER_OPTIONS: [&str; 7] = ["comment", "enforce", "host_id", "paused", "proxied", "source", "ttl"];
+
+/// The beginnings of texts that make Dynflare read a file or a variable, run a program or open a local socket.
+const REFERENCES: [&str; 5] = ["cmd:", "credential:", "env:", "file:", "unix:"];
+
+/// The keys of accounts that describe a secret with another key: a global API key, or the secret of a TSIG key.
+const PARTS_OF_SECRETS: [&str; 3] = ["email", "key_algorithm", "key_name"];
+
+/// A change. It has no `Debug`, because it can contain secrets.
+pub(crate) enum FileEdit {
+    /// Adds an entry to the list `records`.
+    AddEntry(EntryHead, EntryOptions),
+    /// Changes the entries with these texts.
+    ChangeEntries(BTreeMap<String, EntryEdit>),
+    /// Removes the entries with these texts.
+    RemoveRecords(BTreeSet<String>),
+    /// Writes this account in front of all names that have none.
+    NameAccount(String),
+    /// Adds an account, or replaces its credentials. No earlier secret stays in it.
+    SetAccount {
+        name: String,
+        provider: String,
+        values: BTreeMap<String, String>,
+        /// The references that are saved instead of some of the values. The browser cannot set them.
+        references: BTreeMap<String, String>,
+    },
+    /// Adds an account with the credentials of `model`, for the adapter of the same provider that has wildcards.
+    AddWildcardAccount { name: String, model: String },
+    /// Removes the account with this name.
+    RemoveAccount(String),
+    /// Adds a notification target, whose keys and values are TOML.
+    AddNotification { name: String, kind: String, table: String },
+    /// Removes the notification target with this name.
+    RemoveNotification(String),
+}
+
+/// Whether a text refers to a secret instead of containing it.
+pub fn is_reference(text: &str) -> bool {
+    REFERENCES.iter().any(|prefix| text.trim().starts_with(prefix))
+}
+
+/// The provider of an account in this file.
+pub fn provider_of(file: &ConfigEditor, account: &str) -> Option<&'static ProviderInfo> {
+    registry::find(file.get(&["providers", account, "type"]).and_then(Item::as_str).unwrap_or(account))
+}
+
+/// The adapter with wildcards that can share the token of an account. The token of another server is not shared.
+pub(super) fn wildcard_provider(file: &ConfigEditor, account: &str) -> Option<&'static ProviderInfo> {
+    let keys = file.keys(&["providers", account]);
+    if !keys.contains(&"token") || keys.iter().any(|key| !matches!(*key, "proxy" | "token" | "type")) {
+        return None;
+    }
+    wildcard_adapter(provider_of(file, account)?)
+}
+
+impl FileEdit {
+    /// Changes the draft. Whether the result is valid shows when it is loaded.
+    pub(crate) fn apply(&self, draft: &mut ConfigDraft) -> Result<(), EditError> {
+        if draft.is_for_browser {
+            self.check_for_browser()?;
+        }
+        match self {
+            Self::AddEntry(head, options) => {
+                draft.file.add_record(&with_options(&head.to_string(), &options.to_string()));
+            }
+            Self::ChangeEntries(edits) => change_entries(&mut draft.file, edits),
+            Self::RemoveRecords(texts) => draft.file.remove_records(|text| texts.contains(text)),
+            Self::NameAccount(account) => name_account(&mut draft.file, account),
+            Self::SetAccount { name, provider, values, references } => {
+                let exists = draft.file.get(&["providers", name]).is_some();
+                let info = if exists { provider_of(&draft.file, name) } else { registry::find(provider) };
+                let info = info.filter(|info| info.id == provider && !info.setup_fields().is_empty());
+                let info = info.ok_or_else(|| refusal("this account needs the file"))?;
+                set_account(draft, name, info, values, references);
+            }
+            Self::AddWildcardAccount { name, model } => {
+                let info = wildcard_provider(&draft.file, model)
+                    .ok_or_else(|| refusal("this account needs the file"))?;
+                let previous = draft.file.clone();
+                draft.file.copy_table_to(&previous, &["providers", model], &["providers", name]);
+                draft.file.comment(&["providers", name], "The same account, for wildcards.");
+                draft.file.set(&["providers", name, "type"], info.id);
+            }
+            Self::RemoveAccount(name) => {
+                let keys = provider_of(&draft.file, name).map(secret_keys).unwrap_or_default();
+                remove_table(draft, ["providers", name], &keys);
+            }
+            Self::AddNotification { name, kind, table } => {
+                let is_free = draft.file.get(&["notify", name]).is_none();
+                let target = kinds::find(kind).zip(ConfigEditor::parse(table)).filter(|_| is_free);
+                let (kind, table) = target.ok_or_else(|| refusal("the notification target is invalid"))?;
+                add_notification(draft, name, kind, &table);
+            }
+            Self::RemoveNotification(name) => {
+                remove_table(draft, ["notify", name], &notification_secret_keys());
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails if the browser may not make this change.
+    fn check_for_browser(&self) -> Result<(), EditError> {
+        let check_value = |key: &str, value: &str| {
+            if key.ends_with("_file") || is_reference(value) {
+                return Err(refusal(&format!("enter the value of `{key}` itself, not a file or a program")));
+            }
+            Ok(())
+        };
+        match self {
+            Self::AddEntry(head, options) => check_entry(Some(head), options),
+            Self::ChangeEntries(edits) => {
+                edits.values().try_for_each(|edit| check_entry(edit.head.as_ref(), &edit.options))
+            }
+            // It becomes part of the records.
+            Self::NameAccount(account) if account.contains(['?', ':']) => {
+                Err(refusal("the account is invalid"))
+            }
+            Self::NameAccount(_)
+            | Self::RemoveRecords(_)
+            | Self::AddWildcardAccount { .. }
+            | Self::RemoveAccount(_)
+            | Self::RemoveNotification(_) => Ok(()),
+            Self::SetAccount { values, .. } => {
+                values.iter().try_for_each(|(key, value)| check_value(key, value))
+            }
+            Self::AddNotification { kind, table, .. } => {
+                let kind =
+                    kinds::find(kind).filter(|kind| !matches!(kind.transport, ChannelTransport::Program));
+                let target = kind.zip(ConfigEditor::parse(table));
+                let (kind, table) =
+                    target.ok_or_else(|| refusal("this notification target needs the file"))?;
+                let strings = table.strings();
+                table.keys(&[]).into_iter().try_for_each(|key| check_value(key, ""))?;
+                strings.iter().try_for_each(|value| check_value(kind.name, value))
+            }
+        }
+    }
+}
+
+fn refusal(cause: &str) -> EditError {
+    EditError::usage("cannot make this change here", cause, None)
+}
+
+/// Checks the text that the file gets, because a part could contain separators.
+fn check_entry(head: Option<&EntryHead>, options: &EntryOptions) -> Result<(), EditError> {
+    if head.is_some_and(|head| head.to_string().contains('?')) {
+        return Err(refusal("the account is invalid"));
+    }
+
+    for (key, value) in option_pairs(&options.to_string()) {
+        let value = from_form(value);
+        // Other kinds of sources read files, run programs or contact servers.
+        let is_safe = key != "source" || !value.contains(':') || value.starts_with("interface:");
+        if !BROWSER_OPTIONS.contains(&key) || !is_safe {
+            return Err(refusal(&format!("set `{key}` with `dynflare set` instead")));
+        }
+    }
+    Ok(())
+}
+
+fn change_entries(file: &mut ConfigEditor, edits: &BTreeMap<String, EntryEdit>) {
+    let with_new_head = |text: &str| {
+        let head = edits.get(text)?.head.as_ref()?;
+        Some(format!("{head}{}", &text[split_options(text).0.len()..]))
+    };
+    file.change_records(with_new_head);
+
+    let mut options = BTreeMap::new();
+    for (text, edit) in edits.iter().filter(|(_, edit)| !edit.options.is_empty()) {
+        options.insert(with_new_head(text).unwrap_or_else(|| text.clone()), edit.options.to_string());
+    }
+    file.set_record_options(|text| options.get(text).map(String::as_str));
+}
+
+fn remove_table(draft: &mut ConfigDraft, [section, name]: [&str; 2], secret_keys: &[&str]) {
+    for key in secret_keys {
+        draft.keep_secrets_at(&[section, name, key]);
+    }
+    draft.file.remove(&[section, name]);
+}
+
+fn name_account(file: &mut ConfigEditor, account: &str) {
+    let with_account =
+        |text: &str| (!split_options(text).0.contains(':')).then(|| format!("{account}:{}", text.trim()));
+    file.change_records(with_account);
+    file.replace_strings_in(&["discovery", "domains"], with_account);
+}
+
+/// Lets a further account reach its provider in the same way as the first.
+pub fn copy_connection_settings(file: &mut ConfigEditor, first: &str, further: &str) {
+    for key in ["base_url", "proxy"] {
+        let value = file.get(&["providers", first, key]).and_then(Item::as_str).map(str::to_owned);
+        if let Some(value) = value.filter(|_| file.get(&["providers", further, key]).is_none()) {
+            file.set(&["providers", further, key], value);
+        }
+    }
+}
+
+/// The keys of an account that can contain secrets.
+pub(super) fn secret_keys(info: &ProviderInfo) -> Vec<&'static str> {
+    let own_keys = account_keys(info).into_iter().filter(|key| key.visibility == FieldVisibility::Secret);
+    let fields = info.fields.iter().filter(|field| field.visibility == FieldVisibility::Secret);
+    let field_keys = fields.flat_map(|field| field.aliases.iter().copied().chain([field.key]));
+    own_keys.map(|key| key.name).chain(field_keys).collect()
+}
+
+/// The keys that contain a secret in at least one kind of notification target.
+pub(super) fn notification_secret_keys() -> Vec<&'static str> {
+    let fields = kinds::KINDS.iter().flat_map(|kind| kind.fields);
+    fields.filter(|field| field.kind.visibility() == FieldVisibility::Secret).map(|field| field.key).collect()
+}
+
+fn set_account(
+    draft: &mut ConfigDraft,
+    name: &str,
+    info: &ProviderInfo,
+    values: &BTreeMap<String, String>,
+    references: &BTreeMap<String, String>,
+) {
+    let table = ["providers", name];
+    let is_new = draft.file.get(&table).is_none();
+    if is_new {
+        draft.file.add_table(&table);
+        let comment =
+            format!("An account at {}. All its settings: dynflare providers {}", info.name, info.id);
+        draft.file.comment(&table, &comment);
+        if name != info.id {
+            draft.file.set(&["providers", name, "type"], info.id);
+        }
+        copy_connection_settings(&mut draft.file, info.id, name);
+    }
+
+    let is_set =
+        |key: &str| values.contains_key(key) && info.setup_fields().iter().any(|field| field.key == key);
+    for key in secret_keys(info).into_iter().filter(|key| !is_set(key)) {
+        draft.keep_secrets_at(&["providers", name, key]);
+        draft.file.remove(&["providers", name, key]);
+    }
+    // These are only valid together with a secret that was removed.
+    for key in account_keys(info).iter().map(|key| key.name).filter(|key| PARTS_OF_SECRETS.contains(key)) {
+        draft.file.remove(&["providers", name, key]);
+    }
+
+    for field in info.setup_fields() {
+        let (key, Some(value)) = (["providers", name, field.key], values.get(field.key)) else { continue };
+        match (field.visibility, references.get(field.key)) {
+            (FieldVisibility::Secret, Some(reference)) => {
+                draft.keep_secrets_at(&key);
+                draft.file.set(&key, reference);
+            }
+            (FieldVisibility::Secret, None) => {
+                draft.set_secret(&key, &format!("{name}-{}", field.key), &Secret::new(value.as_str()));
+            }
+            (FieldVisibility::Plain, _) => draft.file.set(&key, value),
+        }
+        if is_new {
+            draft.file.comment(&key, field.description);
+        }
+    }
+}
+
+fn add_notification(draft: &mut ConfigDraft, name: &str, kind: &ChannelKind, table: &ConfigEditor) {
+    draft.file.add_table(&["notify", name]);
+    draft.file.comment(&["notify", name], "To test this target: dynflare notify test");
+    if name != kind.name {
+        draft.file.set(&["notify", name, "type"], kind.name);
+    }
+    for field in kind.fields {
+        let (key, Some(item)) = (["notify", name, field.key], table.get(&[field.key])) else { continue };
+        let file_name = format!("notify-{name}-{}", field.key);
+        match (field.kind.visibility(), item.as_str(), item.as_value()) {
+            (FieldVisibility::Secret, Some(text), _) => {
+                draft.set_secret(&key, &file_name, &Secret::new(text));
+            }
+            // A table of headers.
+            (FieldVisibility::Secret, None, _) => {
+                for header in table.keys(&[field.key]) {
+                    let text = table.get(&[field.key, header]).and_then(Item::as_str).unwrap_or_default();
+                    draft.set_secret(&["notify", name, field.key, header], &file_name, &Secret::new(text));
+                }
+            }
+            (FieldVisibility::Plain, _, Some(value)) => draft.file.set(&key, value.clone()),
+            (FieldVisibility::Plain, _, None) => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,264 @@
+//! Reads zones and records at a provider, and finds the provider of a name. Nothing is changed.
+
+use super::EditError;
+use super::draft::ConfigDraft;
+use super::file_edit::provider_of;
+use dynflare_config::open_adapters::OpenAdapters;
+use dynflare_config::{RecordSettings, SecretsToRead, Settings, round_setup};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{AccountRrSetKey, Record, RecordAttributes, RecordType, RrSet, RrSetKey};
+use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, ZoneResponse};
+use dynflare_provider::registry::{self, ProviderInfo};
+use dynflare_provider::{Adapter, ProviderZone, RecordFilter, name_servers};
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, timeout};
+
+/// How long the search for the name servers may take. Its result is only a suggestion.
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// How long a name server may take to say whether a name is a zone of its own.
+const REFERRAL_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// How many requests of one step are sent to a provider at the same time.
+pub(super) const PARALLEL_REQUESTS: usize = 8;
+
+/// Everything that is needed to find a record set at its provider.
+#[derive(Clone)]
+pub struct RecordPlace {
+    pub(crate) key: AccountRrSetKey,
+    pub(crate) zone: Option<DomainName>,
+    pub(crate) zone_id: Option<String>,
+    /// `None` if the account was not read.
+    pub(crate) adapter: Option<Adapter>,
+}
+
+impl RecordPlace {
+    /// Another record set in the same zone.
+    pub(super) fn with_key(&self, key: RrSetKey) -> Self {
+        Self { key: AccountRrSetKey { account: self.key.account.clone(), key }, ..self.clone() }
+    }
+
+    /// Another type of the same name.
+    pub(super) fn with_type(&self, rtype: RecordType) -> Self {
+        self.with_key(RrSetKey { name: self.key.key.name.clone(), rtype })
+    }
+
+    pub(super) fn is_write_only(&self) -> bool {
+        matches!(self.adapter, Some(Adapter::Push(_)))
+    }
+
+    pub(super) fn may_be_proxied(&self) -> bool {
+        matches!(self.adapter, Some(Adapter::Records(_)))
+    }
+}
+
+/// The records of one name and type, as the provider has them.
+#[derive(Clone)]
+pub(crate) struct FoundRecords {
+    pub(crate) account: String,
+    pub(crate) adapter: Adapter,
+    pub(crate) zone: ProviderZone,
+    pub(crate) key: RrSetKey,
+    pub(crate) records: Vec<Record>,
+}
+
+/// The result for one place. `None` if the provider does not show its records.
+pub(crate) type LookupResult = Result<Option<FoundRecords>, Fault>;
+
+/// The places of configured records.
+pub fn places<'r>(
+    records: impl IntoIterator<Item = &'r RecordSettings>,
+    settings: &Settings,
+    adapters: &OpenAdapters,
+) -> Vec<RecordPlace> {
+    let network = round_setup::network(settings);
+    let place = |record: &RecordSettings| {
+        let uplink = round_setup::managed_record(settings, record).provider_uplink;
+        RecordPlace {
+            key: record.account_rrset_key(),
+            zone: record.zone.clone(),
+            zone_id: record.zone_id.clone(),
+            adapter: adapters.get(settings, &record.account, uplink.as_deref(), &network),
+        }
+    };
+    records.into_iter().map(place).collect()
+}
+
+/// The adapter of an account, which need not have records. The settings contain its secrets.
+pub fn open(draft: &ConfigDraft, account: &str) -> Result<(Option<Adapter>, Arc<Settings>), EditError> {
+    let mut draft = draft.clone();
+    let has_records =
+        draft.settings(SecretsToRead::None)?.all_records().any(|record| record.account == account);
+    if let Some(info) = provider_of(&draft.file, account).filter(|_| !has_records) {
+        // Only the accounts of records are read.
+        draft.file.add_record(&info.example_record().replacen(info.id, account, 1));
+    }
+
+    let settings = draft.settings_for(|other| other == account)?;
+    Ok((draft.adapters.get(&settings, account, None, &round_setup::network(&settings)), settings))
+}
+
+/// The zones of an account, sorted. `None` if the provider cannot list them.
+pub async fn zones(adapter: Option<&Adapter>) -> Result<Option<Vec<DomainName>>, Fault> {
+    let request = match adapter {
+        Some(Adapter::Records(records)) => records.list_zones(),
+        Some(Adapter::RrSets(rrsets)) => rrsets.list_zones(),
+        Some(Adapter::Push(_)) | None => None,
+    };
+    let Some(request) = request else { return Ok(None) };
+    Ok(Some(request.await?.into_iter().map(|zone| zone.name).sorted().collect()))
+}
+
+/// The zone of a name. The provider is not asked if its name and ID are known. `None` if the provider has no zones.
+pub async fn zone(
+    adapter: &Adapter,
+    (zone, zone_id): (Option<&DomainName>, Option<&str>),
+    name: &DomainName,
+) -> Result<Option<ProviderZone>, Fault> {
+    Ok(match (zone.zip(zone_id), adapter) {
+        (_, Adapter::Push(_)) => None,
+        (Some((name, id)), _) => Some(ProviderZone { name: name.clone(), id: id.to_owned() }),
+        (None, Adapter::Records(records)) => Some(records.find_zone(zone, name).await?),
+        (None, Adapter::RrSets(rrsets)) => Some(rrsets.find_zone(zone, name).await?),
+    })
+}
+
+/// Reads the records of all places, with one listing per zone if the provider has that.
+pub(crate) async fn records(places: &[RecordPlace]) -> Vec<LookupResult> {
+    let mut results = find_zones(places).await;
+
+    let found = results
+        .iter()
+        .enumerate()
+        .filter_map(|(index, result)| Some((index, result.as_ref().ok()?.as_ref()?)));
+    let by_zone = found.into_group_map_by(|(index, found)| (&places[*index].key.account, found.zone.clone()));
+    let by_zone = by_zone.into_iter().map(|((_, zone), group)| {
+        (group[0].1.adapter.clone(), zone, group.iter().map(|(index, _)| *index).collect_vec())
+    });
+
+    for (adapter, zone, indices) in by_zone.collect_vec() {
+        let keys = indices.iter().map(|index| places[*index].key.key.clone()).collect_vec();
+        let listed = list(&adapter, &zone, &keys).await;
+        let listed = listed.map(|records| records.into_iter().into_group_map_by(|record| record.key.clone()));
+
+        for index in indices {
+            match (&listed, &mut results[index]) {
+                (Ok(listed), Ok(Some(found))) => {
+                    found.records = listed.get(&found.key).cloned().unwrap_or_default();
+                }
+                (Err(fault), result) => *result = Err(fault.clone()),
+                (Ok(_), _) => {}
+            }
+        }
+    }
+    results
+}
+
+/// The results without their records. An account that fails is not asked again.
+async fn find_zones(places: &[RecordPlace]) -> Vec<LookupResult> {
+    let mut failures: BTreeMap<&str, Fault> = BTreeMap::new();
+    let mut results = Vec::new();
+    for RecordPlace { key: AccountRrSetKey { account, key }, zone: name, zone_id, adapter } in places {
+        let result = match (adapter, failures.get(account.as_str())) {
+            (_, Some(fault)) => Err(fault.clone()),
+            (None, None) => Ok(None),
+            (Some(adapter), None) => zone(adapter, (name.as_ref(), zone_id.as_deref()), &key.name).await,
+        };
+        if let Some(fault) = result.as_ref().err().filter(|fault| fault.class != FaultClass::NoSuchZone) {
+            failures.insert(account, fault.clone());
+        }
+
+        let empty = |(adapter, zone)| FoundRecords {
+            account: account.clone(),
+            adapter,
+            zone,
+            key: key.clone(),
+            records: Vec::new(),
+        };
+        results.push(result.map(|zone| adapter.clone().zip(zone).map(empty)));
+    }
+    results
+}
+
+async fn list(adapter: &Adapter, zone: &ProviderZone, keys: &[RrSetKey]) -> Result<Vec<Record>, Fault> {
+    match adapter {
+        Adapter::Records(records) => records.list_records(zone, RecordFilter::Keys(keys)).await,
+        Adapter::RrSets(rrsets) => {
+            let sets = stream::iter(keys).map(|key| rrsets.get(zone, key)).buffered(PARALLEL_REQUESTS);
+            sets.map_ok(|set| records_of(&set)).try_concat().await
+        }
+        Adapter::Push(_) => Ok(Vec::new()),
+    }
+}
+
+/// The values of a set as records, which have no identifiers.
+pub(super) fn records_of(set: &RrSet) -> Vec<Record> {
+    let attributes = RecordAttributes { ttl: set.ttl, ..RecordAttributes::default() };
+    let record = |content: &String| Record {
+        id: String::new(),
+        key: set.key.clone(),
+        content: content.clone(),
+        attributes: attributes.clone(),
+    };
+    set.values.iter().map(record).collect()
+}
+
+impl FoundRecords {
+    /// The records as a set.
+    pub(super) fn rrset(&self) -> RrSet {
+        let ttl = self.records.first().and_then(|record| record.attributes.ttl);
+        let values = self.records.iter().map(|record| record.content.clone()).sorted().collect();
+        RrSet { key: self.key.clone(), ttl, values }
+    }
+}
+
+/// The provider that owns the domain of a name, such as `duckdns.org`.
+pub(crate) fn domain_owner(name: &DomainName) -> Option<&'static ProviderInfo> {
+    registry::all().into_iter().find(|info| name.longest_zone(&info.own_zones()).is_some())
+}
+
+/// The first name for which the resolvers are asked. They would remember for a while that a new name does not exist.
+pub(super) fn search_start(name: &DomainName) -> DomainName {
+    name.parent().filter(|parent| parent.parent().is_some()).unwrap_or_else(|| name.clone())
+}
+
+/// A zone, and the provider that runs its name servers if that is known.
+type PublicZone = (DomainName, Option<&'static ProviderInfo>);
+
+/// The zone of a name according to DNS.
+pub async fn public_zone(settings: &Settings, name: &DomainName) -> Option<PublicZone> {
+    let confirmer = Confirmer::new(round_setup::network(settings), ConfirmationSettings::default());
+    let closest = find_zone(&confirmer, search_start(name)).await?;
+
+    // The name can be a zone itself, such as `example.co.uk`.
+    let key = &RrSetKey { name: name.clone(), rtype: RecordType::A };
+    let question =
+        DnsQuestion { zone: None, key, expected: &[], deadline: Instant::now() + REFERRAL_TIMEOUT };
+    let (zone, operator) = match confirmer.ask_zone(&closest.0, question).await {
+        ZoneResponse::Referral(zone) => {
+            let found = find_zone(&confirmer, zone.clone()).await;
+            found.filter(|(found, _)| *found == zone).unwrap_or((zone, None))
+        }
+        // Only the resolvers can tell in a network that blocks other name servers.
+        ZoneResponse::Answers(Err(_)) if closest.1.is_none() => find_zone(&confirmer, name.clone()).await?,
+        ZoneResponse::Answers(_) => closest,
+    };
+
+    // The servers of a top-level domain answer for domains that do not exist.
+    zone.parent().is_some().then_some((zone, operator))
+}
+
+async fn find_zone(confirmer: &Confirmer, start: DomainName) -> Option<PublicZone> {
+    let (zone, servers) = timeout(SEARCH_TIMEOUT, confirmer.find_zone(start)).await.ok()??;
+    Some((zone, servers.iter().find_map(|(_, server)| name_servers::operator(server))))
+}
+
+/// The domain that was probably registered for a name, if DNS cannot tell.
+pub(super) fn likely_domain(name: &DomainName) -> DomainName {
+    DomainName::parse(&dynflare_import::guess_zone(name.as_str())).unwrap_or_else(|_| name.clone())
+}

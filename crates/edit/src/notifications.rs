@@ -1,0 +1,81 @@
+//! Adds, tests and removes notification targets.
+
+use super::EditError;
+use super::draft::ConfigDraft;
+use super::file_edit::FileEdit;
+use super::prepared::PreparedEdit;
+use dynflare_command::exit::Exit;
+use dynflare_command::output_file::unused_name;
+use dynflare_config::{SecretsToRead, Settings, round_setup};
+use dynflare_net::suggest::quoted_list;
+use dynflare_notify as notify;
+use dynflare_report::clean::Cleaner;
+use itertools::Itertools as _;
+
+/// Adds a target unless the configuration has the same one, and returns its name. `table` has its keys and values,
+/// and `label` is the name that the user wants.
+pub fn add(edit: &mut PreparedEdit, kind: &str, table: String, label: &str) -> Result<String, EditError> {
+    let mut extended = edit.clone();
+
+    // The name is also part of the names of files.
+    let label = label
+        .to_lowercase()
+        .split(|character: char| !character.is_alphanumeric())
+        .filter(|word| !word.is_empty())
+        .join("-");
+    let name = unused_name(if label.is_empty() { kind } else { &label }, |name| {
+        edit.draft.file.get(&["notify", name]).is_none()
+    });
+    extended.apply(&FileEdit::AddNotification { name: name.clone(), kind: kind.to_owned(), table })?;
+
+    let targets = &extended.draft.settings(SecretsToRead::Notifications)?.notify;
+    let new = targets.get(&name).map(|target| (target.kind.name, &target.values));
+    let same = targets
+        .iter()
+        .find(|(other, target)| **other != name && Some((target.kind.name, &target.values)) == new);
+    if let Some((existing, _)) = same {
+        edit.note(format!("the notification target `{existing}` has these settings already"));
+        return Ok(existing.clone());
+    }
+
+    *edit = extended;
+    Ok(name)
+}
+
+/// Removes targets.
+pub fn remove(draft: ConfigDraft, names: &[String]) -> Result<PreparedEdit, EditError> {
+    let known = draft.file.keys(&["notify"]);
+    if let Some(name) = names.iter().find(|name| !known.contains(&name.as_str())) {
+        let cause = format!("it is not in {}", draft.path.display());
+        let hint = (!known.is_empty()).then(|| format!("the file has {}", quoted_list(known)));
+        return Err(EditError::usage(
+            &format!("cannot remove the notification target `{name}`"),
+            &cause,
+            hint.as_deref(),
+        ));
+    }
+
+    let mut edit = PreparedEdit::new(draft);
+    for name in names {
+        edit.apply(&FileEdit::RemoveNotification(name.clone()))?;
+    }
+    edit.summary =
+        format!("removed the notification target {}", quoted_list(names.iter().map(String::as_str))).into();
+    Ok(edit)
+}
+
+/// Sends a test message to these targets.
+pub async fn test(settings: &Settings, names: &[String]) -> Result<(), EditError> {
+    let mut targets = settings.notify.clone();
+    targets.retain(|name, _| names.contains(name));
+
+    for (name, result) in
+        notify::test(&targets, &round_setup::network(settings), dynflare_engine::now()).await
+    {
+        result.map_err(|fault| {
+            let (kind, cleaner) = (targets[&name].kind.title, Cleaner::new(settings.secrets()));
+            EditError::Failed(vec![notify::failure::problem(&name, kind, &fault, &cleaner)], Exit::Failed)
+        })?;
+    }
+    Ok(())
+}

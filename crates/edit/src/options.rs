@@ -1,0 +1,143 @@
+//! Changes the options and the types of names. An option only goes to the entries that can have it.
+
+mod notation;
+mod receivers;
+mod types;
+
+use super::draft::ConfigDraft;
+use super::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
+use super::entry_parts::{EntryEdit, EntryOptions};
+use super::file_edit::FileEdit;
+use super::prepared::{NamedRecord, PreparedEdit};
+use super::removal::RemovalKind;
+use super::{EditError, option_notes};
+use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_core::record::RecordType;
+use dynflare_core::record_notation::split_options;
+use dynflare_net::encoding::from_form;
+use dynflare_net::suggest::quoted_list;
+use itertools::Itertools as _;
+pub use notation::{check_notation, encode, take_types};
+pub(super) use receivers::EntryChange;
+use receivers::distribute;
+use std::collections::BTreeMap;
+use types::{add_types, remove_types};
+
+/// The key that sets the types, which are not an option in the file.
+pub(super) const TYPE: &str = "type";
+
+/// The options that decide which values a record has.
+const VALUE_OPTIONS: [&str; 5] = ["content", "host_id", "prefix_len", "source", "uplink"];
+
+/// New options and types for the selected records.
+pub(super) struct OptionRequest {
+    pub(super) selector: RecordSelector,
+    pub(super) options: EntryOptions,
+    pub(super) types: Option<Vec<RecordType>>,
+}
+
+impl OptionRequest {
+    /// With new types, it concerns the address records, whatever their types are now.
+    fn find<'s>(&self, entries: &ConfigEntries<'s>) -> Vec<ConfigEntry<'s>> {
+        match self.types {
+            Some(_) => entries
+                .find(&RecordSelector::for_addresses(self.selector.account.as_deref(), &self.selector.name)),
+            None => entries.find(&self.selector),
+        }
+    }
+}
+
+/// Sets options, and those behind the name. `dropped` applies to a type that the name loses.
+pub fn set(
+    draft: ConfigDraft,
+    name: &str,
+    options: &EntryOptions,
+    dropped: RemovalKind,
+) -> Result<PreparedEdit, EditError> {
+    let (selector, behind_name) = split_options(name);
+    require_names(&[selector.to_owned()], "change")?;
+    check_notation(name)?;
+    let given: EntryOptions = EntryOptions::parse(behind_name).pairs().chain(options.pairs()).collect();
+
+    let mut edit = PreparedEdit::new(draft);
+    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let entries = ConfigEntries::new(&settings).require(selector, "change")?;
+    let (options, types) = take_types(&given)?;
+    change(
+        &mut edit,
+        &[OptionRequest { selector: RecordSelector::parse(selector), options, types }],
+        dropped,
+    )?;
+
+    let names = list_names(entries.iter().map(|entry| &entry.label));
+    let shown = given.pairs().map(|(key, value)| match value {
+        "" => format!("no `{key}`"),
+        _ => format!("{key}={}", from_form(value)),
+    });
+    let shown = shown.collect_vec().join(", ");
+    let summary = match given.pairs().collect_vec()[..] {
+        [("paused", "true")] => format!("paused {names}"),
+        [("paused", "false" | "")] => format!("resumed {names}"),
+        _ if given.pairs().all(|(_, value)| value.is_empty()) => {
+            format!("removed {} from {names}", quoted_list(given.pairs().map(|(key, _)| key)))
+        }
+        _ => format!("set {shown} for {names}"),
+    };
+    edit.summary = summary.into();
+
+    if !edit.draft.has_changes() {
+        edit.notes.insert(0, format!("the configuration already has {shown} for {names}").into());
+    }
+    Ok(edit)
+}
+
+/// Applies the types and the options of requests.
+pub(super) fn change(
+    edit: &mut PreparedEdit,
+    requests: &[OptionRequest],
+    dropped: RemovalKind,
+) -> Result<(), EditError> {
+    // The new types come first, because they can make an option possible.
+    add_types(edit, requests)?;
+    remove_types(edit, requests, dropped)?;
+    apply(edit, requests)
+}
+
+/// Applies the options of requests. The selected records are updated.
+pub(super) fn apply(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> Result<(), EditError> {
+    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let entries = ConfigEntries::new(&settings);
+
+    let mut changes = Vec::new();
+    for request in requests {
+        let found = request.find(&entries);
+        if found.is_empty() {
+            return Err(entries.missing_error(&request.selector.label(), "change"));
+        }
+        changes.extend(distribute(&edit.draft, found, &request.options)?);
+    }
+
+    let mut edits = BTreeMap::new();
+    for (entry, options) in &changes {
+        if !options.is_empty() {
+            edits.extend(entry.edits(EntryEdit::of_options(options.clone())));
+        }
+        note_named(edit, entry, options);
+    }
+    edit.note_all(option_notes::before_update(&changes, edit.draft.is_for_browser));
+
+    if !edits.is_empty() {
+        edit.apply(&FileEdit::ChangeEntries(edits))?;
+    }
+    edit.draft.settings(SecretsToRead::None).map(drop)
+}
+
+fn note_named(edit: &mut PreparedEdit, entry: &ConfigEntry<'_>, options: &EntryOptions) {
+    let has_same_values =
+        !entry.record.is_paused && options.pairs().all(|(key, _)| !VALUE_OPTIONS.contains(&key));
+    for record in &entry.selected {
+        let named = edit.named.entry(record.account_rrset_key()).or_insert_with(NamedRecord::existing);
+        named.note_options(options);
+        named.keeps_values &= has_same_values;
+    }
+}

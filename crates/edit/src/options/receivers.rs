@@ -1,0 +1,103 @@
+//! Decides which entries of a name get an option.
+
+use super::VALUE_OPTIONS;
+use crate::EditError;
+use crate::draft::ConfigDraft;
+use crate::entries::{ConfigEntry, list_names};
+use crate::entry_parts::EntryOptions;
+use crate::file_edit::provider_of;
+use dynflare_config::record::removes_option;
+use dynflare_config::supports_option;
+use dynflare_core::address::Family;
+use dynflare_core::record::RecordType;
+use dynflare_net::suggest::quoted_list;
+use itertools::Itertools as _;
+
+/// An entry with the options that it gets.
+pub(crate) type EntryChange<'c> = (ConfigEntry<'c>, EntryOptions);
+
+/// Gives each option to the entries that can have it. Entries that get none of them are left out.
+pub(super) fn distribute<'c>(
+    draft: &ConfigDraft,
+    entries: Vec<ConfigEntry<'c>>,
+    options: &EntryOptions,
+) -> Result<Vec<EntryChange<'c>>, EditError> {
+    let mut own_options = vec![EntryOptions::default(); entries.len()];
+    for (key, value) in options.pairs() {
+        for index in receivers(draft, &entries, (key, value))? {
+            own_options[index].push(key, value);
+        }
+    }
+    Ok(entries
+        .into_iter()
+        .zip(own_options)
+        .filter(|(_, own)| !own.is_empty() || options.is_empty())
+        .collect())
+}
+
+/// The indices of the entries that get an option.
+fn receivers(
+    draft: &ConfigDraft,
+    entries: &[ConfigEntry<'_>],
+    (key, value): (&str, &str),
+) -> Result<Vec<usize>, EditError> {
+    let head = format!("cannot set `{key}` for {}", list_names(entries.iter().map(|entry| &entry.label)));
+    let obstacle = |entry| if removes_option((key, value)) { None } else { obstacle(draft, entry, key) };
+    let mut indices = entries.iter().positions(|entry| obstacle(entry).is_none()).collect_vec();
+    if indices.is_empty() {
+        return Err(EditError::usage(&head, &obstacle(&entries[0]).unwrap_or_default(), None));
+    }
+
+    // The content of an address record is rarely a template.
+    if key == "content" && indices.iter().any(|index| !entries[*index].has_addresses()) {
+        indices.retain(|index| !entries[*index].has_addresses());
+    }
+    let chosen = indices.iter().map(|index| &entries[*index]).collect_vec();
+    if VALUE_OPTIONS.contains(&key) {
+        require_one_account(&chosen, key)?;
+    }
+
+    if let ("content", [first, _, ..]) = (key, chosen.as_slice()) {
+        let hint = format!("name the type, as in `{}:{}`", first.label, first.record.key().rtype);
+        return Err(EditError::usage(&head, "it has records of several types", Some(&hint)));
+    }
+    let concerns_both_types = !matches!(key, "host_id" | "prefix_len");
+    if chosen.iter().any(|entry| entry.is_partly_selected()) && concerns_both_types {
+        let hint = "leave out the type, or give each type its own entry in the file";
+        return Err(EditError::usage(&head, "its A and AAAA records share their options", Some(hint)));
+    }
+    Ok(indices)
+}
+
+/// Why an entry cannot have an option.
+fn obstacle(draft: &ConfigDraft, entry: &ConfigEntry<'_>, key: &str) -> Option<String> {
+    if let Some(info) =
+        provider_of(&draft.file, &entry.record.account).filter(|info| !supports_option(info, key))
+    {
+        return Some(format!("{} does not support `{key}`", info.name));
+    }
+
+    let families = entry.selected.iter().flat_map(|record| record.template.families()).collect_vec();
+    let reason = match key {
+        "proxied" if !entry.has_addresses() && entry.types != [RecordType::Cname] => {
+            "only A, AAAA and CNAME records can be proxied"
+        }
+        "host_id" | "prefix_len" if !families.contains(&Family::V6) => {
+            "it has no IPv6 address; to give it one, also set `type=A+AAAA`"
+        }
+        "source" | "uplink" if families.is_empty() => "it contains no address",
+        _ => return None,
+    };
+    Some(reason.to_owned())
+}
+
+/// Fails if entries are in several accounts. An address for one of them, such as a private one, can be wrong for another.
+pub(super) fn require_one_account(entries: &[&ConfigEntry<'_>], key: &str) -> Result<(), EditError> {
+    let labels = entries.iter().map(|entry| entry.label.as_str()).unique().collect_vec();
+    if let [_, _, ..] = labels[..] {
+        let head = format!("cannot set `{key}` for {}", entries[0].record.key().name);
+        let hint = format!("name one of {}", quoted_list(labels));
+        return Err(EditError::usage(&head, "the name is in several accounts", Some(&hint)));
+    }
+    Ok(())
+}

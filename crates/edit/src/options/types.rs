@@ -1,0 +1,90 @@
+//! Changes a name between A, AAAA and both.
+
+use super::receivers::require_one_account;
+use super::{OptionRequest, TYPE};
+use crate::EditError;
+use crate::entries::{ConfigEntries, ConfigEntry};
+use crate::entry_parts::EntryEdit;
+use crate::file_edit::{FileEdit, provider_of};
+use crate::prepared::{NamedRecord, PreparedEdit};
+use crate::removal::{self, RemovalKind};
+use dynflare_config::SecretsToRead;
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_provider::registry::AdapterKind;
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
+
+/// The address entries of a name in one account.
+fn address_entries<'s>(
+    entries: &ConfigEntries<'s>,
+    request: &OptionRequest,
+) -> Result<Vec<ConfigEntry<'s>>, EditError> {
+    let found = request.find(entries);
+    require_one_account(&found.iter().collect_vec(), TYPE)?;
+    if found.is_empty() {
+        let head = format!("cannot set `{TYPE}` for {}", request.selector.label());
+        return Err(EditError::usage(&head, "it has no A or AAAA record", Some("`dynflare add` adds one")));
+    }
+    Ok(found)
+}
+
+pub(super) fn add_types(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> Result<(), EditError> {
+    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let entries = ConfigEntries::new(&settings);
+
+    let mut heads = BTreeMap::new();
+    for request in requests {
+        let Some(types) = &request.types else { continue };
+        let found = address_entries(&entries, request)?;
+        let Some(rtype) = types.iter().find(|rtype| found.iter().all(|entry| !entry.types.contains(rtype)))
+        else {
+            continue;
+        };
+
+        let entry = &found[0];
+        heads.extend(
+            entry.edits(EntryEdit::of_head(entry.head_with_types(&[RecordType::A, RecordType::Aaaa]))),
+        );
+
+        let record = entry.record;
+        let key = RrSetKey { name: record.key().name.clone(), rtype: *rtype };
+        let named = NamedRecord { options: vec![TYPE.to_owned()], ..NamedRecord::default() };
+        edit.named.insert(AccountRrSetKey { account: record.account.clone(), key }, named);
+    }
+    if heads.is_empty() { Ok(()) } else { edit.apply(&FileEdit::ChangeEntries(heads)) }
+}
+
+pub(super) fn remove_types(
+    edit: &mut PreparedEdit,
+    requests: &[OptionRequest],
+    kind: RemovalKind,
+) -> Result<(), EditError> {
+    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let entries = ConfigEntries::new(&settings);
+
+    let mut dropped = Vec::new();
+    for request in requests {
+        let Some(types) = &request.types else { continue };
+        for mut entry in address_entries(&entries, request)? {
+            entry.selected.retain(|record| !types.contains(&record.key().rtype));
+            dropped.extend((!entry.selected.is_empty()).then_some(entry));
+        }
+    }
+
+    let is_write_only = |entry: &ConfigEntry<'_>| {
+        provider_of(&edit.draft.file, &entry.record.account)
+            .is_some_and(|info| info.adapter == AdapterKind::Push)
+    };
+    let kind = if dropped.iter().any(is_write_only) { RemovalKind::KeepRecords } else { kind };
+    removal::remove_entries(edit, &dropped, kind)?;
+
+    if kind == RemovalKind::KeepRecords {
+        for entry in &dropped {
+            let provider =
+                provider_of(&edit.draft.file, &entry.record.account).map_or("the provider", |info| info.name);
+            let RrSetKey { name, rtype } = entry.selected[0].key();
+            edit.note(format!("if {name} has an {rtype} record, delete it at {provider}; otherwise, some visitors get an old address"));
+        }
+    }
+    removal::keep_shared_records(edit)
+}

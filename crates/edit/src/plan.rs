@@ -1,0 +1,159 @@
+//! Asks the providers what a change would do to DNS. Nothing is written.
+
+use super::EditError;
+use super::concerns::{self, ConcernKind, NameConcern};
+use super::deletion::DeletionRequest;
+use super::dns_change::is_among;
+use super::entries::{ConfigEntries, list_names};
+use super::entry_parts::{EntryEdit, EntryOptions};
+use super::file_edit::FileEdit;
+use super::name_answer::ANSWERING_TYPES;
+use super::name_change::{self, AnswerChange};
+use super::prepared::{NamedRecord, PreparedEdit};
+use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_engine::round::{Interrupt, RoundMode};
+use dynflare_report::block::Block;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::hint::Hint;
+use std::collections::BTreeMap;
+
+/// What a change would do to DNS.
+#[derive(Clone, Default)]
+pub struct DnsEffect {
+    /// The changes and what they mean for visitors, without secrets.
+    pub lines: Vec<Block>,
+    /// Whether an existing record that Dynflare does not manage gets another address.
+    pub replaces_address: bool,
+    /// Whether a record is deleted.
+    pub deletes_records: bool,
+    pub concerns: Vec<NameConcern>,
+    pub(super) events: Vec<RecordEvent>,
+}
+
+impl DnsEffect {
+    /// Whether a record is deleted, or gets other values or options.
+    pub fn has_changes(&self) -> bool {
+        self.deletes_records
+            || self.events.iter().any(|event| matches!(event.outcome, RecordOutcome::Pending(..)))
+    }
+
+    /// Whether even a script must agree to it.
+    pub fn is_destructive(&self) -> bool {
+        self.replaces_address || self.deletes_records
+    }
+}
+
+impl PreparedEdit {
+    /// Asks the providers what would change. A name that would lose the proxy with a deleted record gets `proxied=true`.
+    pub async fn plan(&mut self) -> Result<DnsEffect, EditError> {
+        let (mut effect, mut changes) = Box::pin(self.plan_records()).await?;
+        if self.keep_proxy(&changes)? {
+            (effect, changes) = Box::pin(self.plan_records()).await?;
+        }
+
+        let cleaner = Cleaner::new(self.draft.settings(SecretsToRead::None)?.secrets());
+        effect.lines.extend(
+            changes.iter().filter_map(AnswerChange::line).map(|line| Block::Text(cleaner.clean(&line))),
+        );
+        effect.concerns = concerns::find(self, &changes, &effect.events, &self.saved_state()?.lock())?;
+        Ok(effect)
+    }
+
+    async fn plan_records(&self) -> Result<(DnsEffect, Vec<AnswerChange>), EditError> {
+        let state = self.saved_state()?;
+        let mut effect = DnsEffect::default();
+
+        if self.updates_records() {
+            let settings = self.round_settings()?;
+            effect.events = match &self.planned {
+                Some(events) => events.clone(),
+                None => {
+                    self.round(&settings, &self.saved_state()?, RoundMode::Plan, &Interrupt::default()).await
+                }
+            };
+            effect.lines = self.describe(&effect.events, RoundMode::Plan, &settings)?;
+            effect.replaces_address =
+                effect.events.iter().any(|event| replaces_address(event, &state.lock()));
+        }
+
+        let mut deletions = Vec::new();
+        if let Some(request) = &self.deletion {
+            deletions = request.read(&state, &self.draft.adapters).await?;
+            if !effect.has_changes() {
+                // The summary of the round would say that nothing changes.
+                effect.lines.retain(|line| matches!(line, Block::Problem(_)));
+            }
+            effect.lines.extend(request.describe(&deletions, "delete"));
+            effect.deletes_records = deletions.iter().any(|deletion| !deletion.deleted.is_empty());
+        }
+
+        let changes = name_change::find(self, &effect.events, &deletions).await?;
+        Ok((effect, changes))
+    }
+
+    /// Passes the proxy of a deleted record to the entries that stay. Returns whether there are any.
+    fn keep_proxy(&mut self, changes: &[AnswerChange]) -> Result<bool, EditError> {
+        let settings = self.draft.settings(SecretsToRead::None)?;
+        let entries = ConfigEntries::new(&settings);
+
+        let mut edits = BTreeMap::new();
+        let mut names = Vec::new();
+        for change in changes {
+            let is_removed = |rtype| self.removed.contains(&change.place.with_type(rtype).key);
+            if !change.loses_proxy() || !ANSWERING_TYPES.into_iter().any(is_removed) {
+                continue;
+            }
+
+            let selector =
+                RecordSelector::for_addresses(Some(&change.place.key.account), change.name().as_str());
+            for entry in entries.find(&selector) {
+                if entry.record.attributes.proxied == Some(false) {
+                    continue;
+                }
+                edits.extend(entry.edits(EntryEdit::of_options(EntryOptions::one("proxied", "true"))));
+                names.push(entry.label.clone());
+
+                // Without an address, the update would fail. The option then applies once there is one.
+                if change.after.as_ref().is_some_and(|after| !after.is_empty() && after.wildcard.is_none()) {
+                    let named = self.named.entry(entry.record.account_rrset_key());
+                    named.or_insert_with(NamedRecord::existing).options.push("proxied".to_owned());
+                }
+            }
+        }
+
+        if names.is_empty() {
+            return Ok(false);
+        }
+        self.apply(&FileEdit::ChangeEntries(edits))?;
+        self.note_kept_proxy(&names);
+        Ok(true)
+    }
+
+    pub(super) fn note_kept_proxy(&mut self, names: &[String]) {
+        let note = format!("added `proxied=true` to {}, so that the address stays hidden", list_names(names));
+        let note = Hint::from(note);
+        if !self.notes.contains(&note) {
+            self.notes.push(note);
+        }
+    }
+
+    /// Also deletes a record of the other family, with exactly the values that the concern names.
+    pub fn delete_other_family(&mut self, concern: &NameConcern) -> Result<(), EditError> {
+        let ConcernKind::OtherFamily(Some((place, values))) = &concern.kind else { return Ok(()) };
+        let settings = self.round_settings()?;
+
+        let request = self.deletion.get_or_insert_with(|| DeletionRequest::new(settings));
+        request.chosen_values.insert(place.key.clone(), values.clone());
+        request.places.push(place.clone());
+        Ok(())
+    }
+}
+
+/// Whether an update replaces a value of another origin.
+fn replaces_address(event: &RecordEvent, state: &SavedState) -> bool {
+    let RecordOutcome::Pending(_, effect) = &event.outcome else { return false };
+    let managed = state.managed_values(&event.account_rrset_key());
+    effect.removed.iter().any(|value| !is_among(event.key.rtype, value, &managed))
+}

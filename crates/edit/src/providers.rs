@@ -1,0 +1,72 @@
+//! Finds the provider that a user means, and the credentials to ask for.
+
+use dynflare_config::{Environment, secret_from_variables};
+use dynflare_net::suggest::{nearest, quoted_alternatives};
+use dynflare_provider::registry::{self, AccountField, FieldRequirement, FieldVisibility, ProviderInfo};
+
+/// The maximum number of suggestions.
+const MAX_SIMILAR: usize = 6;
+
+/// The providers that can be set up with questions.
+pub fn all() -> Vec<&'static ProviderInfo> {
+    registry::all()
+        .into_iter()
+        .filter(|info| !info.setup_fields().is_empty() && info.closed().is_none())
+        .collect()
+}
+
+/// The provider with this ID or name.
+pub fn find(text: &str) -> Result<&'static ProviderInfo, String> {
+    let word = text.trim().to_lowercase();
+    match registry::all().into_iter().find(|info| info.id == word || info.name.to_lowercase() == word) {
+        Some(info) if info.setup_fields().is_empty() => {
+            Err(format!("`{}` can only be set up in the configuration file: {}", info.id, info.docs))
+        }
+        Some(info) => Ok(info),
+        None if word.is_empty() => Err("a provider is required".to_owned()),
+        None => Err(match similar(text).as_slice() {
+            [] => format!("unknown provider `{text}`; run `dynflare providers` to list all providers"),
+            similar => {
+                let ids = quoted_alternatives(similar.iter().map(|info| info.id));
+                format!("unknown provider `{text}`; did you mean {ids}?")
+            }
+        }),
+    }
+}
+
+/// The providers whose names contain this text, or the one that it may be a misspelling of.
+pub fn similar(text: &str) -> Vec<&'static ProviderInfo> {
+    let (word, all) = (text.trim().to_lowercase(), all());
+    let contains = |info: &&ProviderInfo| {
+        info.id.contains(&word) || info.searchable_name().to_lowercase().contains(&word)
+    };
+    let mut found: Vec<_> =
+        all.iter().copied().filter(|_| word.len() > 2).filter(contains).take(MAX_SIMILAR).collect();
+    if found.is_empty() {
+        found.extend(nearest(&word, all.iter().map(|info| info.id)).and_then(registry::find));
+    }
+    found
+}
+
+/// The fields that the user is asked for. Optional settings that are not secret have good defaults.
+pub fn asked_fields(info: &ProviderInfo) -> impl Iterator<Item = &'static AccountField> {
+    let is_asked = |field: &&AccountField| {
+        field.requirement == FieldRequirement::Required || field.visibility == FieldVisibility::Secret
+    };
+    info.setup_fields().iter().filter(is_asked)
+}
+
+/// The providers whose required credentials are all in variables. Those with DNS records come first.
+pub fn in_variables(environment: &Environment) -> Vec<&'static ProviderInfo> {
+    let is_complete = |info: &&ProviderInfo| {
+        let is_set = |field: &AccountField| {
+            secret_from_variables(&field.variables(info.id), field.key, environment).is_some()
+        };
+        let mut required =
+            info.setup_fields().iter().filter(|field| field.requirement == FieldRequirement::Required);
+        info.setup_fields().iter().any(is_set) && required.all(is_set)
+    };
+    let mut found: Vec<_> = all().into_iter().filter(is_complete).collect();
+    found.sort_by_key(|info| !info.has_dns_records());
+    found
+}

@@ -1,0 +1,65 @@
+//! Lets a command complete its change or undo it after a signal.
+
+use super::EditError;
+use dynflare_engine::round::Interrupt;
+
+/// Ignores Ctrl-Z from now on. A suspended command would keep the lock, and the daemon could not update any record.
+pub fn ignore_suspension() {
+    // The handler stays after its stream is dropped.
+    #[cfg(unix)]
+    tokio::signal::unix::signal(rustix::process::Signal::TSTP.as_raw().into()).ok();
+}
+
+/// Runs the questions until SIGINT, SIGTERM or SIGHUP. The handlers stay installed, so that these signals cannot
+/// interrupt the changes that follow.
+pub async fn until_interrupted<T>(work: impl Future<Output = Result<T, EditError>>) -> Result<T, EditError> {
+    until_set(&watch_signals(), work).await
+}
+
+/// Runs the questions until a signal has set `interrupt`.
+pub async fn until_set<T>(
+    interrupt: &Interrupt,
+    work: impl Future<Output = Result<T, EditError>>,
+) -> Result<T, EditError> {
+    tokio::select! {
+        biased;
+        () = interrupt.wait() => Err(EditError::Cancelled),
+        result = work => result,
+    }
+}
+
+/// Returns what SIGINT, SIGTERM and SIGHUP set from now on, instead of ending the process.
+pub fn watch_signals() -> Interrupt {
+    let (interrupt, signal) = (Interrupt::default(), wait_for_interrupt());
+    let result = interrupt.clone();
+    tokio::spawn(async move {
+        signal.await;
+        interrupt.set();
+    });
+    result
+}
+
+/// Completes on SIGINT, SIGTERM or SIGHUP. The handlers are installed by the call, not by the first poll, so
+/// that Ctrl-C at the first question is not missed.
+#[cfg(unix)]
+pub fn wait_for_interrupt() -> impl Future<Output = ()> {
+    use tokio::signal::unix::{SignalKind, signal};
+    let streams = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()].map(signal);
+    async {
+        let [Ok(mut interrupt), Ok(mut terminate), Ok(mut hangup)] = streams else {
+            return std::future::pending().await;
+        };
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+            _ = hangup.recv() => {}
+        }
+    }
+}
+
+#[cfg(not(unix))]
+pub(crate) async fn wait_for_interrupt() {
+    if tokio::signal::ctrl_c().await.is_err() {
+        std::future::pending::<()>().await;
+    }
+}

@@ -1,0 +1,49 @@
+//! What a task has done, in one sentence.
+
+use std::fmt;
+
+/// A sentence such as "added home.example.org". The names are kept apart, because the history repeats it for each one.
+#[derive(Clone, Debug, Default)]
+pub struct TaskSummary {
+    start: String,
+    names: Option<String>,
+    end: String,
+}
+
+impl TaskSummary {
+    /// A verb, followed by a list of names.
+    pub(super) fn of_names(verb: &str, names: String) -> Self {
+        Self { start: format!("{verb} "), names: Some(names), end: String::new() }
+    }
+
+    pub(super) fn append(&mut self, text: &str) {
+        self.end.push_str(text);
+    }
+
+    /// Adds a further thing that was done.
+    pub(super) fn add_step(&mut self, step: String) {
+        if self.start.is_empty() {
+            self.start = step;
+        } else {
+            self.append(&format!(" and {step}"));
+        }
+    }
+
+    /// The same sentence about other names.
+    pub(super) fn for_names(&self, names: &str) -> String {
+        let names = if self.names.is_some() { names } else { "" };
+        format!("{}{names}{}", self.start, self.end)
+    }
+}
+
+impl<T: Into<String>> From<T> for TaskSummary {
+    fn from(sentence: T) -> Self {
+        Self { start: sentence.into(), ..Self::default() }
+    }
+}
+
+impl fmt::Display for TaskSummary {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.for_names(self.names.as_deref().unwrap_or_default()))
+    }
+}

@@ -1,0 +1,350 @@
+//! Makes a change completely, or not at all.
+//!
+//! The caller holds the [lock](lock), so no check writes and no other task runs. The order of the steps ensures that a
+//! killed process never loses a record that the file still lists:
+//!
+//! 1. Write the new files under temporary names.
+//! 2. Create and update the records.
+//! 3. Rename the files.
+//! 4. Wait until a running daemon has loaded them.
+//! 5. Delete records.
+//!
+//! If a step fails, the earlier ones are [undone](undo).
+
+pub mod daemon;
+mod history;
+mod undo;
+
+use super::deletion::{DeletionRequest, RecordDeletion};
+use super::dns_change::{self, DnsChange};
+use super::draft::ConfigDraft;
+use super::plan::DnsEffect;
+use super::prepared::PreparedEdit;
+use super::signals::ignore_suspension;
+use super::{EditError, lookup, option_notes, write_test};
+use dynflare_command::exit::Exit;
+use dynflare_command::output_file::{StagedFiles, WrittenFiles};
+use dynflare_config::{ConfigArguments, Environment, SecretsToRead, Settings, round_setup};
+use dynflare_core::fault::FaultClass;
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::config_lock::{ConfigLock, LockTimeoutError};
+use dynflare_engine::event::{ApplyProgress, RecordEvent, RecordOutcome};
+use dynflare_engine::round::{Interrupt, RoundMode};
+use dynflare_engine::state::StateHandle;
+use dynflare_report::block::Block;
+use dynflare_report::hint::Hint;
+use dynflare_report::problem::Problem;
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long a change may continue after a signal, before it is undone. The undo then gets the same time.
+pub const TIME_AFTER_SIGNAL: Duration = Duration::from_secs(3);
+
+/// What a change has done.
+#[derive(Debug, Default)]
+pub struct TaskResult {
+    /// The changes in DNS, without secrets.
+    pub lines: Vec<Block>,
+    pub notes: Vec<Hint>,
+    /// Whether it has changed a file, or has removed a name that only the saved state had.
+    pub has_changed_config: bool,
+}
+
+/// The parts of a transaction that differ between the terminal and the page.
+pub struct TaskContext<'c> {
+    pub lock: ConfigLock,
+    /// Set by a signal.
+    pub interrupt: Interrupt,
+    /// Called after the files were replaced or restored. Returns a note if the user must do something.
+    pub after_saving: &'c dyn Fn(&WrittenFiles) -> Option<String>,
+}
+
+/// A change while it is made.
+struct Transaction<'t> {
+    edit: &'t PreparedEdit,
+    context: &'t TaskContext<'t>,
+    /// The new settings.
+    settings: Arc<Settings>,
+    state: StateHandle,
+    state_before: SavedState,
+    files: StagedFiles,
+    progress: SavingProgress,
+    /// Whether the daemon had rejected the configuration before this change.
+    was_rejected: bool,
+    /// What may have been written at the providers.
+    dns_changes: Vec<DnsChange>,
+    events: Vec<RecordEvent>,
+    result: TaskResult,
+}
+
+/// Whether the files have their new content.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum SavingProgress {
+    NotSaved,
+    Saved,
+}
+
+/// Waits until no check writes and no other task runs.
+pub async fn lock(draft: &ConfigDraft) -> Result<ConfigLock, EditError> {
+    let settings = draft.settings(SecretsToRead::None)?;
+    Ok(ConfigLock::for_task(settings.state_dir.value.as_deref()).await?)
+}
+
+/// The lock for a command that only saves a configuration, which may be invalid or missing now. `arguments` select it.
+pub async fn lock_for_saving(
+    environment: &Environment,
+    arguments: &ConfigArguments,
+) -> Result<ConfigLock, EditError> {
+    ignore_suspension();
+    let (state_dir, _) = dynflare_config::state_dir(environment, arguments);
+    Ok(ConfigLock::if_used(state_dir.value.as_deref()).await?)
+}
+
+impl From<LockTimeoutError> for EditError {
+    fn from(error: LockTimeoutError) -> Self {
+        let problem =
+            Problem::error(error.to_string()).with_hint(format!("try again; {}", LockTimeoutError::HINT));
+        Self::Failed(vec![problem], Exit::TemporaryFailure)
+    }
+}
+
+/// Makes a change. After an error, the message lists what could not be undone.
+pub async fn run(
+    edit: &PreparedEdit,
+    planned: &DnsEffect,
+    context: TaskContext<'_>,
+) -> Result<TaskResult, EditError> {
+    if context.interrupt.is_set() {
+        return Err(EditError::Cancelled);
+    }
+    let mut transaction = Transaction::begin(edit, &context)?;
+
+    let applied = until_signal(&context.interrupt, Box::pin(transaction.apply(planned))).await;
+    // A signal ends the detection, so the error would blame the sources.
+    let applied = applied.filter(|result| result.is_ok() || !context.interrupt.is_set());
+    let result = match applied.unwrap_or(Err(EditError::Cancelled)) {
+        Ok(()) => Ok(transaction.finish()),
+        Err(error) => Err(Box::pin(transaction.undo(error)).await),
+    };
+
+    drop(context.lock);
+    result
+}
+
+/// Updates the records with new credentials, and fails if they cannot write. The caller saves them later.
+#[cfg(unix)]
+pub async fn test_credentials(edit: &PreparedEdit, lock: ConfigLock) -> Result<TaskResult, EditError> {
+    let context = TaskContext { lock, interrupt: Interrupt::default(), after_saving: &|_| None };
+    let mut transaction = Transaction::begin(edit, &context)?;
+
+    let result = transaction.update_records(&DnsEffect::default()).await;
+    if result.is_err() {
+        transaction.restore_state(&[]);
+    }
+    result.map(|()| transaction.result)
+}
+
+/// Runs `work`, unless a signal has arrived some time ago.
+pub async fn until_signal<T>(interrupt: &Interrupt, work: impl Future<Output = T>) -> Option<T> {
+    let limit = async {
+        interrupt.wait().await;
+        tokio::time::sleep(TIME_AFTER_SIGNAL).await;
+    };
+    tokio::select! {
+        result = work => Some(result),
+        () = limit => None,
+    }
+}
+
+impl<'t> Transaction<'t> {
+    fn begin(edit: &'t PreparedEdit, context: &'t TaskContext<'t>) -> Result<Self, EditError> {
+        let settings = if edit.updates_records() {
+            edit.round_settings()?
+        } else {
+            edit.draft.settings(SecretsToRead::None)?
+        };
+
+        let loaded = round_setup::load_saved_state(&settings);
+        let notes = edit
+            .notes
+            .iter()
+            .cloned()
+            .chain(loaded.warning.map(|warning| warning.to_string().into()))
+            .collect();
+        Ok(Self {
+            edit,
+            context,
+            settings,
+            state_before: loaded.saved_state.clone(),
+            state: StateHandle::new(loaded.saved_state, loaded.file),
+            files: StagedFiles::default(),
+            progress: SavingProgress::NotSaved,
+            was_rejected: false,
+            dns_changes: Vec::new(),
+            events: Vec::new(),
+            result: TaskResult { notes, ..TaskResult::default() },
+        })
+    }
+
+    async fn apply(&mut self, planned: &DnsEffect) -> Result<(), EditError> {
+        let draft = &self.edit.draft;
+        draft.check_unchanged()?;
+        draft.check_writable()?;
+        self.files = draft.stage()?;
+        self.check_daemon_uses_file().await?;
+
+        let deletions = match &self.edit.deletion {
+            Some(request) => Some((request, request.read(&self.state, &draft.adapters).await?)),
+            None => None,
+        };
+        self.update_records(planned).await?;
+
+        // The user's editor does not take the lock.
+        draft.check_unchanged()?;
+        if draft.has_changes() {
+            self.save_files()?;
+        }
+        let note = self.wait_for_daemon().await?;
+        self.result.notes.extend(note.map(Hint::from));
+
+        match deletions {
+            Some((request, deletions)) => self.delete(request, &deletions).await,
+            None => Ok(()),
+        }
+    }
+
+    async fn update_records(&mut self, planned: &DnsEffect) -> Result<(), EditError> {
+        let (edit, settings) = (self.edit, Arc::clone(&self.settings));
+        if !edit.updates_records() {
+            return Ok(());
+        }
+
+        // If the round is cancelled, the plan says what it may have written.
+        self.dns_changes = self.changes_in(&planned.events, planned);
+        self.events = edit.round(&settings, &self.state, RoundMode::Apply, &self.context.interrupt).await;
+        self.dns_changes = self.changes_in(&self.events, planned);
+
+        // The changes are undone after an error, so its message leaves them out.
+        let is_unchanged = |event: &&RecordEvent| !matches!(event.outcome, RecordOutcome::Changed(..));
+        self.result.lines = edit.describe(&self.events, RoundMode::Apply, &settings).map_err(|error| {
+            let failed: Vec<RecordEvent> = self.events.iter().filter(is_unchanged).cloned().collect();
+            edit.describe(&failed, RoundMode::Apply, &settings).err().unwrap_or(error)
+        })?;
+        self.result.notes.extend(option_notes::after_update(edit, &self.events));
+
+        if let Some(account) = &edit.new_credentials {
+            let notes = write_test::run(account, &self.events, &settings, &edit.draft.adapters).await?;
+            self.result.notes.extend(notes.into_iter().map(Hint::from));
+        }
+
+        // The daemon continues with this state, and a killed process must leave the created records in it.
+        self.state.save_file();
+        Ok(())
+    }
+
+    /// What these outcomes have written or may have written, as far as an undo concerns it.
+    fn changes_in(&self, events: &[RecordEvent], planned: &DnsEffect) -> Vec<DnsChange> {
+        let named = self
+            .settings
+            .records
+            .iter()
+            .filter(|record| self.edit.named.contains_key(&record.account_rrset_key()));
+        let places = lookup::places(named, &self.settings, &self.edit.draft.adapters);
+        let outcomes = |events: &'_ [RecordEvent]| -> BTreeMap<_, _> {
+            events
+                .iter()
+                .map(|event| (event.account_rrset_key(), (event.outcome.clone(), event.had_unclear_write)))
+                .collect()
+        };
+        let (outcomes, planned) = (outcomes(events), outcomes(&planned.events));
+
+        let change = |place: lookup::RecordPlace| {
+            let (steps_from, is_unclear) = match outcomes.get(&place.key)? {
+                (outcome @ RecordOutcome::Changed(..), _) => (outcome, false),
+                (RecordOutcome::Pending(..) | RecordOutcome::Unconfirmed(_), _) | (_, true) => {
+                    (&planned.get(&place.key)?.0, true)
+                }
+                (RecordOutcome::Failed(_, ApplyProgress::Partial), _) => (&planned.get(&place.key)?.0, false),
+                _ => return None,
+            };
+            let (RecordOutcome::Changed(steps, effect) | RecordOutcome::Pending(steps, effect)) = steps_from
+            else {
+                return None;
+            };
+            let keeps_values = self.edit.named[&place.key].keeps_values;
+            Some(DnsChange { keeps_values, is_unclear, ..DnsChange::of_steps(place, steps, effect) })
+        };
+        places.into_iter().filter_map(change).collect()
+    }
+
+    fn save_files(&mut self) -> Result<(), EditError> {
+        self.edit.draft.share_secrets();
+
+        // After an error, some of the files may have been replaced.
+        self.progress = SavingProgress::Saved;
+        self.files.commit()?;
+        let written = self.files.written();
+
+        let notes = &mut self.result.notes;
+        for (path, backup) in &written.backups {
+            let what =
+                if *path == self.edit.draft.path { "configuration, with its secrets," } else { "secret" };
+            notes.push(
+                format!(
+                    "the previous {what} is in {}; delete it once you no longer need it",
+                    backup.display()
+                )
+                .into(),
+            );
+        }
+        notes.extend((self.context.after_saving)(&written).map(Hint::from));
+        Ok(())
+    }
+
+    async fn delete(
+        &mut self,
+        request: &DeletionRequest,
+        deletions: &[RecordDeletion],
+    ) -> Result<(), EditError> {
+        let first = self.dns_changes.len();
+        let pending = deletions.iter().filter(|deletion| !deletion.deleted.is_empty());
+        self.dns_changes.extend(pending.clone().map(|RecordDeletion { place, deleted, .. }| DnsChange {
+            place: place.clone(),
+            earlier: deleted.clone(),
+            added: Vec::new(),
+            keeps_values: false,
+            is_unclear: true,
+        }));
+
+        let writes = pending.map(|deletion| (&deletion.found, deletion.kept.clone())).collect_vec();
+        let results = dns_change::write(&writes).await;
+        let changes = &mut self.dns_changes[first..];
+        for (change, result) in changes.iter_mut().zip(&results) {
+            change.is_unclear = result.as_ref().is_err_and(|fault| fault.class == FaultClass::Unconfirmed);
+        }
+        for (change, result) in changes.iter().zip(results) {
+            result.map_err(|fault| request.error(&change.place.key, &fault))?;
+        }
+
+        for deletion in deletions {
+            self.state.lock().reset_record(&deletion.place.key, &SavedState::default());
+        }
+        self.result.lines.extend(request.describe(deletions, "deleted"));
+        Ok(())
+    }
+
+    fn finish(mut self) -> TaskResult {
+        self.result.has_changed_config = self.edit.draft.has_changes() || !self.edit.removed.is_empty();
+        for path in self.edit.draft.abandoned_secrets() {
+            let note =
+                format!("the secret in {} is no longer used; delete it unless you need it", path.display());
+            self.result.notes.push(note.into());
+        }
+
+        self.write_history();
+        self.result.notes.extend(self.state.save_file().map(|warning| warning.to_string().into()));
+        self.result
+    }
+}

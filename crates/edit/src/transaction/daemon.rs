@@ -1,0 +1,89 @@
+//! Makes sure that a running daemon has accepted a change.
+
+use super::Transaction;
+use crate::EditError;
+use crate::prepared::TaskKind;
+use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
+use dynflare_report::status::ConfigStatus;
+use std::path::Path;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// How long the daemon may need to load the files. It can wait for a slow provider, or for the programs of secrets.
+const RELOAD_TIMEOUT: Duration = Duration::from_secs(70);
+
+/// How long it may stay silent, because it is busy or is being restarted.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
+
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
+
+impl Transaction<'_> {
+    /// Fails if the daemon would ignore the change, because its variables or arguments replace that part of the file.
+    pub(super) async fn check_daemon_uses_file(&mut self) -> Result<(), EditError> {
+        let Some(state_dir) = &self.settings.state_dir.value else { return Ok(()) };
+        let config = DaemonConfig::ask(state_dir, &self.edit.draft.path, ReloadMode::Keep).await;
+        self.was_rejected = matches!(config, DaemonConfig::Rejected { .. });
+        self.check_overrides(&config)
+    }
+
+    fn check_overrides(&self, config: &DaemonConfig) -> Result<(), EditError> {
+        let (DaemonConfig::Active(status), edit) = (config, self.edit) else { return Ok(()) };
+        let changes_records = edit.draft.has_changes() && !(edit.named.is_empty() && edit.removed.is_empty());
+
+        let names =
+            status.records_override.as_ref().filter(|_| changes_records).map(|origin| ("its names", origin));
+        let credentials =
+            edit.new_credentials.as_ref().and_then(|account| status.credential_overrides.get(account));
+        let Some((what, origin)) = names.or(credentials.map(|origin| ("these credentials", origin))) else {
+            return Ok(());
+        };
+
+        let cause = format!("it takes {what} from {origin}");
+        let hint = "make the change there, or start the daemon without it";
+        Err(EditError::failed("the running daemon would ignore this change", &cause, Some(hint)))
+    }
+
+    /// Lets the daemon load the files, and fails unless it accepts them. Returns a note if it cannot be asked.
+    pub(super) async fn wait_for_daemon(&self) -> Result<Option<String>, EditError> {
+        let config = reload_daemon(self.settings.state_dir.value.as_deref(), &self.edit.draft.path).await;
+        self.check_overrides(&config)?;
+        confirm_change(&config, self.edit.kind)
+    }
+}
+
+/// Lets the daemon with this state directory load the file, and waits for the result.
+pub async fn reload_daemon(state_dir: Option<&Path>, path: &Path) -> DaemonConfig {
+    let Some(state_dir) = state_dir else { return DaemonConfig::NoDaemon };
+    let start = Instant::now();
+    loop {
+        match DaemonConfig::ask(state_dir, path, ReloadMode::Reload).await {
+            DaemonConfig::Outdated if start.elapsed() < RELOAD_TIMEOUT => {}
+            DaemonConfig::Silent(_) if start.elapsed() < ANSWER_TIMEOUT => {}
+            config => return config,
+        }
+        sleep(RETRY_INTERVAL).await;
+    }
+}
+
+/// Fails unless the daemon has accepted the change. Returns a note if the user must know more.
+pub fn confirm_change(config: &DaemonConfig, kind: TaskKind) -> Result<Option<String>, EditError> {
+    let error =
+        |cause: &str, hint| EditError::failed("the running daemon has not accepted the change", cause, hint);
+    match config {
+        DaemonConfig::NoDaemon | DaemonConfig::Active(ConfigStatus { restart_reason: None, .. }) => Ok(None),
+        DaemonConfig::Unknown(reason) => {
+            Ok(Some(format!("could not confirm that the running daemon has loaded the change: {reason}")))
+        }
+        DaemonConfig::OtherFile(_) | DaemonConfig::Active(_) => {
+            Ok(config.problem().map(|(message, hint)| format!("{message}; {hint}")))
+        }
+        DaemonConfig::Silent(reason) => Err(error(reason, Some("restart the daemon, and try again"))),
+        DaemonConfig::Outdated => {
+            Err(error("it has not loaded the files in time", Some("restart the daemon, and try again")))
+        }
+        DaemonConfig::Rejected { reason, .. } if kind == TaskKind::PagePassword => Ok(Some(format!(
+            "the previous password no longer works, but the daemon rejects the rest of the configuration: {reason}"
+        ))),
+        DaemonConfig::Rejected { reason, hint } => Err(error(reason, hint.as_deref())),
+    }
+}

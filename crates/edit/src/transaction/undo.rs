@@ -1,0 +1,141 @@
+//! Takes back the steps of a change that has failed.
+
+use super::{SavingProgress, Transaction, until_signal};
+use crate::EditError;
+use crate::dns_change::{self, DnsChange};
+use crate::prepared::TaskKind;
+use dynflare_command::output_file::WrittenFiles;
+use dynflare_config::RecordSettings;
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_engine::event::{ApplyProgress, RecordOutcome};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::words::{fault_cause, join_and};
+use itertools::Itertools as _;
+use std::collections::BTreeSet;
+
+impl Transaction<'_> {
+    /// Restores the files, the records and the daemon. Returns the error with everything that remains.
+    pub(super) async fn undo(mut self, error: EditError) -> EditError {
+        if let Err(reason) = self.restore_files() {
+            self.result.has_changed_config = true;
+            self.dns_changes.retain(|change| !self.edit.gives_up(&change.place.key));
+            self.write_history();
+            self.state.save_file();
+            let end = format!("the change was saved and stays, because {reason}: {}", self.edit.summary);
+            return EditError::Incomplete(error.with_line(&end).problems());
+        }
+
+        let remains = self.restore_records().await;
+
+        if self.progress == SavingProgress::Saved {
+            // The lock keeps the daemon from writing with the other files, and it loads these by itself if this fails.
+            until_signal(&self.context.interrupt, self.wait_for_daemon()).await;
+        }
+        if remains.is_empty() {
+            return error;
+        }
+        error.with_line("these changes in DNS may remain:").with_listing(&remains)
+    }
+
+    /// The error says why the files keep their new content.
+    fn restore_files(&mut self) -> Result<(), String> {
+        match self.progress {
+            SavingProgress::NotSaved => Ok(()),
+            SavingProgress::Saved
+                if self.edit.kind == TaskKind::PagePassword && self.files.is_committed() =>
+            {
+                Err("the previous password must not become valid again".to_owned())
+            }
+            // Otherwise, neither of two lost secrets could be replaced.
+            SavingProgress::Saved
+                if self.was_rejected && self.edit.kind == TaskKind::Login && self.files.is_committed() =>
+            {
+                Err("the daemon had already rejected the previous configuration".to_owned())
+            }
+            SavingProgress::Saved => {
+                let restored = self.files.restore();
+                restored.map_err(|failure| {
+                    format!("{} cannot be restored ({})", failure.path.display(), failure.error)
+                })?;
+                (self.context.after_saving)(&WrittenFiles::default());
+                Ok(())
+            }
+        }
+    }
+
+    /// Returns a line for each record set that may not be as before.
+    async fn restore_records(&self) -> Vec<String> {
+        let results = until_signal(&self.context.interrupt, dns_change::undo(&self.dns_changes))
+            .await
+            .unwrap_or_default();
+
+        let cleaner = Cleaner::new(self.settings.secrets());
+        let mut remains = Vec::new();
+        for (index, change) in self.dns_changes.iter().enumerate() {
+            let reason = match results.get(index) {
+                Some(Ok(())) if change.is_unclear => {
+                    "the provider has not confirmed it, and may still apply it".to_owned()
+                }
+                Some(Ok(())) => continue,
+                Some(Err(fault)) => fault_cause(fault, &cleaner),
+                None => "the command was interrupted".to_owned(),
+            };
+            remains.push((
+                change,
+                format!("  {}: {} ({reason})", change.place.key.key, cleaner.clean(&describe(change))),
+            ));
+        }
+
+        self.restore_state(&remains.iter().map(|(change, _)| *change).collect_vec());
+        remains.into_iter().map(|(_, line)| line).collect()
+    }
+
+    /// Returns to the state from before the task, except for the values that DNS still has. Checks can then replace
+    /// them, and `remove` can delete them.
+    pub(super) fn restore_state(&self, remaining: &[&DnsChange]) {
+        let mut staying = self.written_with_new_credentials();
+        for change in
+            self.dns_changes.iter().filter(|change| change.keeps_values).chain(remaining.iter().copied())
+        {
+            staying.insert(change.place.key.clone());
+        }
+
+        let mut state = self.state.lock();
+        let noted = std::mem::replace(&mut *state, self.state_before.clone());
+        for key in &staying {
+            state.reset_record(key, &noted);
+            state.note_unmanaged(key, noted.unmanaged_values(key).to_vec());
+            state.details_mut(key).options =
+                self.state_before.details(key).and_then(|details| details.options.clone());
+        }
+
+        drop(state);
+        self.state.save_file();
+    }
+
+    /// The other records of an account that the task may have brought up to date. That is not undone.
+    fn written_with_new_credentials(&self) -> BTreeSet<AccountRrSetKey> {
+        let mut keys: BTreeSet<_> =
+            self.settings.records.iter().map(RecordSettings::account_rrset_key).collect();
+        keys.retain(|key| self.edit.is_updated(key) && !self.edit.named.contains_key(key));
+
+        for event in &self.events {
+            if matches!(event.outcome, RecordOutcome::Failed(_, ApplyProgress::Nothing))
+                && !event.had_unclear_write
+            {
+                keys.remove(&event.account_rrset_key());
+            }
+        }
+        keys
+    }
+}
+
+fn describe(change: &DnsChange) -> String {
+    let earlier = change.earlier.iter().map(|record| &record.content).collect_vec();
+    match change.added.as_slice() {
+        [] if change.keeps_values => "changed options".to_owned(),
+        [] => format!("deleted or changed {}", join_and(&earlier)),
+        added if earlier.is_empty() => format!("set to {}", join_and(added)),
+        added => format!("{} -> {}", join_and(&earlier), join_and(added)),
+    }
+}

@@ -1,0 +1,126 @@
+//! The page of the accounts: their names, whether they work, and the forms for new credentials.
+
+use super::add::{credential_fields, read_credentials};
+use super::form::FormData;
+use super::layout::FormPage;
+use super::tasks::PageTask;
+use dynflare_config::SecretsToRead;
+use dynflare_daemon::page::{PageRoute, StatusIcon, text};
+use dynflare_edit::accounts::{self, NewAccount};
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::{EditError, login, removal};
+use dynflare_net::encoding::percent;
+use dynflare_net::http_server::ServerResponse;
+use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
+use dynflare_report::cause::Explanation;
+use dynflare_report::problem::Problem;
+use dynflare_report::status::{RecordState, RecordStatus};
+use dynflare_report::words::join_some;
+use itertools::Itertools as _;
+use maud::{Markup, html};
+use std::collections::BTreeMap;
+
+pub(super) fn render(
+    draft: &ConfigDraft,
+    page: &FormPage,
+    problems: &[Problem],
+) -> Result<ServerResponse, EditError> {
+    let (all, with_forms) = (accounts::all(draft)?, login::accounts(draft)?);
+    let (settings, unused) = (draft.settings(SecretsToRead::None)?, removal::unused_accounts(draft)?);
+    let status = page.status.as_ref().map(|data| data.status.borrow().clone()).unwrap_or_default();
+
+    let chosen = page.form.text("account");
+    let mut page = page.clone();
+    if !page.is_submitted {
+        page.form = saved_plain_values(draft, &with_forms);
+    }
+
+    // A link from a problem leads to the form of its account, which comes first.
+    let content = html! {
+        @if all.is_empty() { p.card.panel { "There is no account yet. " a href=(PageRoute::Add.address()) { "Add a name" } " to create one." } }
+        @for (account, info) in all.iter().sorted_by_key(|(account, _)| *account != chosen) {
+            @let records = status.records.iter().filter(|record| record.record.account == *account).collect_vec();
+            @let names = settings.all_records().filter(|record| record.account == *account).map(|record| record.key().name.as_str());
+            @let names = names.chain(records.iter().map(|record| record.record.name.as_str())).unique().collect_vec();
+
+            div.card.panel {
+                h2 { (info.name) @if account != info.id { " " small { (text(account)) } } }
+                (render_state(&records, &page))
+                @if !names.is_empty() { p.quiet { (text(&join_some(&names))) } }
+                @if let Some(index) = with_forms.iter().position(|(other, _)| other == account) {
+                    (render_form(&page, (index, account, info), account == chosen))
+                }
+                @if unused.contains(account) {
+                    (page.form(&html! { button.secondary.danger name="remove" value=(account) { "Remove this account" } }))
+                }
+            }
+        }
+    };
+    Ok(page.respond_with_boxes("Accounts", problems, &content))
+}
+
+/// Whether the provider has accepted the last requests for these records. Other problems say nothing about the account.
+fn render_state(records: &[&RecordStatus], page: &FormPage) -> Markup {
+    let has_failed =
+        |record: &&&RecordStatus| matches!(record.state, RecordState::Failed | RecordState::Unconfirmed);
+    let failure = records.iter().find(has_failed);
+    let is_working = records.iter().any(|record| record.condition().is_accepted());
+
+    let (icon, state) = match (failure, is_working) {
+        (Some(_), true) => (StatusIcon::Bad, "Fails for some names"),
+        (Some(_), false) => (StatusIcon::Bad, "Fails"),
+        (None, true) => (StatusIcon::Good, "Works"),
+        (None, false) if records.is_empty() => (StatusIcon::Waiting, "Has no names"),
+        (None, false) => (StatusIcon::Waiting, "Not used in the last check"),
+    };
+    html! {
+        p { (icon.with_text(state)) }
+        @if let Some(explanation) = failure.and_then(|record| record.explain_problems().next()) {
+            (page.frame.explanation(&Explanation { hint: None, ..explanation }, None))
+        }
+    }
+}
+
+fn render_form(
+    page: &FormPage,
+    (index, account, info): (usize, &str, &ProviderInfo),
+    is_open: bool,
+) -> Markup {
+    let fields = html! {
+        (credential_fields(page, &format!("{index}."), info, is_open))
+        button.primary name="account" value=(account) { "Check and save" }
+        p.remark { "They are only saved if they can update the names. If writing cannot be tested, the result says so." }
+    };
+    html! { details open[is_open] { summary { "Replace the credentials" } (page.form(&fields)) } }
+}
+
+/// The answers that need not be typed again, such as the server.
+fn saved_plain_values(draft: &ConfigDraft, accounts: &[(String, &ProviderInfo)]) -> FormData {
+    let mut answers = Vec::new();
+    for (index, (account, info)) in accounts.iter().enumerate() {
+        for field in info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Plain) {
+            let saved = draft.file.get(&["providers", account, field.key]).and_then(|item| item.as_str());
+            answers.extend(saved.map(|saved| format!("{index}.{}={}", field.key, percent(saved))));
+        }
+    }
+    FormData::parse(&answers.join("&"))
+}
+
+pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {
+    let return_address = page.return_address(PageRoute::Accounts.address());
+    if let Some(account) = page.form.get("remove") {
+        let mut edit = PreparedEdit::new(draft);
+        removal::forget_accounts(&mut edit, &[account.to_owned()])?;
+        return Ok(PageTask::new(edit, return_address));
+    }
+
+    let mut accounts = login::accounts(&draft)?.into_iter().enumerate();
+    let found = accounts.find(|(_, (account, _))| account == page.form.text("account"));
+    let (index, (account, info)) =
+        found.ok_or_else(|| EditError::usage("cannot save", "there is no such account", None))?;
+
+    let values = read_credentials(page, &format!("{index}."), info)?;
+    let edit = login::replace(draft, &account, NewAccount { info, values }, BTreeMap::new()).await?;
+    Ok(PageTask::new(edit, return_address))
+}

@@ -1,0 +1,267 @@
+//! The pages that add names: the names, and if no account can update them, a provider and its credentials.
+//!
+//! Each form repeats the earlier answers in hidden fields, so the server keeps nothing between them.
+
+use super::address_fields::{TYPES, source_field};
+use super::layout::{FormField, FormPage, choice, label, select};
+use dynflare_config::{Environment, secret_from_prompt_answer};
+use dynflare_daemon::page::{hidden, prose};
+use dynflare_edit::EditError;
+use dynflare_edit::accounts::NewAccount;
+use dynflare_edit::add::{self, AccountRefusal, AddError, AddOptions, MissingAccount};
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::entries::{parse_address_types, split_records};
+use dynflare_edit::file_edit::is_reference;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::providers::{self, asked_fields};
+use dynflare_net::encoding::percent;
+use dynflare_net::http_server::ServerResponse;
+use dynflare_net::secret::Secret;
+use dynflare_provider::name_servers::COMMON;
+use dynflare_provider::registry::{self, FieldRequirement, FieldVisibility, ProviderInfo};
+use dynflare_report::cause::Explanation;
+use dynflare_report::hint::{Hint, HintAction};
+use dynflare_report::problem::Problem;
+use maud::{Markup, html};
+use std::collections::BTreeMap;
+
+/// The fields of the first page.
+const NAME_FIELDS: [&str; 4] = ["names", "proxied", "source", "types"];
+
+/// Returns the change, or the page with the next question. `options` has the answers from the command line.
+pub async fn answer(
+    draft: ConfigDraft,
+    mut options: AddOptions,
+    page: &FormPage,
+) -> Result<PreparedEdit, ServerResponse> {
+    let form = &page.form;
+    let with_options = |mut name: String| {
+        for key in ["proxied", "source"].into_iter().filter(|key| !form.text(key).is_empty()) {
+            let separator = if name.contains('?') { '&' } else { '?' };
+            name = format!("{name}{separator}{key}={}", percent(form.text(key)).replace("%3A", ":"));
+        }
+        name
+    };
+    options.records = split_records(form.text("names").split_whitespace().map(without_url))
+        .into_iter()
+        .map(with_options)
+        .collect();
+    options.types = parse_address_types(form.text("types")).ok().or(options.types);
+    if !page.is_submitted || options.records.is_empty() {
+        return Err(names_page(page, &[]));
+    }
+    if form.get("other").is_some() {
+        return Err(provider_page(page, &[], &html! {}));
+    }
+    // Without a provider, the accounts are tried again, because the user may have corrected the name.
+    if let Some(text) = form.get("provider").filter(|text| !text.trim().is_empty()) {
+        let info = providers::find(text)
+            .map_err(|reason| provider_page(page, &[Problem::error(reason)], &html! {}))?;
+        if form.get("has_credentials").is_none() {
+            return Err(credentials_page(page, info, &[], &html! {}));
+        }
+        let values = read_credentials(page, "", info)
+            .map_err(|error| credentials_page(page, info, &error.problems(), &html! {}))?;
+        options.has_credentials = true;
+        (options.provider, options.account) = (Some(info), Some(NewAccount { info, values }));
+    }
+    let missing = match add::prepare(draft.clone(), &options).await {
+        Ok(edit) => return Ok(edit),
+        Err(AddError::NoAccount(missing)) => missing,
+        Err(AddError::Other(error)) => return Err(names_page(page, &error.problems())),
+    };
+
+    if let Some(account) = options.account {
+        return Err(credentials_page(page, account.info, &missing.error().problems(), &html! {}));
+    }
+
+    // A further domain is a normal step, and not a problem.
+    let refusal =
+        options.needs_new_account.then(|| format!("The saved credentials may not change {}.", missing.name));
+    let similar = add::similar_name(&draft, &missing.name)
+        .map(|similar| format!("Did you mean `{similar}`? Then correct the name below, and continue."));
+    let notes = html! {
+        (failed_accounts(page, &missing))
+        @for note in missing.zone_note().iter().chain(&refusal).chain(&similar) { p { (prose(note)) } }
+    };
+    let provider = match missing.provider {
+        Some(info) => Some(info),
+        None if similar.is_some() => None,
+        None => add::suggest_provider(&draft, &missing.names).await,
+    };
+    Err(match provider {
+        Some(info) => credentials_page(page, info, &[], &notes),
+        None => provider_page(page, &[], &notes),
+    })
+}
+
+/// The form that was sent, after its change has failed.
+pub(super) fn form_again(page: &FormPage, problems: &[Problem]) -> ServerResponse {
+    match registry::find(page.form.text("provider")) {
+        Some(info) => credentials_page(page, info, problems, &html! {}),
+        None => names_page(page, problems),
+    }
+}
+
+/// The host of an address that was copied from the browser. Any other text stays as it is.
+fn without_url(text: &str) -> &str {
+    let Some(rest) = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://")) else {
+        return text;
+    };
+
+    // An update URL or a list has other names than its first host.
+    if rest.trim_end_matches(',').contains(['@', '?', ',']) {
+        return text;
+    }
+    rest.split(['/', ':', '#']).next().unwrap_or(rest)
+}
+
+/// The accounts that may have the name, but do not work.
+fn failed_accounts(page: &FormPage, missing: &MissingAccount) -> Markup {
+    html! {
+        @for refusal in missing.refusals.iter().filter(|refusal| !refusal.lacks_zone) {
+            div.problem {
+                (page.frame.explanation(&explain_refusal(refusal), None))
+            }
+        }
+    }
+}
+
+fn explain_refusal(AccountRefusal { account, error, .. }: &AccountRefusal) -> Explanation {
+    let cause = error.problems().iter().map(Problem::sentence).collect::<Vec<_>>().join("; ");
+    if !matches!(error, EditError::Denied(_)) {
+        let short_cause = Some(format!("the account `{account}` cannot update this name"));
+        return Explanation { cause, short_cause, hint: None };
+    }
+
+    let command = format!("run `dynflare login {account}`");
+    let hint = Hint::from("if this name belongs to it, replace them first")
+        .and_command(command, HintAction::LogIn(account.clone()));
+    let short_cause = Some(format!("the credentials of the account `{account}` were rejected"));
+    Explanation { cause, short_cause, hint: Some(hint) }
+}
+
+fn names_field(page: &FormPage, has_focus: bool) -> Markup {
+    let hint = "the full name, such as `home.example.org`; separate several names with commas";
+    page.field(
+        &FormField { name: "names", label: "Name", hint, visibility: FieldVisibility::Plain },
+        has_focus,
+    )
+}
+
+fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
+    let types = [&[("", "Automatic")], &TYPES[..]].concat();
+    let fields = html! {
+        (names_field(page, true))
+        (choice("checkbox", ("proxied", "true"), page.form.get("proxied").is_some(), "Hide my address behind Cloudflare's proxy"))
+        details open[!page.form.text("source").is_empty()] {
+            summary { "Choose the address" }
+            div.fields { (source_field(page.form.text("source"))) (select(("types", "IP versions"), &types, page.form.text("types"))) }
+        }
+        button.primary { "Continue" }
+    };
+    page.respond("Which name should point to this machine?", problems, &page.form(&fields))
+}
+
+/// The answers of the first page. The name stays visible, because a typing error in it can be why no account has it.
+fn earlier_answers(page: &FormPage, notes: &Markup) -> Markup {
+    html! {
+        (notes)
+        (names_field(page, false))
+        @for name in &NAME_FIELDS[1..] { @if let Some(value) = page.form.get(name) { (hidden(name, value)) } }
+    }
+}
+
+fn provider_page(page: &FormPage, problems: &[Problem], notes: &Markup) -> ServerResponse {
+    let mut all = providers::all();
+    all.sort_by_key(|info| info.name.to_lowercase());
+    let mut offered = providers::similar(page.form.text("provider"));
+    if offered.is_empty() || page.form.text("provider").is_empty() || page.form.get("other").is_some() {
+        offered = COMMON.into_iter().filter_map(registry::find).collect();
+    }
+    let fields = html! {
+        (earlier_answers(page, notes))
+        div.field {
+            label for="provider" { "DNS provider" }
+            p.quiet #provider-hint { "The company where you manage the domain's DNS records. Choose it below, or type a few letters." }
+            input type="text" #provider name="provider" list="providers" autofocus autocomplete="off"
+                autocapitalize="none" spellcheck="false" aria-describedby="provider-hint";
+            datalist #providers { @for info in &all { option value=(info.name) {} } }
+        }
+        // The first button is the one that the Enter key presses.
+        button.primary { "Continue" }
+        div.buttons { @for info in offered { button.secondary name="provider" value=(info.id) { (info.name) } } }
+        details {
+            summary { "Show all " (all.len()) " providers" }
+            ul.choices { @for info in &all { li { button.link name="provider" value=(info.id) { (info.name) } } } }
+        }
+    };
+    page.respond("Who manages this domain?", problems, &page.form(&fields))
+}
+
+fn credentials_page(
+    page: &FormPage,
+    info: &ProviderInfo,
+    problems: &[Problem],
+    notes: &Markup,
+) -> ServerResponse {
+    let fields = html! {
+        (earlier_answers(page, notes))
+        (hidden("provider", info.id))
+        (hidden("has_credentials", "true"))
+        (credential_fields(page, "", info, true))
+        button.primary { "Check and continue" }
+        p { button.link name="other" value="true" { "Choose another provider" } }
+    };
+    page.respond(&format!("Access to {}", info.name), problems, &page.form(&fields))
+}
+
+/// The fields of an account. Their names start with `prefix`.
+pub(super) fn credential_fields(
+    page: &FormPage,
+    prefix: &str,
+    info: &ProviderInfo,
+    has_focus: bool,
+) -> Markup {
+    let (url, action) =
+        info.credential_page().map_or((info.docs, "Read where to find"), |page| (page, "Create"));
+    html! {
+        p {
+            (action) " the credentials at " a href=(url) target="_blank" rel="noreferrer" { (info.name) " (new tab)" }
+            ", then copy them here."
+        }
+        @for (index, field) in asked_fields(info).enumerate() {
+            @let label = label(field.key, field.requirement == FieldRequirement::Required);
+            @let name = format!("{prefix}{}", field.key);
+            (page.field(&FormField { name: &name, label: &label, hint: field.description, visibility: field.visibility }, has_focus && index == 0))
+        }
+    }
+}
+
+/// The values of [`credential_fields`], without what was copied by mistake.
+pub(super) fn read_credentials(
+    page: &FormPage,
+    prefix: &str,
+    info: &ProviderInfo,
+) -> Result<BTreeMap<String, String>, EditError> {
+    let mut values = BTreeMap::new();
+    for field in asked_fields(info) {
+        let mut value = page.form.text(&format!("{prefix}{}", field.key)).trim().to_owned();
+        let error = |cause: &str| EditError::in_argument(field.key, cause);
+        if is_reference(&value) {
+            return Err(error("enter the value itself, not a file or a program"));
+        }
+        if value.is_empty() && field.requirement == FieldRequirement::Required {
+            return Err(error("it is empty"));
+        }
+        if !value.is_empty() && field.visibility == FieldVisibility::Secret {
+            let answer = Secret::new(value);
+            let origin = (field.key, "the form");
+            let cleaned = secret_from_prompt_answer(&answer, origin, &Environment::default());
+            let (secret, _) = cleaned.map_err(|invalid| error(&invalid.message))?;
+            value = String::from(secret.expose());
+        }
+        values.extend((!value.is_empty()).then(|| (field.key.to_owned(), value)));
+    }
+    Ok(values)
+}

@@ -1,0 +1,86 @@
+//! The page with the findings of `dynflare doctor`.
+
+use super::layout::{self, FormPage};
+use dynflare_config::{ConfigArguments, Environment};
+use dynflare_core::quantity::pluralize;
+use dynflare_daemon::page::{PageButton, PageRoute, StatusIcon, paragraph};
+use dynflare_diagnose::doctor;
+use dynflare_diagnose::findings::{Finding, FindingLevel};
+use dynflare_net::http_server::ServerResponse;
+use dynflare_report::cause::Explanation;
+use dynflare_report::words::{capitalize, group};
+use maud::{Markup, html};
+use std::cmp::Reverse;
+
+/// Runs the checks.
+pub(super) async fn answer(
+    configuration: (&Environment, &ConfigArguments),
+    page: &FormPage,
+) -> ServerResponse {
+    if !page.is_submitted {
+        return layout::redirect(PageRoute::Diagnosis.address());
+    }
+
+    let mut findings = doctor::check_configuration(configuration).await;
+    findings.sort_by_key(|finding| Reverse(finding.level));
+    let with_level =
+        |levels: &[FindingLevel]| findings.iter().filter(|finding| levels.contains(&finding.level)).collect();
+    let problems = by_remedy(with_level(&[FindingLevel::Error, FindingLevel::Warning]));
+    let (notes, passed) =
+        (by_remedy(with_level(&[FindingLevel::Note])), by_remedy(with_level(&[FindingLevel::Ok])));
+
+    let content = html! {
+        @if problems.is_empty() { p.card.panel.headline { (StatusIcon::Good.with_text("No problems found")) } }
+        @for findings in &problems { div.problem { (render(findings, page)) } }
+        div.card.folds {
+            @for (title, groups) in [("Notes", &notes), ("Checks that passed", &passed)] {
+                @if !groups.is_empty() {
+                    details {
+                        summary { (title) " (" (groups.len()) ")" }
+                        div.rows { @for findings in groups { section { (render(findings, page)) } } }
+                    }
+                }
+            }
+        }
+        (page.frame.buttons(&[PageButton::doctor()]))
+    };
+
+    let title = if problems.is_empty() {
+        "Diagnosis".to_owned()
+    } else {
+        format!("Diagnosis: {}", pluralize(problems.len(), "problem"))
+    };
+    page.respond_with_boxes(&title, &[], &content)
+}
+
+/// Combines the findings that have the same subject and the same remedy, such as those of many names.
+fn by_remedy(findings: Vec<&Finding>) -> Vec<Vec<&Finding>> {
+    let groups = group(findings.into_iter().map(|finding| {
+        let remedy = match finding.hint.as_deref() {
+            Some(hint) if finding.level > FindingLevel::Ok => hint,
+            Some(_) | None => &finding.message,
+        };
+        ((finding.subject, finding.level, remedy), finding)
+    }));
+    groups.into_iter().map(|(_, findings)| findings).collect()
+}
+
+fn render(findings: &[&Finding], page: &FormPage) -> Markup {
+    let [first, others @ ..] = findings else { return html! {} };
+    let explanation = Explanation {
+        cause: first.message.clone(),
+        short_cause: first.short_message.clone(),
+        hint: first.hint.clone(),
+    };
+
+    html! {
+        // Hints refer to other findings by their subject.
+        @if first.level >= FindingLevel::Warning {
+            p { strong { (capitalize(&first.level.to_string())) " (" (first.subject) ")" } }
+        }
+        (page.frame.explanation(&explanation, None))
+        @if !others.is_empty() {
+            details { summary { (others.len()) " more" } @for finding in others { (paragraph(&finding.message)) } }
+        }
+    }
+}

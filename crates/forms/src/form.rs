@@ -1,0 +1,48 @@
+//! The fields of a submitted form, or of a query string.
+
+use dynflare_config::record::option_pairs;
+use dynflare_net::encoding::from_form;
+use dynflare_net::http_server::IncomingRequest;
+use hyper::Method;
+
+/// Names and values, in the order of the form.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct FormData(Vec<(String, String)>);
+
+impl FormData {
+    /// Parses the type `application/x-www-form-urlencoded`.
+    pub fn parse(text: &str) -> Self {
+        Self(option_pairs(text).map(|(name, value)| (from_form(name), from_form(value))).collect())
+    }
+
+    /// The fields that a request has submitted, or those in its query.
+    pub fn of(request: &IncomingRequest<'_>) -> Self {
+        if request.method == Method::POST {
+            return Self::parse(&String::from_utf8_lossy(request.body));
+        }
+        Self::parse(request.query.unwrap_or_default())
+    }
+
+    /// The last value with this name: a button follows the field that it replaces.
+    pub fn get<'a>(&'a self, name: &str) -> Option<&'a str> {
+        self.0.iter().rev().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
+    }
+
+    /// The last value with this name, or an empty text.
+    pub fn text<'a>(&'a self, name: &str) -> &'a str {
+        self.get(name).unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn decodes_names_and_values_and_prefers_the_last_value() {
+        let form = FormData::parse("name=home&name=w%C3%BCrfel+1&a%5B%5D=%26%3D&empty");
+        assert_eq!(form.get("name"), Some("würfel 1"));
+        assert_eq!((form.text("a[]"), form.text("empty"), form.text("missing")), ("&=", "", ""));
+        assert_eq!(FormData::parse("").get(""), None);
+    }
+}

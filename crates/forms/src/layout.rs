@@ -1,0 +1,237 @@
+//! What all forms have in common. They work without scripts.
+//!
+//! Secrets are never sent to the browser: after an error, only the other fields keep their values.
+
+use super::form::FormData;
+use dynflare_daemon::page::{PageBody, PageFrame, PageRoute, PageViewer, paragraph, prose};
+use dynflare_daemon::status_server::status_pages::StatusPageData;
+use dynflare_edit::concerns::NameConcern;
+use dynflare_net::http_server::{IncomingRequest, ServerResponse};
+use dynflare_provider::registry::FieldVisibility;
+use dynflare_report::block::Block;
+use dynflare_report::hint::Hint;
+use dynflare_report::problem::{Problem, ProblemLine};
+use dynflare_report::words::capitalize;
+use hyper::Method;
+use hyper::header::{CACHE_CONTROL, HeaderValue, LOCATION, REFERRER_POLICY};
+use maud::{Markup, html};
+use std::net::IpAddr;
+
+/// How many lines of a list of changes are visible at first.
+const VISIBLE_LINES: usize = 4;
+
+/// The request for a page by a browser that has access.
+#[derive(Clone, Default)]
+pub struct FormPage {
+    pub frame: PageFrame,
+    pub is_submitted: bool,
+    /// The submitted fields, or the query.
+    pub form: FormData,
+    /// The address of the browser, for the log of the daemon.
+    pub sender: Option<IpAddr>,
+    /// What the daemon knows. The setup has none.
+    pub status: Option<StatusPageData>,
+}
+
+/// A field of a form.
+pub struct FormField<'f> {
+    pub name: &'f str,
+    pub label: &'f str,
+    pub hint: &'f str,
+    pub visibility: FieldVisibility,
+}
+
+impl FormPage {
+    /// `token` is that for the forms of the session.
+    pub fn new(request: &IncomingRequest<'_>, viewer: PageViewer, token: String) -> Self {
+        let form = FormData::of(request);
+        let route = PageRoute::of(request.path);
+        let return_address = match route {
+            PageRoute::Home => Some(route.address()),
+            _ => form.get("back").filter(|address| is_return_address(address)),
+        };
+
+        let return_address = return_address.map(str::to_owned);
+        let frame = PageFrame { token, return_address, ..PageFrame::new(viewer, route) };
+        Self { frame, is_submitted: request.method == Method::POST, form, ..Self::default() }
+    }
+
+    /// The relative address of the page on which the task has started, or `own` if it is the task's own page.
+    pub(super) fn return_address<'a>(&'a self, own: &'a str) -> &'a str {
+        self.frame.return_address.as_deref().unwrap_or(own)
+    }
+
+    /// A page with a heading, the reason why the last answers were not accepted, and one box.
+    pub fn respond(&self, title: &str, problems: &[Problem], content: &Markup) -> ServerResponse {
+        self.respond_with_boxes(
+            title,
+            problems,
+            &html! { @if !content.0.is_empty() { div.card.panel { (content) } } },
+        )
+    }
+
+    /// The same with content that has its own boxes.
+    pub(super) fn respond_with_boxes(
+        &self,
+        title: &str,
+        problems: &[Problem],
+        content: &Markup,
+    ) -> ServerResponse {
+        let main = html! {
+            h1 { (title) }
+            (self.problems(problems))
+            (content)
+        };
+        let title = if problems.is_empty() { title.to_owned() } else { format!("Error: {title}") };
+        self.respond_with_body(&PageBody { title, main, ..PageBody::default() })
+    }
+
+    /// The box with the reasons why something was not done.
+    pub fn problems(&self, problems: &[Problem]) -> Markup {
+        let [first, others @ ..] = problems else { return html! {} };
+        html! {
+            div.problem #problem role="alert" {
+                (self.problem(first))
+                @if !others.is_empty() {
+                    details { summary { (others.len()) " more" } @for problem in others { (self.problem(problem)) } }
+                }
+                // These lines say what remains of a change, so they are never folded.
+                @for line in problems.iter().flat_map(|problem| &problem.lines) {
+                    @match line {
+                        ProblemLine::Sentence(text) => (paragraph(text)),
+                        ProblemLine::Listing(text) => pre { (text) },
+                    }
+                }
+            }
+        }
+    }
+
+    fn problem(&self, problem: &Problem) -> Markup {
+        html! {
+            p { strong { (prose(&capitalize(&problem.title))) } }
+            (self.frame.explanation(&problem.explanation, None))
+        }
+    }
+
+    /// The response with this body.
+    pub(super) fn respond_with_body(&self, body: &PageBody) -> ServerResponse {
+        let response = self.frame.respond(200, body);
+        if !self.is_submitted {
+            return response;
+        }
+
+        // A browser can only go back to the result of a form if it may keep it.
+        response.with_header(CACHE_CONTROL, HeaderValue::from_static("private, no-cache"))
+    }
+
+    /// A form that is sent to this page.
+    pub fn form(&self, fields: &Markup) -> Markup {
+        self.frame.form(self.frame.route, fields)
+    }
+
+    /// A field with its label and a hint. Only a field that is not secret keeps what was entered.
+    pub fn field(&self, field: &FormField<'_>, has_focus: bool) -> Markup {
+        let FormField { name, label, hint, visibility } = *field;
+        let (is_secret, hint_id) = (visibility == FieldVisibility::Secret, format!("{name}-hint"));
+        html! {
+            div.field {
+                label for=(name) { (label) }
+                p.quiet id=(hint_id) { (prose(&capitalize(hint))) }
+                input type=(if is_secret { "password" } else { "text" }) id=(name) name=(name)
+                    value=[(!is_secret).then(|| self.form.text(name))] autofocus[has_focus] autocomplete="off"
+                    autocapitalize="none" spellcheck="false" aria-describedby=(hint_id);
+            }
+        }
+    }
+}
+
+/// Whether a task may lead back to this address, which comes from the browser.
+fn is_return_address(address: &str) -> bool {
+    match address.split_once('?') {
+        Some((page, query)) => {
+            page == PageRoute::Name.address() && query.bytes().all(|byte| byte.is_ascii_graphic())
+        }
+        None => address == PageRoute::Home.address(),
+    }
+}
+
+/// A list from which the user chooses one value. Each option has a value and a text. The selected value is offered even if
+/// it is none of them.
+pub(super) fn select<T: AsRef<str>>(
+    (name, label): (&str, &str),
+    options: &[(T, T)],
+    selected: &str,
+) -> Markup {
+    html! {
+        div.field {
+            label for=(name) { (label) }
+            select id=(name) name=(name) {
+                @if options.iter().all(|(value, _)| value.as_ref() != selected) { option value=(selected) selected { (selected) } }
+                @for (value, text) in options {
+                    option value=(value.as_ref()) selected[value.as_ref() == selected] { (text.as_ref()) }
+                }
+            }
+        }
+    }
+}
+
+/// A check box or a radio button.
+pub fn choice(kind: &str, (name, value): (&str, &str), is_checked: bool, text: &str) -> Markup {
+    html! { label.choice { input type=(kind) name=(name) value=(value) checked[is_checked]; span { (text) } } }
+}
+
+/// A remark below the main content.
+pub fn note(text: &str) -> Markup {
+    html! { p.remark { (prose(&capitalize(text))) } }
+}
+
+/// A warning or a note with its hint, as a remark.
+pub fn remark(problem: &Problem) -> Markup {
+    note(&Hint::from(problem.sentence()).and(problem.explanation.hint.clone().unwrap_or_default()))
+}
+
+/// The changes to DNS, and the notes about them.
+pub fn changes(blocks: &[Block]) -> Markup {
+    let mut lines = Vec::new();
+    let mut remarks = Vec::new();
+    for block in blocks {
+        match block {
+            Block::Problem(problem) => remarks.push(remark(problem)),
+            other => lines.push(capitalize(&other.plain()).replace(" -> ", " → ")),
+        }
+    }
+
+    let list = |lines: &[String]| html! { ul.changes { @for line in lines { li { (prose(line)) } } } };
+    let (visible, folded) = lines.split_at(lines.len().min(VISIBLE_LINES));
+    html! {
+        @if !visible.is_empty() { (list(visible)) }
+        @if !folded.is_empty() { details { summary { (folded.len()) " more" } (list(folded)) } }
+        @for remark in remarks { (remark) }
+    }
+}
+
+/// An effect that the user must see before a change.
+pub fn concern(concern: &NameConcern) -> Markup {
+    html! { p { strong { "Warning: " } (prose(&concern.sentence())) "." } }
+}
+
+/// The name of a key as a label: `user_key` becomes `User key`.
+pub(crate) fn label(key: &str, is_required: bool) -> String {
+    let words = key.split('_').map(|word| match word {
+        "api" | "id" | "url" => word.to_uppercase(),
+        _ => word.to_owned(),
+    });
+    capitalize(&words.collect::<Vec<_>>().join(" ")) + if is_required { "" } else { " (optional)" }
+}
+
+/// Leads to the page with this relative address, which only has visible ASCII characters.
+pub fn redirect(address: &str) -> ServerResponse {
+    ServerResponse::text(303, "continue")
+        .with_header(LOCATION, HeaderValue::from_str(address).unwrap_or(HeaderValue::from_static("./")))
+        .with_header(REFERRER_POLICY, HeaderValue::from_static("no-referrer"))
+}
+
+/// A page without navigation that only contains a message.
+pub fn message(status: u16, title: &str, text: &str) -> ServerResponse {
+    PageFrame::default().message(status, title, &html! { p { (prose(text)) } })
+}

@@ -1,0 +1,230 @@
+//! The pages for changes in the browser, which belong to the status page of the daemon.
+//!
+//! Without `page_password`, none of them exists. With it, this module decides which request may see what, [`login`] starts
+//! the sessions, and [`tasks`] makes the changes.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
+
+#![cfg(feature = "enabled")]
+
+mod accounts;
+pub mod add;
+mod address_fields;
+mod checks;
+mod confirmations;
+mod findings;
+pub mod form;
+pub mod layout;
+mod login;
+mod name;
+pub mod notification_fields;
+mod notifications;
+pub mod password;
+mod reach;
+mod second_click;
+pub mod sessions;
+mod tasks;
+
+use checks::DaemonChecks;
+use confirmations::PendingConfirmations;
+use dynflare_config::{ConfigArguments, Environment, Settings};
+use dynflare_core::address::check_publishable;
+use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer};
+use dynflare_daemon::status_server::status_pages::{PageTasks, RoutingOutcome, StatusPageData};
+use dynflare_daemon::trigger::{ReloadCause, Trigger, TriggerSender};
+use dynflare_edit::transaction::TIME_AFTER_SIGNAL;
+use dynflare_engine::round::Interrupt;
+use dynflare_net::http_server::{EventualResponse, IncomingRequest, ServerResponse};
+use dynflare_net::secret::Secret;
+use hyper::Method;
+use layout::FormPage;
+use login::PageLogin;
+use maud::html;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use tasks::TaskPages;
+pub use tasks::ttl_choice;
+use tokio::time::{sleep, timeout};
+
+/// The maximum size of a form in bytes. Some secrets are long keys.
+pub const MAX_FORM_SIZE: usize = 64 * 1024;
+
+/// How long the browser gets to receive the result of the last task.
+const RESPONSE_TIME: Duration = Duration::from_millis(200);
+
+/// The routes for programs, which cannot log in.
+const PROGRAM_ROUTES: [PageRoute; 2] = [PageRoute::Metrics, PageRoute::Status];
+
+/// Writes a line to the log of the daemon.
+type PageLog = Arc<dyn Fn(String) + Send + Sync>;
+
+/// The changes in the browser of a running daemon.
+#[derive(derive_more::Debug)]
+#[debug("BrowserTasks {{ .. }}")]
+pub struct BrowserTasks {
+    login: PageLogin,
+    /// Whether the user has chosen the addresses with `listen`. Otherwise, only the password has opened the page.
+    has_chosen_address: AtomicBool,
+    /// Only one request at a time changes the configuration.
+    pages: Arc<tokio::sync::Mutex<TaskPages>>,
+    confirmations: PendingConfirmations,
+    triggers: TriggerSender,
+    /// Set when the daemon stops.
+    interrupt: Interrupt,
+}
+
+impl BrowserTasks {
+    /// The pages for the daemon that was started with this environment and these arguments.
+    pub fn new(
+        settings: &Settings,
+        (environment, arguments): (&Environment, &ConfigArguments),
+        triggers: TriggerSender,
+        log: PageLog,
+    ) -> Self {
+        let login = PageLogin::new(settings.state_dir.value.as_deref(), Arc::clone(&log));
+        let (confirmations, interrupt) = (PendingConfirmations::default(), Interrupt::default());
+        let pages = TaskPages::new(
+            (environment, arguments),
+            confirmations.clone(),
+            (log, triggers.clone()),
+            interrupt.clone(),
+        );
+
+        let pages = Arc::new(pages.into());
+        let tasks =
+            Self { login, has_chosen_address: false.into(), pages, confirmations, triggers, interrupt };
+        tasks.reconfigure(settings);
+        tasks
+    }
+
+    /// Applies the password of a configuration that is invalid otherwise. Without one, no login succeeds, because the rest
+    /// of the settings still opens the page.
+    pub fn replace_password(&self, password: Option<Secret>) {
+        if self.login.is_required() {
+            self.login.set_password(Some(password.unwrap_or_else(sessions::random_text)));
+        }
+    }
+
+    /// Lets a running task complete its change or undo it, before the process ends. No further one starts.
+    pub async fn finish(&self) {
+        self.interrupt.set();
+        if self.pages.try_lock().is_err() {
+            drop(timeout(2 * TIME_AFTER_SIGNAL + RESPONSE_TIME, self.pages.lock()).await);
+            sleep(RESPONSE_TIME).await;
+        }
+    }
+
+    fn route_without_session<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
+        match PageRoute::of(request.path) {
+            PageRoute::Login if request.method == Method::POST => {
+                EventualResponse::Later(Box::pin(self.login.log_in(request)))
+            }
+            PageRoute::Login => login::page(request, &[]).into(),
+            // The relative address of the login would be wrong there.
+            _ if request.path.matches('/').count() > 1 => ServerResponse::text(404, "not found").into(),
+            _ => layout::redirect(PageRoute::Login.address()).into(),
+        }
+    }
+
+    fn route_with_session<'a>(&'a self, request: &IncomingRequest<'_>, page: FormPage) -> RoutingOutcome<'a> {
+        let response = match (page.frame.route, page.is_submitted) {
+            (PageRoute::Login, _) => layout::redirect(PageRoute::Home.address()),
+            (_, true) if !sessions::is_own_form(request, &page.form, &page.frame.token) => {
+                foreign_form(&page.frame)
+            }
+            (PageRoute::Logout, true) => self.login.log_out(request),
+            (PageRoute::Check, true) => {
+                return RoutingOutcome::Answer(EventualResponse::Later(Box::pin(self.check(page))));
+            }
+            (route, _) if tasks::ROUTES.contains(&route) => {
+                return RoutingOutcome::Answer(EventualResponse::Later(Box::pin(self.run_task(page))));
+            }
+            _ => return RoutingOutcome::Status(page.frame),
+        };
+        RoutingOutcome::Answer(response.into())
+    }
+
+    async fn check(&self, page: FormPage) -> ServerResponse {
+        let checks = DaemonChecks::new(&page);
+
+        // If the queue is full, a check starts anyway. A reload also ends the waiting times after failures.
+        if page.form.get("retry").is_some() {
+            self.triggers.try_send(Trigger::Reload(ReloadCause::Requested)).ok();
+        }
+        self.triggers.try_send(Trigger::Kick).ok();
+
+        let headline =
+            if checks.wait_for_next().await { "The check has ended" } else { "The check is still running" };
+        // The page itself shows the result, which can be a failure.
+        self.confirmations
+            .redirect_with(page.return_address(PageRoute::Home.address()), html! { p { (headline) } })
+    }
+
+    /// Runs a task in a thread of its own. It reads files and can run the programs of secrets, and it must be completed
+    /// even if the browser disconnects.
+    async fn run_task(&self, page: FormPage) -> ServerResponse {
+        let frame = page.frame.clone();
+        let arrival = Instant::now();
+        let mut pages = Arc::clone(&self.pages).lock_owned().await;
+        let task = move || {
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
+            let response = runtime.block_on(pages.answer(&page, arrival));
+            runtime.shutdown_background();
+            Some(response)
+        };
+
+        let response = tokio::task::spawn_blocking(task).await.ok().flatten();
+        response.unwrap_or_else(|| {
+            frame.message(500, "Internal error", &html! { p { "Check the status, and try again." } })
+        })
+    }
+}
+
+impl PageTasks for BrowserTasks {
+    fn reconfigure(&self, settings: &Settings) {
+        self.login.reconfigure(settings);
+        self.has_chosen_address.store(!settings.general.listen.value.is_empty(), Ordering::Relaxed);
+    }
+
+    fn max_form_size(&self, path: &str) -> Option<usize> {
+        let route = PageRoute::of(path);
+        let has_form = tasks::ROUTES.contains(&route)
+            || matches!(route, PageRoute::Check | PageRoute::Login | PageRoute::Logout);
+        (has_form && self.login.is_required()).then_some(MAX_FORM_SIZE)
+    }
+
+    fn route<'a>(&'a self, request: &'a IncomingRequest<'a>, data: &StatusPageData) -> RoutingOutcome<'a> {
+        let route = PageRoute::of(request.path);
+        let without_login = || RoutingOutcome::Status(PageFrame::new(PageViewer::Reader, route));
+        if !self.login.is_required() {
+            return without_login();
+        }
+
+        let has_chosen_address = self.has_chosen_address.load(Ordering::Relaxed);
+        if !has_chosen_address && check_publishable(request.peer.ip().to_canonical()).is_ok() {
+            let text = "this page is only for the own network; set `listen` to change that";
+            return RoutingOutcome::Answer(ServerResponse::text(403, text).into());
+        }
+
+        let is_open_to_programs = has_chosen_address && !sessions::is_forwarded(request);
+        if route == PageRoute::Health || is_open_to_programs && PROGRAM_ROUTES.contains(&route) {
+            return without_login();
+        }
+
+        let Some(token) = self.login.form_token(request) else {
+            return RoutingOutcome::Answer(self.route_without_session(request));
+        };
+        let mut page = FormPage::new(request, PageViewer::Owner, token);
+        page.frame.confirmation = self.confirmations.take(&page.form);
+        page.sender = Some(self.login.sender(request));
+        page.status = Some(data.clone());
+        self.route_with_session(request, page)
+    }
+}
+
+/// The response to a form that no page of this session has sent.
+pub fn foreign_form(frame: &PageFrame) -> ServerResponse {
+    let text = "The form did not come from this page. Go back, reload the page and try again.";
+    frame.message(403, "Nothing was changed", &html! { p { (text) } })
+}

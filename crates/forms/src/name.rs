@@ -1,0 +1,241 @@
+//! The page of a name: its state, its settings, and the buttons that pause and remove it.
+
+use super::address_fields::{TYPES, source_field};
+use super::form::FormData;
+use super::layout::{FormField, FormPage, redirect, select};
+use super::reach;
+use super::tasks::PageTask;
+use dynflare_config::record::option_pairs;
+use dynflare_config::{RecordSettings, SecretsToRead};
+use dynflare_core::record_notation::split_options;
+use dynflare_daemon::page::{PageRoute, hidden, name_address, name_page};
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::entries::{ConfigEntries, ConfigEntry};
+use dynflare_edit::file_edit::provider_of;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::removal::{self, RemovalKind};
+use dynflare_edit::{EditError, options};
+use dynflare_net::encoding::{from_form, percent};
+use dynflare_net::http_server::ServerResponse;
+use dynflare_provider::registry::{AdapterKind, AttributeKind, FieldVisibility, ProviderInfo};
+use dynflare_report::problem::Problem;
+use dynflare_report::words::{capitalize, join_and};
+use itertools::Itertools as _;
+use maud::{Markup, html};
+
+const PROXY_CHOICES: [(&str, &str); 3] =
+    [("", "As set at Cloudflare"), ("true", "On, which hides your address"), ("false", "Off")];
+
+/// The keys of the settings.
+const KEYS: [&str; 4] = ["proxied", "source", "ttl", "type"];
+
+/// The value of a setting in which the entries of a name differ.
+const MIXED: &str = "differs between its records";
+
+/// A name in the configuration.
+struct ConfiguredName {
+    account: String,
+    name: String,
+    provider: Option<&'static ProviderInfo>,
+    has_addresses: bool,
+    /// How many of its entries are paused, and how many are not.
+    entries: [usize; 2],
+    /// The values for the [`KEYS`], as the configuration has them.
+    saved: [String; 4],
+}
+
+impl ConfiguredName {
+    fn find(draft: &ConfigDraft, page: &FormPage) -> Result<Self, EditError> {
+        let settings = draft.settings(SecretsToRead::None)?;
+        let mut entries = ConfigEntries::new(&settings).require(page.form.text("name"), "change")?;
+        let record = entries[0].record;
+        entries.retain(|entry| entry.record.account == record.account);
+
+        let paused = entries.iter().filter(|entry| entry.record.is_paused).count();
+        let counts = [paused, entries.len() - paused];
+
+        // The settings are those of the addresses, if the name has any.
+        let has_addresses = entries.iter().any(ConfigEntry::has_addresses);
+        entries.retain(|entry| entry.has_addresses() == has_addresses);
+        let common = |value: fn(&RecordSettings) -> String| {
+            entries
+                .iter()
+                .map(|entry| value(entry.record))
+                .all_equal_value()
+                .unwrap_or_else(|_| MIXED.to_owned())
+        };
+        let saved = [
+            common(|record| record.attributes.proxied.iter().join("")),
+            common(|record| {
+                let sources = option_pairs(split_options(&record.text).1).filter(|(key, _)| *key == "source");
+                sources.last().map(|(_, value)| from_form(value)).unwrap_or_default()
+            }),
+            common(|record| record.attributes.ttl.iter().join("")),
+            entries.iter().flat_map(|entry| &entry.types).map(ToString::to_string).sorted().dedup().join("+"),
+        ];
+
+        Ok(Self {
+            account: record.account.clone(),
+            name: record.key().name.to_string(),
+            provider: provider_of(&draft.file, &record.account),
+            has_addresses,
+            entries: counts,
+            saved,
+        })
+    }
+
+    fn supports(&self, attribute: AttributeKind) -> bool {
+        self.provider.is_some_and(|info| info.supports(attribute))
+    }
+
+    fn settings_fields(&self, page: &FormPage) -> Markup {
+        let hint = "how many seconds visitors keep an old address";
+        let ttl =
+            FormField { name: "ttl", label: "TTL (optional)", hint, visibility: FieldVisibility::Plain };
+        html! {
+            @if self.has_addresses {
+                (source_field(page.form.text("source")))
+                (select(("type", "IP versions"), &TYPES, page.form.text("type")))
+                @if self.supports(AttributeKind::Proxied) {
+                    (select(("proxied", "Cloudflare's proxy"), &PROXY_CHOICES, page.form.text("proxied")))
+                }
+            }
+            @if self.supports(AttributeKind::Ttl) { (page.field(&ttl, false)) }
+        }
+    }
+}
+
+/// The name of the hidden field with the value that the form has shown.
+fn shown_field(key: &str) -> String {
+    format!("shown.{key}")
+}
+
+/// The options that the user has changed in a form. Others stay, because they may have been changed elsewhere since.
+fn changed_options(form: &FormData) -> Vec<(&'static str, &str)> {
+    let answers = KEYS.into_iter().chain(["paused"]).filter_map(|key| Some((key, form.get(key)?.trim())));
+    answers.filter(|(key, answer)| form.get(&shown_field(key)) != Some(answer)).collect()
+}
+
+pub(super) fn render(
+    draft: &ConfigDraft,
+    page: &FormPage,
+    problems: &[Problem],
+) -> Result<ServerResponse, EditError> {
+    let configured = match ConfiguredName::find(draft, page) {
+        // The browser has gone back to a name that was removed.
+        Err(EditError::Failed(..)) if !page.is_submitted => return Ok(redirect(PageRoute::Home.address())),
+        found => found?,
+    };
+    let ConfiguredName { account, name, saved, .. } = &configured;
+
+    // Only a submitted form keeps its answers, so that a link cannot prepare any.
+    let mut answers = Vec::new();
+    for (key, saved) in KEYS.into_iter().zip(saved) {
+        for field in [key.to_owned(), shown_field(key)] {
+            let answer = page.form.get(&field).filter(|_| page.is_submitted).unwrap_or(saved);
+            answers.push(format!("{field}={}", percent(answer)));
+        }
+    }
+    let mut page = FormPage { form: FormData::parse(&answers.join("&")), ..page.clone() };
+    page.frame.return_address = Some(name_address(account, name));
+
+    let status = page
+        .status
+        .as_ref()
+        .map(|data| data.with_content(&page.frame, |content| name_page(content, account, name)));
+    let mut body = status.unwrap_or_default();
+    body.main = html! {
+        (page.problems(problems))
+        (body.main)
+        (render_forms(&configured, &page))
+    };
+
+    // The result of a form cannot be loaded again.
+    body.reload_offer.take_if(|_| page.is_submitted);
+    Ok(page.respond_with_body(&body))
+}
+
+fn render_forms(configured: &ConfiguredName, page: &FormPage) -> Markup {
+    let selector = format!("{}:{}", configured.account, configured.name);
+    let form = |fields: Markup| page.form(&html! { (hidden("name", &selector)) (fields) });
+    let fields = configured.settings_fields(page);
+    let shown = html! { @for field in KEYS.map(shown_field) { (hidden(&field, page.form.text(&field))) } };
+    let [paused, active] = configured.entries;
+    let can_delete = configured.provider.is_none_or(|info| info.adapter != AdapterKind::Push);
+
+    html! {
+        @if !fields.0.is_empty() && active > 0 {
+            h2 { "Settings" }
+            div.card.panel { (form(html! { div.fields { (fields) } (shown) button.primary name="task" value="options" { "Save" } })) }
+        }
+        @if configured.has_addresses {
+            h2 { "Can visitors connect?" }
+            div.card.panel { (reach::form(page, &selector)) }
+        }
+        h2 { "Pause or remove" }
+        div.card.panel {
+            p { @if active == 0 { "This name is paused, and keeps its last address." } @else { "A paused name keeps its last address." } }
+            (form(html! { div.buttons {
+                @if paused > 0 { button.primary name="task" value="resume" { "Resume" } }
+                @if active > 0 { button.secondary name="task" value="pause" { "Pause" } }
+                button.secondary name="task" value="keep" { "Remove, and keep the records" }
+                @if can_delete { button.secondary.danger name="task" value="delete" { "Remove, and delete the records" } }
+            } }))
+        }
+    }
+}
+
+pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {
+    let (configured, selector) = (ConfiguredName::find(&draft, page)?, page.form.text("name"));
+    let remove = |draft, kind| {
+        Ok(PageTask::new(removal::remove(draft, &[selector.to_owned()], kind)?, PageRoute::Home.address()))
+    };
+    let changed = match page.form.text("task") {
+        "keep" => return remove(draft, RemovalKind::KeepRecords),
+        "delete" => return remove(draft, RemovalKind::DeleteRecords),
+        "pause" => vec![("paused", "true")],
+        "resume" => vec![("paused", "false")],
+        _ => changed_options(&page.form),
+    };
+
+    let own_page = name_address(&configured.account, &configured.name);
+    let return_address = page.return_address(&own_page);
+    if changed.is_empty() {
+        return Ok(PageTask::new(PreparedEdit::new(draft), return_address));
+    }
+
+    let given = changed.iter().map(|(key, value)| (*key, percent(value))).collect();
+    let is_for_addresses = configured.has_addresses && page.form.get(&shown_field("ttl")).is_some();
+    let selector = if is_for_addresses { format!("{selector}:A+AAAA") } else { selector.to_owned() };
+
+    let mut edit = options::set(draft, &selector, &given, RemovalKind::DeleteRecords)?;
+    let result = join_and(&changed.into_iter().map(describe_option).collect_vec());
+    edit.summary = format!("{}: {result}", configured.name).into();
+
+    // The status has many names.
+    let confirmation =
+        if return_address == own_page { capitalize(&result) } else { edit.summary.to_string() };
+    Ok(PageTask { confirmation, ..PageTask::new(edit, return_address) })
+}
+
+/// The effect of an option, as a clause.
+fn describe_option(option: (&str, &str)) -> String {
+    let text = match option {
+        ("paused", "true") => "updates are paused",
+        ("paused", _) => "updates are on again",
+        ("proxied", "") => "the proxy stays as set at Cloudflare",
+        ("proxied", "true") => "proxy is on",
+        ("proxied", _) => "proxy is off",
+        ("source", "") => "the name has the public address",
+        ("source", source) => {
+            return format!("the address comes from {}", source.trim_start_matches("interface:"));
+        }
+        ("ttl", "") => "the TTL stays as set at the provider",
+        ("ttl", ttl) if ttl.parse::<u32>().is_ok() => return format!("the TTL is {ttl} seconds"),
+        ("ttl", ttl) => return format!("the TTL is {ttl}"),
+        (_, "A") => "only IPv4 is on",
+        (_, "AAAA") => "only IPv6 is on",
+        _ => "IPv4 and IPv6 are on",
+    };
+    text.to_owned()
+}

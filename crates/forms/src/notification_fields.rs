@@ -1,0 +1,206 @@
+//! The fields for a new notification target.
+
+use super::layout::{FormField, FormPage, choice, label};
+use dynflare_config::{ConfigEditor, SecretsToRead};
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::{EditError, notifications};
+use dynflare_notify::kinds::{
+    ChannelField, ChannelFieldKind, ChannelFieldRequirement, ChannelKind, ChannelTransport, KINDS,
+};
+use dynflare_report::words::capitalize;
+use maud::{Markup, html};
+use toml_edit::Value;
+
+/// The optional fields that the form has, by kind. The others have good defaults.
+const OPTIONAL_FIELDS: &[(&str, &[&str])] = &[
+    ("mail", &["username", "password"]),
+    ("mqtt", &["username", "password"]),
+    ("ntfy", &["base_url", "token", "username", "password"]),
+];
+
+/// The kinds that the form offers. A program can only be set up in the configuration file.
+fn kinds() -> impl Iterator<Item = &'static ChannelKind> {
+    KINDS.iter().filter(|kind| !matches!(kind.transport, ChannelTransport::Program))
+}
+
+fn is_required(field: &ChannelField) -> bool {
+    field.requirement == ChannelFieldRequirement::Required
+}
+
+/// The fields of a kind: the required ones first.
+fn fields(kind: &'static ChannelKind) -> impl Iterator<Item = &'static ChannelField> {
+    let optional = OPTIONAL_FIELDS.iter().find(|(name, _)| *name == kind.name).map_or(&[][..], |row| row.1);
+    let optional = optional.iter().filter_map(|key| kind.fields.iter().find(|field| field.key == *key));
+    kind.fields.iter().filter(|field| is_required(field)).chain(optional)
+}
+
+/// The description of a field, without what only applies to the configuration file.
+fn description(kind: &ChannelKind, field: &ChannelField) -> &'static str {
+    match (kind.name, field.key) {
+        ("mail", "server") => "such as `smtp.example.org` or `smtp.example.org:465`",
+        ("mail", "to") => "the recipients, separated by commas",
+        ("mqtt", "server") => "such as `192.168.1.10`, or `broker.example.org:8883` for TLS",
+        ("ntfy", "base_url") => "only needed for a server of your own",
+        ("ntfy", "topic") => "the topic or its URL; anyone who knows it can read the messages",
+        ("telegram", "chat_id") => "the number of the chat, or `@name` of a channel",
+        _ => field.description,
+    }
+}
+
+/// A choice of services. The fields of a service are only visible while it is selected.
+pub fn render(page: &FormPage, offers_none: bool) -> Markup {
+    let selected = page.form.text("notify");
+    // The name of the service ntfy is in lower case, but not descriptions such as "e-mail (SMTP)".
+    let title = |kind: &ChannelKind| {
+        if kind.title.contains(' ') { capitalize(kind.title) } else { kind.title.to_owned() }
+    };
+    let mut kinds: Vec<&ChannelKind> = kinds().collect();
+    kinds.sort_by_key(|kind| kind.title.to_lowercase());
+    html! {
+        fieldset {
+            legend.unseen { "Notification service" }
+            @if offers_none { (choice("radio", ("notify", ""), selected.is_empty(), "None")) }
+            @for kind in kinds {
+                div.target {
+                    (choice("radio", ("notify", kind.name), selected == kind.name, &title(kind)))
+                    div.settings { @for field in fields(kind) {
+                        @let (name, label) = (format!("{}.{}", kind.name, field.key), label(field.key, is_required(field)));
+                        (page.field(&FormField { name: &name, label: &label, hint: description(kind, field), visibility: field.kind.visibility() }, false))
+                    } }
+                }
+            }
+        }
+    }
+}
+
+/// The keys and values of the table for a kind. `answer` returns the text for a key.
+fn table<'a>(kind: &'static ChannelKind, answer: impl Fn(&str) -> &'a str) -> Result<String, String> {
+    let mut table = ConfigEditor::default();
+    for field in fields(kind) {
+        match (answer(field.key).trim(), field.kind) {
+            ("", _) if is_required(field) => {
+                return Err(format!("{} requires `{}`: {}", kind.title, field.key, description(kind, field)));
+            }
+            ("", _) => {}
+            (text, ChannelFieldKind::List(_)) => {
+                table.set(&[field.key], text.split(',').map(str::trim).collect::<Value>());
+            }
+            (text, _) => table.set(&[field.key], text),
+        }
+    }
+
+    let server = answer("server").trim();
+    match kind.name {
+        "mail" if server.ends_with(":465") => table.set(&["security"], "tls"),
+        "mqtt" if server.ends_with(":8883") => table.set(&["security"], "tls"),
+        "ntfy" => split_topic_url(&mut table, answer("topic").trim(), answer("base_url").trim())?,
+        "telegram" => table.set(&["chat_id"], answer("chat_id").trim().trim_matches(['"', '\'', '“', '”'])),
+        _ => {}
+    }
+    Ok(table.to_string())
+}
+
+/// Sets the server and the topic if the topic is a URL, which ntfy's apps show without `https://`.
+fn split_topic_url(table: &mut ConfigEditor, topic: &str, base_url: &str) -> Result<(), String> {
+    let (scheme, rest) = topic.split_once("://").unwrap_or(("https", topic));
+    let (server, name) = match rest.trim_end_matches('/').rsplit_once('/') {
+        Some((server, name)) if !server.is_empty() => (format!("{scheme}://{server}"), name),
+        _ if topic.contains('/') => {
+            return Err("the URL needs a server and a topic, as in `ntfy.sh/TOPIC`".to_owned());
+        }
+        _ => return Ok(()),
+    };
+
+    if !base_url.is_empty() && base_url.trim_end_matches('/') != server {
+        return Err("the topic's URL has another server than the base URL".to_owned());
+    }
+    table.set(&["base_url"], server);
+    table.set(&["topic"], name);
+    Ok(())
+}
+
+/// Adds the chosen target, sends a test message to it, and returns its name.
+pub async fn add_target(edit: &mut PreparedEdit, page: &FormPage) -> Result<String, EditError> {
+    let error = |cause: &str| EditError::usage("cannot add the notification", cause, None);
+    let kind = kinds()
+        .find(|kind| kind.name == page.form.text("notify"))
+        .ok_or_else(|| error("choose a service"))?;
+    let table =
+        table(kind, |key| page.form.text(&format!("{}.{key}", kind.name))).map_err(|cause| error(&cause))?;
+    let name = notifications::add(edit, kind.name, table, page.form.text("label"))?;
+    let settings = edit.draft.settings(SecretsToRead::Notifications)?;
+    notifications::test(&settings, std::slice::from_ref(&name)).await?;
+    edit.note("a test message was sent; check that it has arrived");
+    Ok(name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::form::FormData;
+    use dynflare_config::{ConfigArguments, Environment};
+    use dynflare_edit::draft::ConfigDraft;
+
+    /// An acceptable value for every field of the form.
+    fn example(key: &str) -> &'static str {
+        match key {
+            "base_url" | "ping_url" | "webhook_url" => "https://notify.example.org/",
+            "from" => "Dynflare <dynflare@example.org>",
+            "room_id" => "!room:example.org",
+            "server" => "mail.example.org",
+            "to" => "a@example.org, b@example.org",
+            "chat_id" | "username" => "a \"quoted\" value",
+            _ => "s3cret",
+        }
+    }
+
+    #[test]
+    fn every_kind_results_in_a_valid_table_without_secrets() {
+        assert!(kinds().count() > 8 && kinds().all(|kind| kind.name != "program"));
+        for kind in kinds() {
+            let path = "/nonexistent/dynflare.toml".into();
+            let mut draft = ConfigDraft::new(path, &Environment::default(), &ConfigArguments::default());
+            draft.is_for_browser = true;
+            let mut edit = PreparedEdit::new(draft);
+            let is_excluded = |key: &str| kind.name == "ntfy" && key == "token";
+            let answer = |key: &str| if is_excluded(key) { "" } else { example(key) };
+            notifications::add(&mut edit, kind.name, table(kind, answer).expect("all values"), "")
+                .expect("a target");
+            let text = edit.draft.file.to_string();
+            let settings = edit.draft.settings(SecretsToRead::Notifications).expect(&text);
+            assert_eq!(
+                settings.notify[kind.name].values.len(),
+                fields(kind).filter(|field| !is_excluded(field.key)).count(),
+                "{text}"
+            );
+            assert!(edit.draft.secrets.iter().all(|(_, secret)| !text.contains(secret.expose())), "{text}");
+        }
+    }
+
+    #[test]
+    fn takes_values_as_people_paste_them() {
+        for (kind, answers, expected) in [
+            ("mail", "from=a&to=b&server=mail.example.org:465", Ok("security = \"tls\"")),
+            ("mqtt", "server=broker.example.org:8883", Ok("security = \"tls\"")),
+            ("telegram", "token=a&chat_id=\"-1001\"", Ok("chat_id = \"-1001\"")),
+            ("ntfy", "topic=https://ntfy.sh/home/", Ok("topic = \"home\"")),
+            ("ntfy", "topic=example.org/ntfy/home", Ok("base_url = \"https://example.org/ntfy\"")),
+            ("ntfy", "topic=https://ntfy.sh", Err("needs a server and a topic")),
+            ("ntfy", "topic=ntfy.sh/home&base_url=https://example.org", Err("another server")),
+        ] {
+            let form = FormData::parse(answers);
+            let kind = kinds().find(|other| other.name == kind).expect("a kind");
+            match (table(kind, |key| form.text(key)), expected) {
+                (Ok(text), Ok(part)) | (Err(text), Err(part)) => assert!(text.contains(part), "{text}"),
+                (result, _) => panic!("{answers}: {result:?}"),
+            }
+        }
+    }
+
+    #[test]
+    fn names_a_missing_value() {
+        let discord = kinds().find(|kind| kind.name == "discord").expect("a kind");
+        let expected = "Discord requires `webhook_url`: the URL of the channel's webhook (a secret)";
+        assert_eq!(table(discord, |_| " "), Err(expected.to_owned()));
+    }
+}

@@ -1,0 +1,106 @@
+//! The page of the notification targets.
+
+use super::confirmations::PendingConfirmations;
+use super::layout::{FormField, FormPage};
+use super::notification_fields;
+use super::tasks::PageTask;
+use dynflare_config::SecretsToRead;
+use dynflare_daemon::page::{PageRoute, text};
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::{EditError, notifications};
+use dynflare_net::http_server::ServerResponse;
+use dynflare_net::resource::Resource;
+use dynflare_notify::settings::{ChannelFieldValue, NotificationSettings};
+use dynflare_provider::registry::FieldVisibility;
+use dynflare_report::clean::Cleaner;
+use dynflare_report::problem::Problem;
+use itertools::Itertools as _;
+use maud::html;
+
+/// The keys that name the receiver, and are no secrets.
+const RECEIVER_KEYS: [&str; 4] = ["chat_id", "room_id", "to", "topic"];
+
+pub(super) fn render(
+    draft: &ConfigDraft,
+    page: &FormPage,
+    problems: &[Problem],
+) -> Result<ServerResponse, EditError> {
+    let settings = draft.settings(SecretsToRead::Notifications)?;
+    let cleaner = Cleaner::new(settings.secrets());
+
+    let hint = "such as `phone`, to tell it from the others";
+    let fields = html! {
+        (notification_fields::render(page, false))
+        (page.field(&FormField { name: "label", label: "Name (optional)", hint, visibility: FieldVisibility::Plain }, false))
+        button.primary { "Test and save" }
+    };
+    let is_open = settings.notify.is_empty() || page.is_submitted && page.form.get("label").is_some();
+
+    let content = html! {
+        @for (name, target) in &settings.notify {
+            div.card.panel {
+                h2 { (text(name)) @if name != target.kind.name { " " small { (target.kind.title) } } }
+                p.quiet { (cleaner.clean(&describe_receiver(target))) }
+                (page.form(&html! { div.buttons {
+                    button.secondary name="test" value=(name) { "Send a test message" }
+                    @if draft.file.get(&["notify", name]).is_some() { button.secondary.danger name="remove" value=(name) { "Remove" } }
+                } }))
+            }
+        }
+        div.card.panel { details open[is_open] { summary { @if settings.notify.is_empty() { "Get a message about problems and changes" } @else { "Add another target" } } (page.form(&fields)) } }
+    };
+    Ok(page.respond_with_boxes("Notifications", problems, &content))
+}
+
+/// The receiver and the server of a target, without secrets.
+fn describe_receiver(target: &NotificationSettings) -> String {
+    let receivers = RECEIVER_KEYS.iter().filter_map(|key| match target.values.get(key)? {
+        ChannelFieldValue::Text(text) => Some(text.clone()),
+        ChannelFieldValue::List(texts) => Some(texts.join(", ")),
+        _ => None,
+    });
+    let server = match target.resource() {
+        Some(Resource::Host(text) | Resource::Program(text)) => Some(text),
+        _ => None,
+    };
+    format!("Sends to {}", receivers.chain(server).join(" at "))
+}
+
+pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {
+    if let Some(name) = page.form.get("remove") {
+        let task = PageTask::new(
+            notifications::remove(draft, &[name.to_owned()])?,
+            PageRoute::Notifications.address(),
+        );
+        return Ok(PageTask {
+            question: Some((format!("Send no more messages to {name}?"), "Remove the target")),
+            ..task
+        });
+    }
+
+    let mut edit = PreparedEdit::new(draft);
+    let name = notification_fields::add_target(&mut edit, page).await?;
+    edit.summary = format!("added the notification target {name}").into();
+    Ok(PageTask::new(edit, PageRoute::Notifications.address()))
+}
+
+pub(super) async fn test(
+    draft: &ConfigDraft,
+    page: &FormPage,
+    confirmations: &PendingConfirmations,
+) -> Result<ServerResponse, EditError> {
+    let (name, settings) = (page.form.text("test"), draft.settings(SecretsToRead::Notifications)?);
+    if !settings.notify.contains_key(name) {
+        return render(draft, page, &[Problem::error("this target no longer exists")]);
+    }
+
+    match notifications::test(&settings, &[name.to_owned()]).await {
+        Ok(()) => Ok(confirmations.redirect(
+            PageRoute::Notifications.address(),
+            &format!("Sent a test message to {name}"),
+            &html! {},
+        )),
+        Err(error) => render(draft, page, &error.problems()),
+    }
+}

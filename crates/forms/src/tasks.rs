@@ -1,0 +1,329 @@
+//! Passes a request to the page of its task, and has the last steps that they share: confirm the change, and make it.
+
+use super::checks::DaemonChecks;
+use super::confirmations::PendingConfirmations;
+use super::layout::{self, FormPage, choice};
+use super::second_click::AnsweredForm;
+use super::{PageLog, accounts, add, findings, name, notifications, reach, sessions};
+use dynflare_config::open_adapters::OpenAdapters;
+use dynflare_config::{ConfigArguments, Environment};
+use dynflare_daemon::page::{PageRoute, hidden, prose};
+use dynflare_daemon::trigger::{Trigger, TriggerSender};
+use dynflare_edit::add::AddOptions;
+use dynflare_edit::concerns::ConcernKind;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::plan::DnsEffect;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_edit::transaction::{self, TaskContext};
+use dynflare_edit::{EditError, removal};
+use dynflare_engine::round::Interrupt;
+use dynflare_net::http_server::ServerResponse;
+use dynflare_report::hint::Hint;
+use dynflare_report::problem::Problem;
+use dynflare_report::words::capitalize;
+use maud::{Markup, html};
+use std::time::Instant;
+
+/// The pages of the tasks.
+pub(super) const ROUTES: [PageRoute; 7] = [
+    PageRoute::Accounts,
+    PageRoute::Add,
+    PageRoute::Confirm,
+    PageRoute::Doctor,
+    PageRoute::Name,
+    PageRoute::Notifications,
+    PageRoute::Reach,
+];
+
+const NOT_CHANGED: &str = "The configuration was not changed";
+
+/// A change that a form has asked for.
+pub(super) struct PageTask {
+    pub(super) edit: PreparedEdit,
+    /// What the user reads once it is made.
+    pub(super) confirmation: String,
+    /// The relative address of the page that shows this.
+    pub(super) return_address: String,
+    /// The question and the text of the button, if the user must agree although DNS does not change.
+    pub(super) question: Option<(String, &'static str)>,
+}
+
+impl PageTask {
+    /// A task whose summary is its confirmation.
+    pub(super) fn new(edit: PreparedEdit, return_address: &str) -> Self {
+        let confirmation = capitalize(&edit.summary.to_string().replace('`', ""));
+        Self { edit, confirmation, return_address: return_address.to_owned(), question: None }
+    }
+}
+
+/// A change that waits for the user's answer. It stays on the server, because it can contain secrets.
+struct PendingTask {
+    id: String,
+    task: PageTask,
+    shown: DnsEffect,
+}
+
+/// The configuration to change, and the change that waits for the user's answer.
+pub(super) struct TaskPages {
+    environment: Environment,
+    arguments: ConfigArguments,
+    pending: Option<PendingTask>,
+    last_form: Option<AnsweredForm>,
+    /// The sessions at the providers. Each request has its own runtime, so they end with it.
+    adapters: OpenAdapters,
+    confirmations: PendingConfirmations,
+    log: PageLog,
+    triggers: TriggerSender,
+    interrupt: Interrupt,
+}
+
+impl TaskPages {
+    pub(super) fn new(
+        (environment, arguments): (&Environment, &ConfigArguments),
+        confirmations: PendingConfirmations,
+        (log, triggers): (PageLog, TriggerSender),
+        interrupt: Interrupt,
+    ) -> Self {
+        let (environment, arguments) = (environment.clone(), arguments.clone());
+        Self {
+            environment,
+            arguments,
+            pending: None,
+            last_form: None,
+            adapters: OpenAdapters::default(),
+            confirmations,
+            log,
+            triggers,
+            interrupt,
+        }
+    }
+
+    /// `arrival` is the time before the request has waited for earlier ones.
+    pub(super) async fn answer(&mut self, page: &FormPage, arrival: Instant) -> ServerResponse {
+        if let Some(response) = self.last_form.as_ref().and_then(|last| last.response_for(page, arrival)) {
+            self.confirmations.show_again(&response);
+            return response;
+        }
+
+        let response = self.answer_new_request(page).await;
+        if page.is_submitted {
+            self.last_form = Some(AnsweredForm::new(page, response.clone(), Instant::now()));
+        }
+        response
+    }
+
+    async fn answer_new_request(&mut self, page: &FormPage) -> ServerResponse {
+        // This also works with an invalid configuration.
+        if page.frame.route == PageRoute::Doctor {
+            return Box::pin(findings::answer((&self.environment, &self.arguments), page)).await;
+        }
+
+        let result = Box::pin(self.try_answer(page)).await;
+        self.adapters.close().await;
+
+        result.unwrap_or_else(|error| {
+            let title = match error {
+                EditError::Incomplete(_) => "The change is incomplete",
+                _ if page.is_submitted => NOT_CHANGED,
+                _ => "This page needs a valid configuration",
+            };
+            let back = html! { p { a href=(page.return_address(PageRoute::Home.address())) { "Back" } } };
+            page.respond_with_boxes(title, &error.problems(), &back)
+        })
+    }
+
+    fn open_draft(&self) -> Result<ConfigDraft, EditError> {
+        let mut draft = ConfigDraft::open(&self.environment, &self.arguments)?;
+        draft.is_for_browser = true;
+        draft.adapters = self.adapters.clone();
+
+        if self.arguments.values().any(|(key, _)| key == "records") {
+            let cause = "the names are arguments of `dynflare run`";
+            return Err(EditError::failed(
+                "cannot change the configuration",
+                cause,
+                Some("move them to the file"),
+            ));
+        }
+        Ok(draft)
+    }
+
+    async fn try_answer(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
+        let draft = self.open_draft()?;
+        let (task, form_again): (_, PageRenderer) = match (page.frame.route, page.is_submitted) {
+            (PageRoute::Add, _) => return self.add_names(&draft, page).await,
+            (PageRoute::Confirm, _) => return self.confirm(page).await,
+            (PageRoute::Reach, _) => return reach::answer(&draft, page).await,
+            (PageRoute::Name, false) => return name::render(&draft, page, &[]),
+            (PageRoute::Name, true) => (name::change(draft.clone(), page), name::render),
+            (PageRoute::Accounts, false) => return accounts::render(&draft, page, &[]),
+            (PageRoute::Accounts, true) => (accounts::change(draft.clone(), page).await, accounts::render),
+            (_, false) => return notifications::render(&draft, page, &[]),
+            (_, true) if page.form.get("test").is_some() => {
+                return notifications::test(&draft, page, &self.confirmations).await;
+            }
+            (_, true) => (notifications::change(draft.clone(), page).await, notifications::render),
+        };
+
+        let result = match task {
+            Ok(task) => self.review(task, page).await,
+            Err(error) => Err(error),
+        };
+        result.or_else(|error| match error {
+            EditError::Incomplete(_) => Err(error),
+            error => form_again(&draft, page, &error.with_line(NOT_CHANGED).problems()),
+        })
+    }
+
+    async fn add_names(&mut self, draft: &ConfigDraft, page: &FormPage) -> Result<ServerResponse, EditError> {
+        let mut options = AddOptions::default();
+        loop {
+            let edit = match add::answer(draft.clone(), options.clone(), page).await {
+                Ok(edit) => edit,
+                Err(question) => return Ok(question),
+            };
+            match self.review(PageTask::new(edit, PageRoute::Home.address()), page).await {
+                Err(EditError::NameNotAllowed(_)) if !options.needs_new_account => {
+                    options.needs_new_account = true;
+                }
+                result @ (Ok(_) | Err(EditError::Incomplete(_))) => return result,
+                Err(error) => return Ok(add::form_again(page, &error.with_line(NOT_CHANGED).problems())),
+            }
+        }
+    }
+
+    /// Makes the change, unless the user must decide something first.
+    async fn review(&mut self, mut task: PageTask, page: &FormPage) -> Result<ServerResponse, EditError> {
+        task.edit.draft.check_writable()?;
+        let planned = task.edit.plan().await?;
+        let edit = &task.edit;
+
+        let mut kinds = planned.concerns.iter().map(|concern| &concern.kind);
+        let (title, button) = match (&planned, &task.question) {
+            _ if kinds.clone().any(|kind| matches!(kind, ConcernKind::RevealsAddress)) => {
+                ("Make your address public?", "Make it public")
+            }
+            (DnsEffect { deletes_records: true, .. }, _) => {
+                ("Delete these DNS records?", "Delete the records")
+            }
+            (DnsEffect { replaces_address: true, .. }, _) => {
+                ("Replace the address of an existing record?", "Replace the address")
+            }
+            _ if kinds.any(|kind| matches!(kind, ConcernKind::Redirects)) => {
+                ("Replace the address that visitors get?", "Replace the address")
+            }
+            _ if !planned.concerns.is_empty() => ("This name has another address, too", "Save"),
+            (_, Some((question, button))) => (question.as_str(), *button),
+            _ if !edit.consequences.is_empty() => ("Save the secret in a file?", "Save"),
+            _ if !edit.long_ttls.is_empty() => ("Shorten the TTL?", "Save"),
+            _ => return self.finish(&task, &planned, page).await,
+        };
+
+        let id = sessions::random_text().expose().to_owned();
+        let fields = html! {
+            (layout::changes(&planned.lines))
+            @for consequence in &edit.consequences { p { (prose(&capitalize(consequence))) "." } }
+            @for (index, concern) in planned.concerns.iter().enumerate() {
+                (layout::concern(concern))
+                @if let Some(offer) = concern.deletion_offer() { (choice("checkbox", (&deletion_field(index), "true"), false, &offer)) }
+            }
+            (ttl_choice(edit))
+            (hidden("id", &id))
+            div.buttons { button.primary { (button) } a.secondary href=(page.return_address(&task.return_address)) { "Cancel" } }
+        };
+        let response = page.respond(title, &[], &page.frame.form(PageRoute::Confirm, &fields));
+        self.pending = Some(PendingTask { id, task, shown: planned });
+        Ok(response)
+    }
+
+    async fn confirm(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
+        let pending = self.pending.take_if(|pending| page.is_submitted && pending.id == page.form.text("id"));
+        let Some(PendingTask { mut task, shown, .. }) = pending else {
+            let content = html! {
+                p { "It was already answered, or another question has replaced it." }
+                p { a href=(PageRoute::History.address()) { "The history" } " shows what was changed." }
+            };
+            return Ok(page.respond("This question is no longer open", &[], &content));
+        };
+
+        // The question may have been open for long, and the user has only agreed to what it showed.
+        task.edit.draft.check_unchanged()?;
+        task.edit.planned = None;
+        let mut planned = task.edit.plan().await?;
+        if planned.lines != shown.lines {
+            task.question =
+                Some(("The records have changed in the meantime. Continue?".to_owned(), "Continue"));
+            return self.review(task, page).await;
+        }
+
+        for (index, concern) in shown.concerns.iter().enumerate() {
+            if page.form.get(&deletion_field(index)).is_some() {
+                task.edit.delete_other_family(concern)?;
+            }
+        }
+        let shortens_ttls = page.form.get("shorten_ttl").is_some();
+        if shortens_ttls {
+            task.edit.shorten_ttls()?;
+        }
+
+        if shortens_ttls || !shown.concerns.is_empty() {
+            planned = task.edit.plan().await?;
+        }
+        self.finish(&task, &planned, page).await
+    }
+
+    /// Makes the change, and leads back to where it has started.
+    async fn finish(
+        &self,
+        task: &PageTask,
+        planned: &DnsEffect,
+        page: &FormPage,
+    ) -> Result<ServerResponse, EditError> {
+        let edit = &task.edit;
+        let lock = transaction::lock(&edit.draft).await?;
+        let checks = DaemonChecks::new(page);
+        let context = TaskContext { lock, interrupt: self.interrupt.clone(), after_saving: &|_| None };
+        let result = transaction::run(edit, planned, context).await?;
+
+        let has_changes = result.has_changed_config || planned.has_changes();
+        if let Some(sender) = page.sender.filter(|_| has_changes) {
+            (self.log)(format!("page: change from {sender} ({})", edit.summary));
+        }
+
+        // The next page must not show the state from before the change. A new configuration starts a check by itself.
+        if has_changes && !result.has_changed_config {
+            self.triggers.try_send(Trigger::Kick).ok();
+        }
+        if has_changes {
+            checks.wait_for_next().await;
+        }
+
+        let emptied = removal::emptied_accounts(edit)?.into_iter().map(|account| {
+            Hint::from(format!("the account `{account}` has no names now; you can remove it under Accounts"))
+        });
+        let details = html! {
+            @if !result.lines.is_empty() { details { summary { "Changes in DNS" } (layout::changes(&result.lines)) } }
+            @for note in result.notes.into_iter().chain(emptied) { (page.frame.advice(&note)) }
+        };
+        let headline = if has_changes { &task.confirmation } else { NOT_CHANGED };
+        Ok(self.confirmations.redirect(&task.return_address, headline, &details))
+    }
+}
+
+/// The field with which the user chooses to delete the record of a concern.
+fn deletion_field(index: usize) -> String {
+    format!("delete_{index}")
+}
+
+/// Shows a form, and the reason why its last answers were not accepted.
+type PageRenderer = fn(&ConfigDraft, &FormPage, &[Problem]) -> Result<ServerResponse, EditError>;
+
+/// The offer to shorten long TTLs, if there are any.
+pub fn ttl_choice(edit: &PreparedEdit) -> Markup {
+    html! {
+        @for long in &edit.long_ttls { p { (capitalize(&long.description())) "." } }
+        @if let Some(ttl) = edit.long_ttls.first().map(|long| long.recommended) {
+            (choice("checkbox", ("shorten_ttl", "true"), true, &format!("Shorten this to {ttl} seconds")))
+        }
+    }
+}

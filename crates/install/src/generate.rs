@@ -1,0 +1,150 @@
+//! `dynflare generate KIND`: the files in `etc/` that run Dynflare as a service on various systems.
+
+use dynflare_command::exit::Exit;
+use dynflare_command::options::{Invocation, OutputFormat};
+use dynflare_command::output::Output;
+use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
+use dynflare_config::{Environment, belongs_to_other_client, default_config_paths};
+use dynflare_net::suggest;
+use dynflare_report::problem::Problem;
+use dynflare_report::shell;
+use serde_json::{Map, json};
+use std::path::{Path, PathBuf};
+
+mod kind;
+pub mod steps;
+
+pub use kind::{DeploymentKind, EXAMPLE_SECRET, absolute_path, current_program};
+#[cfg(unix)]
+pub(crate) use kind::{is_hidden_from_service, quote_for_unit};
+use steps::DeploymentContent;
+
+/// The files into which the user writes a token or a password.
+const FILES_FOR_SECRETS: [&str; 2] = [EXAMPLE_SECRET, "compose.yaml"];
+
+/// The arguments of `dynflare generate`.
+#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+pub struct Args {
+    /// systemd, openrc, procd, launchd, windows, cron, compose or kubernetes
+    #[arg(value_name = "KIND", value_parser = DeploymentKind::from_argument)]
+    pub(crate) kind: DeploymentKind,
+    /// Path of the dynflare program in the files [default: the running one]
+    #[arg(long, value_name = "PATH")]
+    pub program: Option<String>,
+    /// Write the files to this directory; existing files are never overwritten
+    #[arg(long, value_name = "DIRECTORY")]
+    pub output: Option<PathBuf>,
+}
+
+/// Prints or writes the files.
+pub fn run(arguments: &Args, invocation: &Invocation, environment: &Environment, output: &Output) -> Exit {
+    let kind = arguments.kind;
+    let program = arguments.program.clone().unwrap_or_else(current_program);
+    let selected_config =
+        invocation.arguments.file().map(|path| ("--config", path.to_owned())).or_else(|| {
+            environment.get("DYNFLARE_CONFIG").map(|path| ("DYNFLARE_CONFIG", PathBuf::from(path)))
+        });
+    let config_path = selected_config.as_ref().map(|(name, path)| (*name, path.display().to_string()));
+    for (name, path) in std::iter::once(("--program", program.clone())).chain(config_path) {
+        // No file can contain these.
+        if let Some(character) = path.chars().find(|c| c.is_control()) {
+            let problem = Problem::error(format!("`{name}`: the path must not contain {character:?}"));
+            return output.fail(&problem, Exit::Usage);
+        }
+    }
+    let installs_config = kind.secret_prefix().is_some();
+    if let Some((_, config)) = &selected_config
+        && installs_config
+        && belongs_to_other_client(config)
+    {
+        let path = shell::quote_path(config);
+        let hint = format!("run `dynflare import {path} --output dynflare.toml`, and use the new file");
+        let head = format!("cannot install {} for this service", config.display());
+        let cause = "the service can only read configurations in Dynflare's own format";
+        let problem = Problem::error(head).with_cause(cause).with_hint(hint).with_line("nothing was written");
+        return output.fail(&problem, Exit::Usage);
+    }
+    let credentials = invocation.arguments.has_credentials().then_some("the credentials".to_owned());
+    let settings = invocation.arguments.values().map(|(key, _)| format!("`{key}`"));
+    let unused: Vec<String> = settings.chain(credentials).collect();
+    if !unused.is_empty() {
+        output.error(&format!(
+            "warning: the service does not use {} from the command line\n  \
+             hint: it only reads its configuration file; add the values there",
+            suggest::list(&unused, "and")
+        ));
+    }
+    if let Some(command) = kind.install_command(&program) {
+        output.error(&format!(
+            "warning: the service cannot run {program}, because systemd hides home and temporary directories from it\n  \
+             hint: install the program, as root: {command}"
+        ));
+    }
+    let selected_config = selected_config.map(|(_, path)| absolute_path(&path));
+    let existing = || default_config_paths(environment).into_iter().find(|path| path.exists());
+    let config = selected_config.clone().or_else(existing).unwrap_or_else(|| PathBuf::from("dynflare.toml"));
+    let mut files = kind.files_for(&program);
+    if let Some(config) = &selected_config {
+        for (_, text) in &mut files {
+            *text = kind.with_config(text, config);
+        }
+    }
+    let folder = arguments.output.as_deref().unwrap_or(Path::new(""));
+    let content = DeploymentContent::Examples { program: &program };
+    let next_steps = steps::next_steps(kind, folder, &config, content);
+    if let Some(folder) = &arguments.output {
+        return write(folder, &files, &next_steps, output);
+    }
+    show(&files, &next_steps, output);
+    Exit::Success
+}
+
+fn show(files: &[(&str, String)], next_steps: &str, output: &Output) {
+    match (output.format, files) {
+        (OutputFormat::Json, files) => {
+            let texts: Map<String, serde_json::Value> =
+                files.iter().map(|(name, text)| ((*name).to_owned(), text.as_str().into())).collect();
+            output.json(&json!({ "files": texts, "next": next_steps, "exit": 0 }));
+        }
+        (OutputFormat::Text, [(_, text)]) => output.line(text.trim_end()),
+        (OutputFormat::Text, files) => {
+            for (name, text) in files {
+                output.line(&format!("### {name}\n{}\n", text.trim_end()));
+            }
+            output.line("### to write these files, use --output DIRECTORY");
+        }
+    }
+}
+
+fn write(folder: &Path, files: &[(&str, String)], next_steps: &str, output: &Output) -> Exit {
+    let write_error = |path: &Path, error: std::io::Error| {
+        output
+            .fail(&Problem::error(format!("cannot write {}", path.display())).with_cause(error), Exit::Usage)
+    };
+    if let Err(error) = std::fs::create_dir_all(folder) {
+        return write_error(folder, error);
+    }
+    if let Some((name, _)) = files.iter().find(|(name, _)| folder.join(name).exists()) {
+        let path = folder.join(name);
+        let problem = Problem::error(format!("{} already exists", path.display()))
+            .with_hint("choose another directory, or move the file away")
+            .with_line("nothing was written");
+        return output.fail(&problem, Exit::Usage);
+    }
+
+    let to_write = |(name, text): &(&str, String)| {
+        let mode = if FILES_FOR_SECRETS.contains(name) { FileMode::Secret } else { FileMode::Usual };
+        FileToWrite::new(folder.join(name), text.as_str(), mode)
+    };
+    let files: Vec<FileToWrite> = files.iter().map(to_write).collect();
+    if let Err(FileError { path, error }) = output_file::write(&files) {
+        return write_error(&path, error);
+    }
+
+    let written: Vec<String> = files.iter().map(|file| file.path.display().to_string()).collect();
+    match output.format {
+        OutputFormat::Json => output.json(&json!({ "written": written, "next": next_steps, "exit": 0 })),
+        OutputFormat::Text => output.line(&format!("wrote {}\n\n{next_steps}", written.join(", "))),
+    }
+    Exit::Success
+}

@@ -1,0 +1,11 @@
+//! Installs Dynflare as a [`service`], or can [`generate`] the files for that.
+//!
+//! This crate is internal to Dynflare. Its interface can change in any version.
+
+#![cfg(feature = "enabled")]
+
+pub mod argument_settings;
+pub mod generate;
+pub mod machine_report;
+pub mod other_instances;
+pub mod service;

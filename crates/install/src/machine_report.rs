@@ -1,0 +1,24 @@
+//! The facts for `doctor` that need the rights of root.
+
+use crate::other_instances::{self, OtherInstance};
+use dynflare_command::options::Invocation;
+
+/// What only root can find out about this machine. It is read before the command gives up its rights.
+#[derive(Debug, Default, serde::Deserialize, serde::Serialize)]
+pub struct MachineReport {
+    pub runs_replaced_program: bool,
+    pub other_instances: Vec<OtherInstance>,
+}
+
+impl MachineReport {
+    /// Looks at the processes and the crontabs.
+    pub fn new(invocation: &Invocation) -> Self {
+        Self {
+            runs_replaced_program: other_instances::runs_replaced_program(),
+            other_instances: other_instances::find(
+                &invocation.command_names,
+                &other_instances::service_names(),
+            ),
+        }
+    }
+}

@@ -1,0 +1,208 @@
+//! `dynflare service`: installs Dynflare as a service of the system, shows it, and removes it.
+
+#[cfg(unix)]
+mod commands;
+#[cfg(unix)]
+pub mod configuration;
+#[cfg(unix)]
+mod files;
+#[cfg(unix)]
+mod from_setup;
+#[cfg(unix)]
+mod init_system;
+#[cfg(unix)]
+mod install;
+#[cfg(unix)]
+mod steps;
+#[cfg(unix)]
+mod systemd;
+#[cfg(unix)]
+mod uninstall;
+#[cfg(target_os = "linux")]
+pub mod unit_command;
+#[cfg(unix)]
+mod upgrade;
+
+use crate::generate::DeploymentKind;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::Invocation;
+use dynflare_command::output::Output;
+use dynflare_command::output_file::StagedFiles;
+use dynflare_config::{Environment, Installation};
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_report::problem::Problem;
+use std::path::PathBuf;
+
+/// The commands of `dynflare service`.
+#[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
+pub enum ServiceCommand {
+    /// Install or upgrade the service, and start it
+    #[command(
+        after_help = "Examples:\n  sudo dynflare service install\n  sudo CLOUDFLARE_API_TOKEN=… dynflare service install home.example.org"
+    )]
+    Install {
+        /// Names to update, such as home.example.org [default: the configured records]
+        #[arg(value_name = "NAME")]
+        names: Vec<String>,
+        /// Do not ask before an existing record gets another address
+        #[arg(short, long)]
+        yes: bool,
+    },
+    /// Stop and remove the service; configuration and state are kept
+    Uninstall {
+        /// Also delete configuration, secrets and state that the installation has created
+        #[arg(long)]
+        purge: bool,
+    },
+    /// Upgrade the service of an earlier version in the background; its units run this
+    #[command(hide = true)]
+    Refresh,
+    /// Upgrade the service, and only restart it if it is running; packages run this
+    #[command(hide = true)]
+    Upgrade,
+    /// Let the service use the files that root has replaced; its units run this
+    #[command(hide = true)]
+    Repair,
+    /// Show whether the service is running, and the status of the records
+    Status,
+    /// Show the latest messages of the service
+    Logs {
+        /// Also wait for new messages
+        #[arg(short, long)]
+        follow: bool,
+    },
+}
+
+/// What the command adds to the configuration.
+#[derive(Default)]
+pub struct ConfigChange {
+    /// What the installation must save.
+    pub draft: Option<ConfigDraft>,
+    /// What was already saved, because only the service's user may do that.
+    pub steps: Vec<String>,
+    /// What the user should know.
+    pub notes: Vec<String>,
+}
+
+/// Prepares the configuration for `service install`, with the questions that this needs. The argument is whether the user has
+/// agreed in advance. The error is the exit code after a reported failure.
+pub type ConfigChanger<'c> = &'c dyn Fn(bool) -> Result<ConfigChange, Exit>;
+
+/// The kind of `dynflare generate` for the init system of this system, if `dynflare service` supports it.
+pub fn init_system_kind() -> Option<DeploymentKind> {
+    #[cfg(unix)]
+    return init_system::InitSystem::find().map(|init_system| init_system.kind);
+    #[cfg(not(unix))]
+    None
+}
+
+/// A configuration that `dynflare init` has written for the service.
+#[cfg_attr(not(unix), expect(dead_code, reason = "no init system of this system is supported"))]
+pub struct NewServiceConfig {
+    pub path: PathBuf,
+    /// What is undone if the service cannot start with it.
+    pub files: StagedFiles,
+    /// The files that are deleted once the service has its copies.
+    pub obsolete: Vec<PathBuf>,
+    /// What the user needs once the service runs.
+    pub last_notes: Vec<String>,
+}
+
+/// What [`install_without_password`] has done.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(not(unix), expect(dead_code, reason = "no init system of this system is supported"))]
+pub enum ServiceInstallation {
+    /// The service is running.
+    Done,
+    /// Nothing, because only this command may install the service.
+    Command(String),
+    /// It has failed with these errors, which end with what the user has now.
+    Failed { errors: String },
+}
+
+#[cfg(unix)]
+pub use from_setup::share_files;
+#[cfg(unix)]
+pub use from_setup::{
+    add_names, apply_saved_config, check_page_is_possible, install_new_config, install_without_password,
+    let_page_save,
+};
+#[cfg(unix)]
+pub use systemd::has_additions;
+#[cfg(not(unix))]
+pub use unsupported::upgrade_before_task;
+#[cfg(not(unix))]
+pub(crate) use unsupported::{
+    add_names, apply_saved_config, check_page_is_possible, install_new_config, install_without_password,
+    let_page_save,
+};
+#[cfg(unix)]
+pub use upgrade::obsolete_units;
+#[cfg(unix)]
+pub use upgrade::upgrade_before_task;
+
+/// The same functions for systems without a supported init system, where the setup never offers a service.
+#[cfg(not(unix))]
+#[expect(clippy::unnecessary_wraps, reason = "the same interface as on Unix")]
+mod unsupported {
+    use super::{Environment, Exit, Invocation, NewServiceConfig, Output, ServiceInstallation};
+    use dynflare_command::output_file::WrittenFiles;
+    use dynflare_edit::EditError;
+    use dynflare_edit::draft::ConfigDraft;
+
+    /// Does nothing.
+    pub fn upgrade_before_task(_: &Invocation, _: &Environment) {}
+
+    pub fn check_page_is_possible(_: &ConfigDraft) -> Result<(), EditError> {
+        Ok(())
+    }
+
+    pub(crate) use check_page_is_possible as let_page_save;
+
+    pub fn add_names(_: &[String], _: &Output) -> Exit {
+        Exit::Failed
+    }
+
+    pub fn apply_saved_config(_: &ConfigDraft, _: &WrittenFiles, _: &Output) -> Option<String> {
+        None
+    }
+
+    pub fn install_new_config(_: NewServiceConfig, _: &Output) -> Exit {
+        Exit::Failed
+    }
+
+    pub fn install_without_password(_: NewServiceConfig, _: &Output) -> ServiceInstallation {
+        ServiceInstallation::Failed { errors: "this system has no supported init system".to_owned() }
+    }
+}
+
+/// Runs the command, if this system has a supported init system.
+pub fn run(
+    command: &ServiceCommand,
+    invocation: &Invocation,
+    environment: &Environment,
+    output: &Output,
+    change_config: ConfigChanger<'_>,
+) -> Exit {
+    if Installation::current().container().is_some() {
+        let problem = Problem::error("a container has no service")
+            .with_hint("on the host, use `docker restart`, `docker logs` and `docker rm`");
+        return output.fail(&problem, Exit::Failed);
+    }
+
+    #[cfg(unix)]
+    if let Some(init_system) = init_system::InitSystem::find() {
+        return commands::run(init_system, command, invocation, environment, output, change_config);
+    }
+    let _ = (command, invocation, environment, change_config);
+    let hint = if cfg!(windows) {
+        "run `dynflare generate windows --output .`, which shows how to start Dynflare with the system"
+    } else {
+        "run `dynflare generate cron`, which creates a line for your crontab"
+    };
+    let cause = "found neither systemd, OpenRC, procd nor launchd";
+    output.fail(
+        &Problem::error("cannot manage services on this system").with_cause(cause).with_hint(hint),
+        Exit::Failed,
+    )
+}

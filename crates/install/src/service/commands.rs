@@ -1,0 +1,190 @@
+//! Runs the commands with the init system of this system.
+
+use super::configuration::{self, with_service_rights};
+use super::init_system::{InitSystem, succeeds, wait_until};
+use super::install::{self, StartPolicy};
+use super::{ConfigChange, ConfigChanger, ServiceCommand, systemd, uninstall, upgrade};
+use crate::generate::absolute_path;
+use dynflare_command::daemon_config::DaemonConfig;
+use dynflare_command::exit::Exit;
+use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::output::Output;
+use dynflare_command::privileges::sandbox::is_root;
+use dynflare_command::runtime::block_on;
+use dynflare_command::state_dirs::StateDirs;
+use dynflare_command::{privileges::service_secrets, status};
+use dynflare_config::{Environment, Setting};
+use dynflare_report::problem::Problem;
+use dynflare_report::shell;
+use serde_json::json;
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+/// How long to wait for the first check after the start. A check may take longer if a provider is slow.
+const FIRST_CHECK_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Runs the command. Changes need root.
+pub(super) fn run(
+    init_system: &'static InitSystem,
+    command: &ServiceCommand,
+    invocation: &Invocation,
+    environment: &Environment,
+    output: &Output,
+    change_config: ConfigChanger<'_>,
+) -> Exit {
+    let is_reading = matches!(command, ServiceCommand::Status | ServiceCommand::Logs { .. });
+    if !is_reading && invocation.steps == StepMode::Apply && !is_root() {
+        let command = sudo_command(command, invocation, environment);
+        return output.fail(&Problem::error(format!("only root can do this; run: {command}")), Exit::Failed);
+    }
+    match command {
+        ServiceCommand::Install { yes, .. } => {
+            install(init_system, || change_config(*yes), invocation, output).err().unwrap_or(Exit::Success)
+        }
+        ServiceCommand::Refresh => upgrade::start_in_own_unit(),
+        ServiceCommand::Repair => {
+            service_secrets::repair();
+            Exit::Success
+        }
+        ServiceCommand::Upgrade => upgrade::run(init_system, invocation, output)
+            .map_or_else(|exit| exit, |(steps, notes)| install::report(&steps, &notes, output)),
+        ServiceCommand::Uninstall { purge } => {
+            uninstall::run(init_system, *purge, (invocation, environment), output)
+        }
+        ServiceCommand::Status => show_status(init_system, output),
+        ServiceCommand::Logs { follow } => show_log(init_system, *follow, output),
+    }
+}
+
+/// The error is the exit code after a reported failure.
+fn install(
+    init_system: &'static InitSystem,
+    change_config: impl FnOnce() -> Result<ConfigChange, Exit>,
+    invocation: &Invocation,
+    output: &Output,
+) -> Result<(), Exit> {
+    // A restored configuration can only be checked by the user that may have written it.
+    if invocation.steps == StepMode::Apply && dynflare_config::is_handed_over() {
+        systemd::create_user().map_err(|cause| {
+            let hint = Some("create a system user `dynflare` with a group of the same name");
+            output.fail(
+                &Problem::error("cannot create the user of the service")
+                    .with_cause(cause)
+                    .with_optional_hint(hint),
+                Exit::Failed,
+            )
+        })?;
+    }
+
+    let change = change_config()?;
+    let (steps, notes) =
+        install::run(init_system, change.draft.as_ref(), StartPolicy::Enable, invocation, output)?;
+    install::report(&[change.steps, steps].concat(), &[change.notes, notes].concat(), output);
+
+    match (output.format, invocation.steps) {
+        (OutputFormat::Json, _) => {}
+        (OutputFormat::Text, StepMode::Show) => output.line("nothing was changed"),
+        (OutputFormat::Text, StepMode::Apply) => {
+            // The status shows whether the check is still in progress, or the daemon has ended again.
+            wait_until(FIRST_CHECK_TIMEOUT, || {
+                configuration::daemon_status(init_system).is_none_or(|status| !status["round"].is_null())
+            });
+            show_records(init_system, output);
+        }
+    }
+    Ok(())
+}
+
+/// How to call this program with `sudo`, which only searches system directories.
+pub(super) fn program() -> String {
+    let program = std::env::current_exe().unwrap_or_default();
+    let is_in_path =
+        ["/usr/bin", "/usr/local/bin"].iter().any(|path| program.parent() == Some(Path::new(path)));
+    if is_in_path { "dynflare".to_owned() } else { program.display().to_string() }
+}
+
+/// The same command with `sudo`. Variables are named, but their values are not shown.
+fn sudo_command(command: &ServiceCommand, invocation: &Invocation, environment: &Environment) -> String {
+    let program = shell::quote(&program());
+    match command {
+        ServiceCommand::Install { .. } => {}
+        ServiceCommand::Uninstall { purge: true } => {
+            return format!("sudo {program} service uninstall --purge");
+        }
+        ServiceCommand::Uninstall { purge: false } => return format!("sudo {program} service uninstall"),
+        _ => return format!("sudo {program} service install"),
+    }
+    let variables = environment.setting_variables();
+    let arguments = &invocation.arguments;
+    let mut words = vec!["sudo".to_owned()];
+    words.extend((!variables.is_empty()).then(|| format!("--preserve-env={}", variables.join(","))));
+    words.push(format!("{program} service install"));
+    words.extend(arguments.words().iter().map(|word| shell::quote(word)));
+    words.extend(arguments.has_credentials().then(|| "--cloudflare-api-token …".to_owned()));
+    words
+        .extend(arguments.file().map(|path| format!("--config {}", shell::quote_path(&absolute_path(path)))));
+    words.join(" ")
+}
+
+/// Prints the status of the daemon.
+fn show_records(init_system: &InitSystem, output: &Output) {
+    let show = |environment: &Environment| {
+        let state_dirs =
+            StateDirs::of(&Setting::from_default(Some(configuration::state_dir(init_system, environment))));
+        let arguments = configuration::service_arguments();
+        let records = || status::configured_records(environment, &arguments);
+        let daemon_config = DaemonConfig::find(environment, &arguments);
+        block_on(
+            output.format,
+            status::run(&status::Args::default(), &state_dirs, daemon_config, records, output),
+        )
+    };
+    if let Err(problem) = with_service_rights(show) {
+        output.problem(&problem);
+    }
+}
+
+fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
+    let is_running = succeeds(init_system.is_running);
+    let is_enabled = init_system.is_enabled.map(succeeds);
+    let exit = if is_running { Exit::Success } else { Exit::Failed };
+    if output.format == OutputFormat::Json {
+        output.json(&json!({ "running": is_running, "starts_with_system": is_enabled, "exit": exit.code() }));
+        return exit;
+    }
+    let start = match is_enabled {
+        Some(true) => ", and starts with the system",
+        Some(false) => ", and does not start with the system",
+        None => "",
+    };
+    let state = if is_running { "running" } else { "not running" };
+    output.line(&format!("the service is {state}{start}"));
+    if !is_running {
+        let hint = if is_enabled == Some(true) || Path::new(init_system.definition.0).exists() {
+            "`sudo dynflare service logs` may show the reason"
+        } else {
+            "to install it, run `sudo dynflare service install`"
+        };
+        output.error(&format!("hint: {hint}"));
+    } else if is_root() {
+        show_records(init_system, output);
+    } else {
+        output.error("hint: for the status of the records, run `sudo dynflare service status`");
+    }
+    exit
+}
+
+/// Continues as the program that shows the log, so that both end together, also after a signal. Only returns if it
+/// cannot be started.
+fn show_log(init_system: &InitSystem, follow: bool, output: &Output) -> Exit {
+    let (program, arguments) =
+        init_system.show_log.split_first().expect("invariant: a command has a first word");
+    let follow_argument = follow.then_some(init_system.follow_argument);
+    if !is_root() {
+        output.error("hint: if there are no messages, run `sudo dynflare service logs`");
+    }
+    let error = Command::new(program).args(follow_argument).args(arguments).exec();
+    output.fail(&Problem::error(format!("cannot start {program}")).with_cause(error), Exit::Failed)
+}

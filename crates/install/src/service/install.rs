@@ -1,0 +1,369 @@
+//! `dynflare service install`: copies the program, creates configuration and service, starts it, and shows the result.
+
+use super::configuration::{self, ServiceConfig, daemon_status};
+use super::files::{self, CreatedFiles};
+use super::init_system::{InitSystem, InitSystemCommand, START_TIMEOUT, printed_text, succeeds, wait_until};
+use super::steps::{EarlierFiles, InstallStep, undo_instructions};
+use super::{systemd, upgrade};
+use crate::generate::DeploymentKind;
+use crate::other_instances;
+use dynflare_command::exit::Exit;
+use dynflare_command::failure::report_errors;
+use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::output::Output;
+use dynflare_command::output_file::{self, FileError, FileToWrite, StagedFiles, WrittenFiles};
+use dynflare_command::privileges::handover::hand_over;
+use dynflare_command::privileges::service_access::share;
+use dynflare_config::{Diagnostic, Installation, SERVICE_STATE_DIR, ServiceUser};
+use dynflare_edit::EditError;
+use dynflare_edit::draft::ConfigDraft;
+use dynflare_engine::config_lock::ConfigLock;
+use dynflare_report::shell;
+use itertools::Itertools as _;
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::lchown;
+use std::path::{Path, PathBuf};
+
+/// Programs at these paths are run there, and not copied.
+pub(super) const INSTALLED_PROGRAMS: [&str; 2] = ["/usr/bin/dynflare", "/usr/local/bin/dynflare"];
+
+/// The first line of a definition, after the line that names its interpreter or format.
+pub(super) const NOTE: &str = "Created by `dynflare service install`, which replaces this file.";
+
+/// How many lines of the log are shown after a failed start.
+const LOG_LINES: usize = 15;
+
+/// What happens after the files were written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum StartPolicy {
+    /// The service starts now and with the system.
+    Enable,
+    /// It starts again.
+    Restart,
+    /// It does not start.
+    KeepStopped,
+}
+
+/// What the installation does.
+struct InstallPlan {
+    init_system: &'static InitSystem,
+    policy: StartPolicy,
+    /// Its files include the program and the definition, in the order of writing. Those that are up to date are left out.
+    config: ServiceConfig,
+    /// Whether the definition belongs to a package or to the user.
+    is_foreign: bool,
+    /// What earlier installations have created.
+    created: CreatedFiles,
+    /// The secrets among them that get the group of the service back.
+    wrong_group: BTreeSet<PathBuf>,
+}
+
+/// Installs or upgrades the service, and returns the steps and the notes. The error is the exit code after a reported
+/// failure.
+pub(super) fn run(
+    init_system: &'static InitSystem,
+    draft: Option<&ConfigDraft>,
+    policy: StartPolicy,
+    invocation: &Invocation,
+    output: &Output,
+) -> Result<(Vec<String>, Vec<String>), Exit> {
+    // A task takes the two locks in the same order.
+    let config_lock = match draft {
+        Some(draft) if invocation.steps == StepMode::Apply => configuration::lock(draft, output)?,
+        Some(_) | None => ConfigLock::default(),
+    };
+    let _lock = files::lock();
+    // Another installation may have created the user in the meantime.
+    Installation::detect();
+
+    if let Some(draft) = draft {
+        draft.check_unchanged().map_err(|error| error.report("nothing was changed", output))?;
+    }
+    let mut plan = InstallPlan::new(init_system, draft, policy)
+        .map_err(|errors| report_errors(&errors, output.format))?;
+
+    let names =
+        draft.map_or_else(other_instances::service_names, |draft| other_instances::names_in(&draft.file));
+    for other in other_instances::find(&invocation.command_names, &names) {
+        plan.config.notes.push(format!("{}; {}", other.message(), other.hint()));
+    }
+
+    let steps = match invocation.steps {
+        StepMode::Show => plan.steps(),
+        StepMode::Apply => {
+            plan.apply_or_restore(config_lock, output)?.iter().map(InstallStep::to_string).collect()
+        }
+    };
+    Ok((steps, plan.config.notes))
+}
+
+/// Prints the steps and the notes.
+pub(super) fn report(steps: &[String], notes: &[String], output: &Output) -> Exit {
+    match output.format {
+        OutputFormat::Json => output.json(&json!({ "steps": steps, "notes": notes, "exit": 0 })),
+        OutputFormat::Text => {
+            for step in steps {
+                output.line(step);
+            }
+            for note in notes {
+                output.error(&format!("note: {note}"));
+            }
+        }
+    }
+    Exit::Success
+}
+
+impl InstallPlan {
+    fn new(
+        init_system: &'static InitSystem,
+        draft: Option<&ConfigDraft>,
+        policy: StartPolicy,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        let error = |message: String| vec![Diagnostic::without_location(message)];
+        let created = CreatedFiles::load(init_system)
+            .map_err(|reason| error(format!("cannot read the list of installed files: {reason}")))?;
+        let mut config = configuration::prepare(init_system, draft)?;
+        let ServiceConfig { files, secrets, notes, .. } = &mut config;
+
+        let running = std::env::current_exe()
+            .map_err(|reason| error(format!("cannot find this program's own file: {reason}")))?;
+        let installed = INSTALLED_PROGRAMS.into_iter().find(|path| Path::new(path) == running);
+        let program = installed.unwrap_or(init_system.program);
+        if installed.is_none() {
+            let content = fs::read(&running)
+                .map_err(|reason| error(format!("cannot read {}: {reason}", running.display())))?;
+            files.insert(0, FileToWrite::installed(program, content, 0o755));
+        }
+
+        let (path, mode) = init_system.definition;
+        let foreign = init_system.existing_definition().filter(|_| !created.contains(Path::new(path)));
+        if let Some(existing) = foreign {
+            notes.push(format!("kept the existing {existing}"));
+            let unit = fs::read_to_string(existing).unwrap_or_default();
+            files.extend(init_system.is_systemd().then(|| systemd::unit_drop_in(&unit, program)));
+        } else {
+            files.push(FileToWrite::installed(path, definition(init_system, program), mode));
+        }
+
+        // The upgrade of a package runs unattended, and must not take a file from a group that the user has chosen.
+        let can_repair = |path: &PathBuf| policy == StartPolicy::Enable && created.contains(path);
+        let wrong_group: BTreeSet<_> = files::secrets_of_other_groups().filter(can_repair).collect();
+        if init_system.is_systemd() {
+            files.extend(systemd::link_drop_in().map_err(error)?);
+            let passed = match secrets {
+                Some(all) => all
+                    .difference(&wrong_group)
+                    .filter(|path| systemd::needs_credential(path))
+                    .cloned()
+                    .collect(),
+                None => systemd::passed_files(),
+            };
+            files.extend(systemd::files_drop_ins(&passed));
+            files.extend(systemd::access_units(program));
+        }
+
+        files.retain(|file| !file.is_up_to_date());
+        Ok(Self { init_system, policy, config, is_foreign: foreign.is_some(), created, wrong_group })
+    }
+
+    fn needs_user(&self) -> bool {
+        self.init_system.is_systemd() && Installation::current().service_user.is_none()
+    }
+
+    /// The commands that start the service.
+    fn start_commands(&self) -> impl Iterator<Item = &'static InitSystemCommand> {
+        let InitSystem { reload, enable, restart, .. } = *self.init_system;
+        let (enable, restart): (&[_], &[_]) = match self.policy {
+            StartPolicy::Enable => (enable, restart),
+            StartPolicy::Restart => (&[], restart),
+            StartPolicy::KeepStopped => (&[], &[]),
+        };
+        reload.iter().chain(enable).chain(restart)
+    }
+
+    /// The steps, for `--dry-run`.
+    fn steps(&self) -> Vec<String> {
+        let user = self.needs_user().then(|| format!("create the user {}", ServiceUser::NAME));
+        let files = self.config.files.iter().map(|file| {
+            let verb = if file.path.exists() { "replace" } else { "create" };
+            format!("{verb} {}", file.path.display())
+        });
+        let commands = self.start_commands().map(|command| format!("run {}", command.text()));
+        let obsolete = upgrade::obsolete_units().map(|path| format!("delete {path}"));
+        let groups = self.wrong_group.iter().map(|path| format!("correct the group of {}", path.display()));
+        user.into_iter().chain(files).chain(groups).chain(commands).chain(obsolete).collect()
+    }
+
+    /// Writes the files and starts the service, and returns the completed steps. If the service ran before and does not
+    /// start any more, its files are restored. The error is the exit code after a reported failure.
+    fn apply_or_restore(&mut self, lock: ConfigLock, output: &Output) -> Result<Vec<InstallStep>, Exit> {
+        let earlier = EarlierFiles::of(&self.created);
+        let was_running = succeeds(self.init_system.is_running);
+
+        let mut done = Vec::new();
+        let saved = self.write_files(&mut done);
+        drop(lock);
+        let mut saved = saved.map_err(|error| error.report(&undo_instructions(&done, earlier), output))?;
+
+        let Err(error) = self.prepare_start(&saved, &mut done).and_then(|()| self.start()) else {
+            // The other init systems have just created the user.
+            Installation::detect();
+            self.finish(was_running, &mut done);
+            return Ok(done);
+        };
+
+        let is_restored = was_running && !done.is_empty() && saved.restore().is_ok();
+        let end = if is_restored && self.start().is_ok() {
+            "the previous version of the service was restored, and is running again".to_owned()
+        } else if is_restored {
+            "the previous files were restored, but the service does not start with them either, and updates no records"
+                .to_owned()
+        } else if was_running && done.is_empty() && daemon_status(self.init_system).is_none() {
+            "no file was changed, but the service was stopped, and updates no records until it starts again"
+                .to_owned()
+        } else {
+            undo_instructions(&done, earlier)
+        };
+        Err(error.report(&end, output))
+    }
+
+    /// Creates the user, and all files or none. `done` lists the completed steps.
+    fn write_files(&mut self, done: &mut Vec<InstallStep>) -> Result<StagedFiles, EditError> {
+        if self.needs_user() {
+            systemd::create_user()
+                .map_err(|cause| EditError::failed("cannot create the user of the service", &cause, None))?;
+            done.push(InstallStep::CreatedUser);
+        }
+
+        // A running service loads each file at once. The other init systems create the user when the service starts.
+        let user = Installation::current().service_user.zip(self.config.secrets.as_ref());
+        let share_secrets = || user.inspect(|(user, secrets)| share(*user, *secrets));
+        share_secrets();
+
+        let mut steps = Vec::new();
+        for FileToWrite { path, .. } in &self.config.files {
+            steps.push(if path.exists() {
+                InstallStep::Replaced(path.clone())
+            } else {
+                InstallStep::Created(path.clone())
+            });
+            self.created.prepare(path).map_err(|error| FileError { path: path.clone(), error })?;
+        }
+        let saved = output_file::write(&self.config.files)?;
+        share_secrets();
+
+        done.extend(saved.written().backups.into_iter().map(|(_, backup)| InstallStep::Created(backup)));
+        done.extend(steps);
+        Ok(saved)
+    }
+
+    /// Corrects the groups of secrets, and completes the list of created files.
+    fn prepare_start(&mut self, saved: &StagedFiles, done: &mut Vec<InstallStep>) -> Result<(), EditError> {
+        let group = Installation::current().service_user.map_or(0, |user| user.group);
+        for path in &self.wrong_group {
+            let head = format!("cannot correct the group of {}", path.display());
+            lchown(path, None, Some(group))
+                .map_err(|error| EditError::failed(&head, &error.to_string(), None))?;
+            done.push(InstallStep::CorrectedGroup(path.clone()));
+        }
+
+        // The init system creates these.
+        let later =
+            self.init_system.state_dirs.iter().take(1).chain(&self.init_system.log_file).map(Path::new);
+        self.created
+            .announce(later)
+            .and_then(|()| self.created.adopt(&WrittenFiles { new_files: Vec::new(), ..saved.written() }))
+            .map_err(|error| EditError::failed("cannot start the service", &error.to_string(), None))
+    }
+
+    fn start(&self) -> Result<(), EditError> {
+        for command in self.start_commands() {
+            let Err(reason) = command.run() else { continue };
+            let cause = format!("`{}`: {reason}", command.text());
+            if self.init_system.restart.contains(command) {
+                return Err(self.start_error(&cause));
+            }
+            return Err(EditError::failed("cannot start the service", &cause, None));
+        }
+
+        // Only systemd waits until the daemon is ready. Another definition may have another state directory.
+        let must_wait =
+            !self.init_system.is_systemd() && !self.is_foreign && self.policy != StartPolicy::KeepStopped;
+        if must_wait && !wait_until(START_TIMEOUT, || daemon_status(self.init_system).is_some()) {
+            return Err(self.start_error("it was started, but does not answer"));
+        }
+        Ok(())
+    }
+
+    /// The error with the end of the log, which has the reason.
+    fn start_error(&self, cause: &str) -> EditError {
+        let log = if self.init_system.is_systemd() {
+            systemd::log_of_last_start()
+        } else {
+            printed_text(self.init_system.show_log)
+        };
+        let log = log.unwrap_or_default();
+        if log.trim().is_empty() {
+            return EditError::failed("cannot start the service", cause, None);
+        }
+
+        // The service chooses these lines, and must not control root's terminal.
+        let lines =
+            log.lines().tail(LOG_LINES).map(|line| format!("    {}", line.replace(char::is_control, " ")));
+        // `systemctl` only refers to the log.
+        let cause = if self.init_system.is_systemd() { "it has failed" } else { cause };
+        EditError::failed("cannot start the service", &format!("{cause}; its log ends with:"), None)
+            .with_listing(&lines.collect_vec())
+    }
+
+    /// The steps that an earlier version could not work with, and that are therefore not undone.
+    fn finish(&mut self, was_running: bool, done: &mut Vec<InstallStep>) {
+        match self.policy {
+            StartPolicy::Enable => done.push(InstallStep::Enabled { was_running }),
+            StartPolicy::Restart => done.push(InstallStep::Restarted),
+            StartPolicy::KeepStopped => {}
+        }
+
+        if upgrade::obsolete_units().next().is_some() {
+            succeeds(&["systemctl", "disable", "--now", "dynflare-secrets.path"]);
+            succeeds(&["systemctl", "reset-failed", "dynflare-upgrade*"]);
+            let deleted = upgrade::obsolete_units().filter(|path| fs::remove_file(path).is_ok());
+            done.extend(deleted.map(InstallStep::Deleted));
+            self.init_system.reload.iter().for_each(|command| drop(command.run()));
+        }
+
+        // With the other init systems, the service may have kept root.
+        let runs_as =
+            |user: &ServiceUser| self.init_system.is_systemd() || user.owns(Path::new(SERVICE_STATE_DIR));
+        let user = Installation::current().service_user.filter(|user| self.config.has_page && runs_as(user));
+        if let Some((user, secrets)) = user.zip(self.config.secrets.take()) {
+            self.config.notes.extend(hand_over(user, secrets).err());
+        }
+
+        for path in files::secrets_of_other_groups() {
+            let path = shell::quote_path(&path);
+            let note = format!(
+                "another group can read {path}; unless it needs to, run `sudo chgrp dynflare {path}`"
+            );
+            self.config.notes.push(note);
+        }
+    }
+}
+
+/// The definition of the service for the program at this path.
+fn definition(init_system: &InitSystem, program: &str) -> String {
+    let (_, text) = init_system.kind.files_for(program).swap_remove(0);
+    match init_system.kind {
+        DeploymentKind::Systemd => {
+            format!(
+                "# {NOTE}\n# To change the service, run: systemctl edit dynflare\n#\n{text}\n{}",
+                systemd::WANTS_ACCESS
+            )
+        }
+        // The first line must stay the first one, and a comment of XML has no effect.
+        DeploymentKind::Launchd => text.replacen('\n', &format!("\n<!-- {NOTE} -->\n"), 1),
+        _ => text.replacen('\n', &format!("\n# {NOTE}\n"), 1),
+    }
+}
