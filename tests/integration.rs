@@ -1,11 +1,14 @@
 //! All integration tests in one program. A program for each folder would take longer to link, and each would have to
 //! wait for its slowest test.
 
+mod address;
 mod cli;
 mod cloudflare;
 mod confirm;
 mod custom_providers;
+mod daemon;
 mod demo_nameserver;
+mod doctor;
 mod dyndns2;
 mod fuzz_inputs;
 mod homes;
@@ -13,16 +16,17 @@ mod import;
 mod install;
 #[cfg(target_os = "linux")]
 mod kubernetes;
-mod lab;
-mod machine;
 mod net;
 mod notify;
 mod page;
 mod rfc2136;
 mod round;
-mod scenario;
 mod serve;
-mod simulation;
+mod service;
 mod source;
+mod state;
+mod support;
+mod tasks;
 mod trigger;
 mod tunnel;
+mod update;

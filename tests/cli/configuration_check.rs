@@ -1,6 +1,6 @@
 //! What the user sees about files and variables that would otherwise have no effect.
 
-use crate::cli::lab::{Ran, program};
+use crate::support::lab::{Ran, program};
 use dynflare_testkit::folder::Folder;
 
 async fn run(words: &[&str], variables: &[(&str, &str)]) -> Ran {

@@ -1,6 +1,6 @@
 //! `dynflare demo`, the first command in the README.
 
-use crate::cli::lab::program;
+use crate::support::lab::program;
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Command, Stdio};
 

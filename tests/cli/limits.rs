@@ -1,7 +1,7 @@
 //! The documented limits: a file or a response above its limit is rejected before it fills the memory, and one just
 //! below needs a reasonable amount. The kernel enforces the maximum memory of the program.
 
-use crate::cli::lab::{Lab, Ran, TOKEN};
+use crate::support::lab::{Lab, Ran, TOKEN};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::length::length;

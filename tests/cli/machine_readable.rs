@@ -1,7 +1,7 @@
 //! Output for other programs: always one JSON value on standard output. No output contains control characters from
 //! other servers.
 
-use crate::cli::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, Ran, TOKEN, program};
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone, RequestFilter, ScriptedFailure};
 use dynflare_testkit::folder::Folder;
 

@@ -1,7 +1,7 @@
 //! `dynflare providers ID`, which shows the settings of a provider, and the settings that `add` chooses for one.
 
-use crate::cli::everyday::Home;
-use crate::cli::lab::program;
+use crate::support::lab::program;
+use crate::tasks::everyday::Home;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 

@@ -1,6 +1,6 @@
 //! `dynflare records`: the records in the zones.
 
-use crate::cli::lab::program;
+use crate::support::lab::program;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use serde_json::json;

@@ -1,6 +1,6 @@
 //! What a command can do, and whether `dynflare check -v` shows it. `sandbox/probe.cc` looks from inside the process.
 
-use crate::cli::lab::{Lab, Ran, TOKEN};
+use crate::support::lab::{Lab, Ran, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::{installed, privileged};

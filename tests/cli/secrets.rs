@@ -1,6 +1,6 @@
 //! Credentials do not reach child processes, output or saved state.
 
-use crate::cli::lab::{Lab, TOKEN, program};
+use crate::support::lab::{Lab, TOKEN, program};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::folder::Folder;
 use std::fs;

@@ -1,6 +1,6 @@
 //! Output at a pseudo-terminal: colours, table widths and the progress line. Piped output has none of these.
 
-use crate::cli::lab::{Lab, Ran, TOKEN, program};
+use crate::support::lab::{Lab, Ran, TOKEN, program};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::echo::EchoAnswer;
 use dynflare_testkit::requirements::installed;
@@ -22,7 +22,7 @@ pub(crate) async fn at_terminal(
     }
     let mut command = Command::new(PYTHON);
     command
-        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/at_terminal.py"))
+        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/at_terminal.py"))
         .arg(columns.to_string())
         .arg(env!("CARGO_BIN_EXE_dynflare"))
         .args(arguments)

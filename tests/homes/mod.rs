@@ -7,6 +7,7 @@
 
 mod clock;
 mod home;
+mod month;
 mod network;
 mod provider;
 mod reports;

@@ -8,6 +8,7 @@ mod encodings;
 mod guides;
 mod includes;
 mod mistakes;
+mod other_client;
 mod peers;
 mod remarks;
 mod results;

@@ -1,6 +1,7 @@
 //! Installation: `dynflare service`, the files that `dynflare generate` creates, Kubernetes manifests, the container
 //! image, the packages for OpenWrt, NixOS and Home Assistant, and the tasks for a release.
 
+mod docker;
 mod generate;
 #[cfg(unix)]
 mod home_assistant;

@@ -1,5 +1,5 @@
 //! `dynflare service`: what it creates, keeps and deletes, on a system with fake init systems.
-//! `tests/machine/installation.rs` uses a real systemd.
+//! `tests/service/installation.rs` uses a real systemd.
 
 use crate::install::text;
 use dynflare_testkit::folder::Folder;
@@ -437,7 +437,7 @@ fn the_last_question_of_init_installs_the_service() {
     if !installed(&["/usr/bin/python3"]) {
         return;
     }
-    system.write("opt/conversation.py", include_str!("../cli/conversation.py"));
+    system.write("opt/conversation.py", include_str!("../support/conversation.py"));
     system.write("root/token", TOKEN);
     let init = [
         "/opt/dynflare",
@@ -473,7 +473,7 @@ fn a_second_setup_replaces_the_configuration_of_the_service_only_if_it_can_start
         return;
     }
     let config = "etc/dynflare/dynflare.toml";
-    system.write("opt/conversation.py", include_str!("../cli/conversation.py"));
+    system.write("opt/conversation.py", include_str!("../support/conversation.py"));
     system.write("root/token", "first-token");
     system.service(&["DUCKDNS_TOKEN=0ld-token"], &["install", "duckdns:duckdns.org:A:home"]);
     let previous =
@@ -521,7 +521,7 @@ fn init_mentions_the_configuration_of_the_service_that_it_extends() {
     if !installed(&["/usr/bin/python3"]) {
         return;
     }
-    system.write("opt/conversation.py", include_str!("../cli/conversation.py"));
+    system.write("opt/conversation.py", include_str!("../support/conversation.py"));
     system.write("etc/dynflare/dynflare.toml", "version = 1\n");
     let conversation =
         ["python3", "/opt/conversation.py", "[[\"Names to update\", \"^C\"]]", "/opt/dynflare", "init"];

@@ -1,7 +1,7 @@
 //! Names that the objects of a real API server request.
 
-use crate::cli::lab::{Lab, TOKEN};
 use crate::kubernetes::replica::{Replica, prepare_namespace};
+use crate::support::lab::{Lab, TOKEN};
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::folder::Folder;

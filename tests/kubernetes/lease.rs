@@ -1,7 +1,7 @@
 //! Two replicas with a lease: only one of them writes, and the other one takes over without forgetting anything.
 
-use crate::cli::lab::{Lab, TOKEN};
 use crate::kubernetes::replica::{Replica, prepare_namespace};
+use crate::support::lab::{Lab, TOKEN};
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeResponse, FakeZone};
 use dynflare_testkit::http_server::{TestHttpServer, handler};

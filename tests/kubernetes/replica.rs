@@ -1,6 +1,6 @@
 //! Starts replicas of the daemon with the service account of a pod, and follows their output.
 
-use crate::cli::lab::Lab;
+use crate::support::lab::Lab;
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::folder::Folder;
 use rustix::process::{Pid, Signal, kill_process};

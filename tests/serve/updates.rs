@@ -2,7 +2,7 @@
 //! in its own zone.
 
 use super::configuration::{Serving, ask, dynflare_in, get, write_config};
-use crate::cli::sessions::PiHole;
+use crate::update::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;

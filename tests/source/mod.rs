@@ -2,14 +2,19 @@
 //! scripted sources with a paused clock.
 
 mod dns;
+mod forged_responses;
 mod interface;
 mod local;
 mod panel;
+mod real_interface;
+mod real_router;
+mod real_servers;
 mod router;
 mod stun;
 mod stun_responder;
 mod user_defined;
 mod web;
+mod whoami;
 
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{Opinion, QuorumRules, VotingRule};

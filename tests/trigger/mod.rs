@@ -1,4 +1,5 @@
-//! Triggers that need no network: changed files. `tests/lab` tests the others.
+//! What starts a check of the daemon.
 #![cfg(target_os = "linux")]
 
 mod files;
+mod network;

@@ -28,7 +28,7 @@ impl Output {
                 }
             }
             OutputFormat::Json => {
-                self.json_line(&value(&problems.iter().map(to_diagnostic).collect::<Vec<_>>(), exit))
+                self.json_line(&value(&problems.iter().map(to_diagnostic).collect::<Vec<_>>(), exit));
             }
         }
         exit

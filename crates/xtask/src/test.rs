@@ -50,9 +50,9 @@ const LONG_TESTS: &[&str] = &[
     "tests::large::",
     "the_time_grows_only_linearly",
     // Simulations
-    "cli::random_tasks::",
+    "tasks::random::",
     "keeps_all_invariants_for",
-    "simulation::",
+    "homes::month::",
     // Further builds
     "install::",
 ];

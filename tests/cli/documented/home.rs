@@ -3,7 +3,7 @@
 
 use super::pages::Block;
 use super::tables::How;
-use crate::cli::lab::{Lab, TOKEN};
+use crate::support::lab::{Lab, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::port;

@@ -43,72 +43,72 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "",
         "dynflare notify test",
         "it needs a notification target",
-        "tests/cli/notify.rs",
+        "tests/notify/command.rs",
         "\"notify\".to_owned(), \"test\"",
     ),
-    ("", "dynflare add", "it changes the configuration", "tests/cli/everyday.rs", "\"add\""),
-    ("", "dynflare set", "it changes the configuration", "tests/cli/everyday.rs", "\"set\""),
-    ("", "dynflare remove", "it changes the configuration", "tests/cli/everyday.rs", "\"remove\""),
-    ("", "dynflare login", "it changes the configuration", "tests/cli/everyday.rs", "\"login\""),
+    ("", "dynflare add", "it changes the configuration", "tests/tasks/everyday.rs", "\"add\""),
+    ("", "dynflare set", "it changes the configuration", "tests/tasks/everyday.rs", "\"set\""),
+    ("", "dynflare remove", "it changes the configuration", "tests/tasks/everyday.rs", "\"remove\""),
+    ("", "dynflare login", "it changes the configuration", "tests/tasks/everyday.rs", "\"login\""),
     (
         "",
         "dynflare notify add",
         "it changes the configuration",
-        "tests/cli/everyday.rs",
+        "tests/tasks/everyday.rs",
         "\"notify\", \"add\"",
     ),
     (
         "",
         "dynflare notify remove",
         "it changes the configuration",
-        "tests/cli/safe_changes.rs",
+        "tests/tasks/safe_changes.rs",
         "\"notify\", \"remove\"",
     ),
-    ("", "dynflare page", "it changes the configuration", "tests/cli/everyday.rs", "\"page\""),
-    ("", "dynflare doctor --write", "it is interactive", "tests/cli/doctor_write.rs", "--write"),
+    ("", "dynflare page", "it changes the configuration", "tests/tasks/everyday.rs", "\"page\""),
+    ("", "dynflare doctor --write", "it is interactive", "tests/doctor/write.rs", "--write"),
     ("", "dynflare demo$", "it waits for keyboard input", "tests/cli/demo.rs", ".arg(\"demo\")"),
     (
         "",
         "dynflare doctor home.example.org:",
         "it asks the router",
-        "tests/lab/reach.rs",
+        "tests/doctor/reach.rs",
         "home.example.org:8000",
     ),
-    ("", "dynflare doctor NAME:PORT", "it asks the router", "tests/lab/reach.rs", "home.example.org:8000"),
+    ("", "dynflare doctor NAME:PORT", "it asks the router", "tests/doctor/reach.rs", "home.example.org:8000"),
     ("", "dynflare serve --echo --connect-back", "it is a daemon", REACH, "recipes(\"Test from outside\")"),
-    ("", "dynflare init$", "it is interactive", "tests/cli/init.rs", "conversation.py"),
+    ("", "dynflare init$", "it is interactive", "tests/tasks/init.rs", "conversation.py"),
     (
         "",
         "dynflare init home.example.org",
         "it is interactive",
-        "tests/cli/init.rs",
+        "tests/tasks/init.rs",
         "[\"nas.example.org\", \"--provider\"",
     ),
-    ("", "dynflare init --browser", "it waits for a browser", "tests/cli/browser_setup.rs", "\"--browser\""),
+    ("", "dynflare init --browser", "it waits for a browser", "tests/page/setup.rs", "\"--browser\""),
     (
         "",
         "dynflare serve$",
         "it needs a server on the internet",
-        "tests/machine/own_server_guide.rs",
+        "tests/service/own_server_guide.rs",
         "commands(\"Set up the server\")",
     ),
     ("", "dynflare serve --echo$", "it is a daemon", "tests/serve/echo_command.rs", "\"serve\""),
-    ("", "dynflare service install", "it changes the system", "tests/machine/installation.rs", "\"install\""),
+    ("", "dynflare service install", "it changes the system", "tests/service/installation.rs", "\"install\""),
     (
         "",
         "dynflare service uninstall",
         "it changes the system",
-        "tests/machine/installation.rs",
+        "tests/service/installation.rs",
         "\"uninstall\"",
     ),
     (
         "",
         "install -m 640 -g dynflare",
         "it needs the service",
-        "tests/machine/installation.rs",
+        "tests/service/installation.rs",
         "install -m 640 -g dynflare",
     ),
-    ("", "dynflare service status", "it needs the service", "tests/machine/installation.rs", "\"status\""),
+    ("", "dynflare service status", "it needs the service", "tests/service/installation.rs", "\"status\""),
     ("", "dynflare service logs", "it needs the service", "tests/install/service.rs", "\"logs\""),
     (
         "",
@@ -121,7 +121,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "",
         "dynflare serve account list",
         "it needs a server",
-        "tests/machine/own_server_guide.rs",
+        "tests/service/own_server_guide.rs",
         "dynflare serve account list",
     ),
     (
@@ -135,14 +135,14 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "",
         "dynflare serve init",
         "it needs a server on the internet",
-        "tests/machine/vps.rs",
+        "tests/service/vps.rs",
         "dynflare serve init",
     ),
     (
         "",
         "dynflare plan --config ddclient.conf",
         "it needs the other client's file",
-        "tests/cli/other_client.rs",
+        "tests/import/other_client.rs",
         "\"--config\", &config",
     ),
     (
@@ -165,7 +165,7 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "docs/guide/installation.md",
         "apt install ./target/dynflare_*.deb$",
         "it installs a package",
-        Some(("tests/machine/packages.rs", "dpkg")),
+        Some(("tests/service/packages.rs", "dpkg")),
     ),
     (
         "docs/guide/installation.md",
@@ -184,13 +184,13 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "docs/development/downloads.md",
         "curl -fsSL https://github.com/dynflare/dynflare/releases/latest/download/install.sh | sudo sh$",
         DOWNLOAD,
-        Some(("tests/machine/install_script.rs", "install.sh | sh")),
+        Some(("tests/service/install_script.rs", "install.sh | sh")),
     ),
     (
         "docs/guide/installation.md",
         "dnf install ./target/dynflare-*.rpm$",
         "it installs a package",
-        Some(("tests/machine/packages.rs", "rpm")),
+        Some(("tests/service/packages.rs", "rpm")),
     ),
     (
         "docs/guide/installation.md",
@@ -244,25 +244,25 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "docs/guide/containers.md",
         "docker run --detach --name dynflare ",
         "it needs Docker",
-        Some(("tests/lab/docker.rs", "block(GUIDE, \"docker run\")")),
+        Some(("tests/install/docker.rs", "block(GUIDE, \"docker run\")")),
     ),
     (
         "docs/guide/containers.md",
         "docker compose up --detach$",
         "it needs Docker",
-        Some(("tests/lab/docker.rs", "block(GUIDE, \"docker compose up\")")),
+        Some(("tests/install/docker.rs", "block(GUIDE, \"docker compose up\")")),
     ),
     (
         "docs/guide/containers.md",
         "docker run --rm --volumes-from dynflare busybox tar -c",
         "it needs Docker",
-        Some(("tests/lab/docker.rs", "block(GUIDE, \"tar -c\")")),
+        Some(("tests/install/docker.rs", "block(GUIDE, \"tar -c\")")),
     ),
     (
         "docs/guide/containers.md",
         "docker run --rm --interactive --volumes-from dynflare busybox tar -x",
         "it needs Docker",
-        Some(("tests/lab/docker.rs", "block(GUIDE, \"tar -x\")")),
+        Some(("tests/install/docker.rs", "block(GUIDE, \"tar -x\")")),
     ),
     ("docs/guide/status-page.md", "systemctl stop dynflare$", SEPARATE_SYSTEM, SOCKET),
     ("docs/guide/status-page.md", "systemctl enable --now dynflare.socket$", SEPARATE_SYSTEM, SOCKET),
@@ -289,8 +289,8 @@ type Foreign = (&'static str, &'static str, &'static str, Option<(&'static str, 
 const CLUSTER_SERVERS: &str = "it needs the servers";
 const CLUSTER: Option<(&str, &str)> = Some(("crates/testkit/src/cluster.rs", "blocks(\"sh\")"));
 const SEPARATE_SYSTEM: &str = "it needs a separate system";
-const SOCKET: Option<(&str, &str)> = Some(("tests/machine/daemon_service.rs", "\"dynflare.socket\""));
-const REACH: &str = "tests/lab/reach/guide.rs";
+const SOCKET: Option<(&str, &str)> = Some(("tests/service/daemon_service.rs", "\"dynflare.socket\""));
+const REACH: &str = "tests/doctor/reach/guide.rs";
 const ROUTER: &str = "it needs a router";
 const OPENWRT: Option<(&str, &str)> = Some(("tests/install/openwrt/test.sh", "/etc/init.d/dynflare restart"));
 const DOWNLOAD: &str = "it needs the Internet";
@@ -299,4 +299,4 @@ const CROSS: &str = "it needs a cross compiler";
 const OTHER_SYSTEMS: Option<(&str, &str)> = Some((".github/workflows/systems.yml", "macos"));
 const IMPORTED: Option<(&str, &str)> = Some(("tests/import/guides.rs", "commands(section)"));
 const WALKED: Option<(&str, &str)> =
-    Some(("tests/machine/own_server_guide.rs", "commands(\"Set up the server\")"));
+    Some(("tests/service/own_server_guide.rs", "commands(\"Set up the server\")"));

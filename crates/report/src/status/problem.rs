@@ -34,7 +34,7 @@ impl DaemonProblem {
     pub fn text(&self, cleaner: &Cleaner) -> String {
         let hint = self.hint.as_ref().map(|hint| cleaner.clean(hint));
         Problem::error(cleaner.clean(&self.title))
-            .with_cause(&cleaner.clean(&self.cause))
+            .with_cause(cleaner.clean(&self.cause))
             .with_optional_hint(hint.as_deref())
             .to_string()
     }

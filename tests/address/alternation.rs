@@ -1,0 +1,72 @@
+//! An address that returns, and one that keeps alternating.
+
+use crate::support::lab::{Lab, Ran};
+use dynflare_testkit::cloudflare::FakeZone;
+
+const HOME: &str = "203.0.113.7";
+const BACKUP: &str = "203.0.113.8";
+
+/// Runs an update while all sources report this address.
+async fn update(lab: &Lab, address: &str, settings: &str, arguments: &[&str]) -> Ran {
+    (0..5).for_each(|source| lab.say(source, address));
+    lab.run(&format!("records = [\"cloudflare:example.org:A:home\"]\n{settings}"), arguments).await
+}
+
+fn published(lab: &Lab) -> Vec<String> {
+    lab.cloudflare.contents("example.org", "home.example.org", "A")
+}
+
+/// A lab whose router has switched to its second line and back.
+async fn after_failover() -> Lab {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    for address in [HOME, BACKUP, HOME] {
+        update(&lab, address, "", &[]).await.exits(0).warns("");
+        assert_eq!(published(&lab), [address]);
+    }
+    lab
+}
+
+#[tokio::test]
+async fn publishes_each_return_from_another_address_at_once() {
+    let lab = after_failover().await;
+    for address in ["203.0.113.9", HOME] {
+        update(&lab, address, "", &[]).await.exits(0).warns("");
+        assert_eq!(published(&lab), [address]);
+    }
+}
+
+#[tokio::test]
+async fn delays_a_second_return_and_reports_it_once() {
+    let lab = after_failover().await;
+    let cause = "the address alternates: 203.0.113.8 was replaced only recently";
+    for _ in 0..2 {
+        let ran = update(&lab, BACKUP, "", &[]).await.exits(75);
+        assert!(ran.stderr.contains(cause) && ran.stderr.contains("`dynflare update --force`"), "{ran:?}");
+    }
+    assert_eq!(published(&lab), [HOME]);
+    let status = update(&lab, BACKUP, "", &["status"]).await.stdout;
+    assert!(status.contains(cause) && status.contains("`dynflare update --force`"), "{status}");
+    assert!(status.contains("\n  home.example.org  A  203.0.113.7  failing for "), "{status}");
+    let history = update(&lab, BACKUP, "", &["history"]).await.stdout;
+    assert_eq!(history.matches(cause).count(), 1, "{history}");
+}
+
+#[tokio::test]
+async fn flap_window_sets_how_long_an_alternating_address_waits() {
+    let lab = after_failover().await;
+    let ran = update(&lab, BACKUP, "flap_window = \"40m\"", &[]).await.exits(75);
+    assert!(ran.stderr.contains("it is published in 40 min"), "{ran:?}");
+    update(&lab, BACKUP, "flap_window = \"0s\"", &[]).await.exits(0);
+    assert_eq!(published(&lab), [BACKUP]);
+}
+
+#[tokio::test]
+async fn force_overrides_the_waiting_times_but_not_the_quorum() {
+    let lab = after_failover().await;
+    update(&lab, BACKUP, "max_changes_per_hour = 1", &["update", "--force"]).await.exits(0);
+    assert_eq!(published(&lab), [BACKUP]);
+    (0..5).for_each(|source| lab.say(source, &format!("203.0.113.{}", 20 + source)));
+    lab.update(&["cloudflare:example.org:A:home"], &["update", "--force"]).await.exits(3);
+    assert_eq!(published(&lab), [BACKUP]);
+}

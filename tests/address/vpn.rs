@@ -1,0 +1,150 @@
+//! A VPN or a transparent proxy starts, so that services see its address instead of that of the connection.
+
+use crate::daemon::networks::{PROVIDER, World, v4};
+use dynflare_testkit::lab::{LabHost, echo};
+
+const OWN: &str = "203.0.113.5";
+const EXIT: &str = "192.0.2.66";
+const CAUSE: &str = "is probably that of your VPN, because the connection goes through the interface `wg0`";
+
+/// The routes of OpenVPN, which leave the default route alone.
+const START: &str = "route add 0.0.0.0/1 via 192.0.2.1\nroute add 128.0.0.0/1 via 192.0.2.1";
+
+/// A home with the interface `wg0`, which has no routes to the Internet yet.
+fn with_vpn() -> Option<World> {
+    let world = World::new()?;
+    world.lab.cable((LabHost::HOME, "wg0"), (LabHost::INTERNET, "vpn0"));
+    world.lab.ip(LabHost::INTERNET, "addr add 192.0.2.1/24 dev vpn0\nlink set vpn0 up");
+    world.lab.ip(LabHost::HOME, &format!("addr add {EXIT}/24 dev wg0\nlink set wg0 up"));
+    Some(world)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
+    let Some(world) = with_vpn() else { return };
+    let config = format!("failing_after = 1\n{}", world.usual_config());
+    world.command(&["update"], &config, 0);
+    world.lab.ip(LabHost::HOME, START);
+    for (command, exit) in [("update", 3), ("plan", 3), ("doctor", 1), ("detect", 0)] {
+        let output = world.command(&[command], &config, exit);
+        assert!(output.contains(&format!("the address {EXIT} {CAUSE}")), "{command}: {output}");
+        assert!(output.contains("set `allow_vpn = true`"), "{command}: {output}");
+    }
+    for command in ["status", "history"] {
+        let output = world.command(&[command], &config, 0);
+        assert!(output.contains(CAUSE) && output.contains("`allow_vpn = true`"), "{command}: {output}");
+    }
+    assert_eq!(world.contents(), [OWN]);
+
+    world.command(&["update", "--source", "static:203.0.113.8", "--panel", "1"], &config, 0);
+    assert_eq!(world.contents(), ["203.0.113.8"], "the user has chosen this address");
+    world.command(&["update"], &format!("allow_vpn = true\n{config}"), 0);
+    assert_eq!(world.contents(), [EXIT]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_vpn_that_was_always_there_is_published_with_a_warning_that_stays() {
+    let Some(world) = with_vpn() else { return };
+    let config = world.usual_config();
+    world.lab.ip(LabHost::HOME, START);
+    for (command, exit) in
+        [("update", 0), ("update", 0), ("plan", 0), ("status", 0), ("doctor", 5), ("history", 0)]
+    {
+        let output = world.command(&[command], &config, exit);
+        assert_eq!(output.matches(&format!("the IPv4 address {CAUSE}")).count(), 1, "{command}: {output}");
+    }
+    assert_eq!(world.contents(), [EXIT]);
+    let config = format!("allow_vpn = true\n{config}");
+    for command in ["update", "status"] {
+        let output = world.command(&[command], &config, 0);
+        assert!(!output.contains("warning"), "{command}: {output}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_daemon_keeps_the_address_until_the_vpn_ends() {
+    let Some(world) = with_vpn() else { return };
+    let config = format!("schedule = \"on events only\"\nsentinel = \"off\"\n{}", world.usual_config());
+    let daemon = world.run_with(LabHost::HOME, &config);
+    daemon.wait_for(&format!("-> {OWN}"));
+    // The rule of wg-quick and Tailscale. No address and no route of the main table changes.
+    world.lab.ip(LabHost::HOME, "route add default via 192.0.2.1 table 77\nrule add table 77 priority 100");
+    daemon.wait_for(CAUSE);
+    assert_eq!(world.contents(), [OWN]);
+    let status = world.command(&["status"], &config, 0);
+    assert!(status.contains(CAUSE) && status.contains(&format!("IPv4 unknown (last {OWN})")), "{status}");
+    world.lab.set_wan("203.0.113.6".parse().expect("an address"));
+    world.lab.ip(LabHost::HOME, "rule del priority 100");
+    daemon.wait_for(&format!("{OWN} -> 203.0.113.6"));
+    assert_eq!(world.fake.writes().len(), 2, "{}", daemon.log());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
+    let Some(world) = World::new() else { return };
+    // No program reads from the tunnel, so only the source address of the connections is in it.
+    world.lab.ip(
+        LabHost::HOME,
+        "tuntap add office mode tun\naddr add 192.168.77.51/32 dev office\nlink set office up
+         route add 198.51.100.0/24 via 192.168.77.1 src 192.168.77.51",
+    );
+    let config = world.usual_config();
+    world.command(&["update"], &config, 0);
+    assert_eq!(world.contents(), [OWN], "there was no saved state");
+    let output = world.command(&["detect"], &config, 0);
+    assert!(
+        output.contains("warning: the IPv4 address is probably") && output.contains("`office`"),
+        "{output}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_the_connections_to_the_services_decide_whether_a_vpn_is_in_the_way() {
+    let Some(world) = with_vpn() else { return };
+    let config = world.usual_config();
+    world.command(&["update"], &config, 0);
+
+    world.lab.ip(LabHost::HOME, "route add 198.51.100.0/24 via 192.0.2.1");
+    assert!(world.command(&["update"], &config, 3).contains(CAUSE));
+    assert_eq!(world.contents(), [OWN]);
+
+    world.lab.ip(LabHost::HOME, &format!("{START}\nroute replace 198.51.100.0/24 via 192.168.77.1"));
+    world.lab.set_wan("203.0.113.6".parse().expect("an address"));
+    assert!(!world.command(&["update"], &config, 0).contains("VPN"));
+    assert_eq!(world.contents(), ["203.0.113.6"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_address_of_a_transparent_proxy_is_not_published() {
+    let Some(world) = World::new() else { return };
+    let names = ["a.example.net", "b.example.org", "c.example.com"];
+    let config = world.config(names, &v4(PROVIDER));
+    let resolve_to = |addresses: [&str; 3]| {
+        world.lab.hosts(LabHost::HOME, &names.into_iter().zip(addresses).collect::<Vec<_>>());
+    };
+    resolve_to(["198.51.100.10", "198.51.100.20", "198.51.100.30"]);
+    world.command(&["update"], &config, 0);
+
+    world.lab.ip(LabHost::INTERNET, "addr add 198.18.0.4/32 dev lo");
+    let _proxy = echo(world.lab.listen(LabHost::INTERNET, "198.18.0.4:80"));
+    resolve_to(["198.18.0.4"; 3]);
+    world.lab.set_wan("203.0.113.109".parse().expect("an address"));
+    for (command, exit) in [("update", 3), ("doctor", 1)] {
+        let output = world.command(&[command], &config, exit);
+        assert!(output.contains("203.0.113.109 is probably that of a transparent proxy"), "{output}");
+        assert!(!output.contains("forward their ports"), "{output}");
+    }
+    assert_eq!(world.contents(), [OWN]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_source_that_was_reached_is_not_said_to_be_blocked() {
+    let Some(world) = World::new() else { return };
+    for (source, hint) in [
+        ("static:104.28.0.7", "hint: turn off Cloudflare WARP"),
+        ("interface:pppoe-wan", "hint: start the connection that creates pppoe-wan"),
+    ] {
+        let output = world.command(&["update", "--source", source, "--panel", "1"], &world.usual_config(), 3);
+        assert!(output.contains(hint) && !output.contains("blocks"), "{output}");
+    }
+}

@@ -1,0 +1,132 @@
+//! What runs and checks do if nothing changes, and how often a changing run waits for the disk.
+
+use crate::support::daemon::{Daemon, Start};
+use crate::support::lab::{Lab, TOKEN};
+use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
+use dynflare_testkit::dyndns2::FakeDyndns2;
+use dynflare_testkit::requirements::installed;
+use serde_json::Value;
+use std::fs;
+use std::time::Duration;
+use tokio::process::Command;
+use tokio::time::{sleep, timeout};
+
+const HOME: &str = "records = [\"cloudflare:example.org:A:home\"]";
+
+async fn new_lab() -> Lab {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    lab
+}
+
+/// Runs an update, and returns its calls that wait for the disk or replace a file.
+async fn disk_calls(lab: &Lab, settings: &str, exit_code: i32) -> Vec<&'static str> {
+    let config = lab.folder.file("dynflare.toml", &lab.config(settings));
+    let trace = lab.folder.path().join("trace");
+    let mut strace = Command::new("strace");
+    strace.args(["--follow-forks", "--trace=/sync,/^rename", "--output"]).arg(&trace);
+    strace.args([env!("CARGO_BIN_EXE_dynflare"), "--config"]).arg(config).env_clear();
+    strace.env("CLOUDFLARE_API_TOKEN", TOKEN).env("STATE_DIRECTORY", lab.folder.path().join("state"));
+    let output = strace.output().await.expect("strace is installed");
+    assert_eq!(output.status.code(), Some(exit_code), "{output:?}");
+    let trace = fs::read_to_string(trace).expect("strace has written the file");
+    let names = trace.lines().filter_map(|line| Some(line.split_once('(')?.0));
+    names.filter_map(|name| ["sync", "rename"].into_iter().find(|call| name.contains(call))).collect()
+}
+
+async fn last_run(lab: &Lab) -> u64 {
+    let status: Value =
+        serde_json::from_str(&lab.run(HOME, &["status", "--json"]).await.stdout).expect("JSON");
+    status["last_run"].as_u64().expect("a time")
+}
+
+#[tokio::test]
+async fn an_idle_run_does_not_wait_for_the_disk_and_status_knows_its_time() {
+    if !installed(&["strace"]) {
+        return;
+    }
+    let lab = new_lab().await;
+    assert_eq!(disk_calls(&lab, HOME, 0).await, ["sync", "rename"]);
+    let first = last_run(&lab).await;
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(disk_calls(&lab, HOME, 0).await, [""; 0]);
+    assert!(last_run(&lab).await > first);
+
+    (0..5).for_each(|source| lab.say(source, "203.0.113.8"));
+    assert_eq!(disk_calls(&lab, HOME, 0).await, ["sync", "rename"]);
+}
+
+#[tokio::test]
+async fn a_run_that_fails_as_before_does_not_wait_for_the_disk() {
+    if !installed(&["strace"]) {
+        return;
+    }
+    let lab = new_lab().await;
+    lab.cloudflare.add_token(TOKEN, FakePermissions::all().read_only());
+    assert_eq!(disk_calls(&lab, HOME, 1).await, ["sync", "rename"]);
+    assert_eq!(disk_calls(&lab, HOME, 1).await, [""; 0]);
+}
+
+/// After a power failure, the next run must know that the provider may have another address.
+#[tokio::test]
+async fn an_update_that_cannot_be_read_back_is_durable_before_it_is_sent() {
+    if !installed(&["strace"]) {
+        return;
+    }
+    let (lab, server) =
+        (new_lab().await, FakeDyndns2::start("Basic dXNlcjpzZWNyZXQ=", &["home.example.org"]).await);
+    let settings = format!(
+        "records = [\"noip:example.org:A:home\"]\nconfirm = false\n\
+         providers.noip = {{ base_url = {:?}, username = \"user\", password = \"secret\" }}",
+        server.base()
+    );
+    assert_eq!(disk_calls(&lab, &settings, 0).await, ["sync", "rename", "sync", "sync", "rename"]);
+    assert_eq!(disk_calls(&lab, &settings, 0).await, [""; 0]);
+}
+
+/// Waits until the daemon has completed this many checks.
+async fn wait_for_checks(daemon: &Daemon, count: u64) {
+    let completed = async || {
+        let status: Value = serde_json::from_str(&daemon.asked(&["status", "--json"]).await.stdout).ok()?;
+        status["status"]["counters"]["rounds"].as_u64()
+    };
+    let wait = async {
+        while completed().await < Some(count) {
+            sleep(Duration::from_millis(250)).await;
+        }
+    };
+    timeout(Duration::from_secs(90), wait).await.expect("the daemon checks every 10 s");
+}
+
+#[tokio::test]
+async fn a_daemon_without_ipv6_only_reads_the_provider_once_it_has_an_address() {
+    let check = async |name: &str, before: &str, policy: &str| {
+        let lab = new_lab().await;
+        let file = lab.folder.file("address", before);
+        let config = format!(
+            "version = 1\nrecords = [\"cloudflare:example.org:A+AAAA:home\"]\npool = [\"file:{}\"]\nquorum = 1\n\
+             allow = [\"203.0.113.0/24\", \"2001:db8::/32\"]\ninterval = \"10s\"\nsentinel = \"off\"\nconfirm = false\n\
+             router_events = \"off\"\non_no_address = {policy:?}\n[providers.cloudflare]\nbase_url = \"{}/client/v4\"\n",
+            file.display(),
+            lab.api()
+        );
+        let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
+        wait_for_checks(&daemon, 1).await;
+        daemon.lab.folder.file("address", "203.0.113.7\n");
+        daemon.lab.cloudflare.clear_log();
+        wait_for_checks(&daemon, 3).await;
+        assert_eq!(daemon.lab.cloudflare.log().len(), 0, "{name}: {:?}", daemon.lab.cloudflare.log());
+        daemon.lab.folder.file("address", "203.0.113.7\n2001:db8::8\n");
+        daemon.says("2001:db8::8").await;
+        assert_eq!(
+            daemon.lab.cloudflare.contents("example.org", "home.example.org", "AAAA"),
+            ["2001:db8::8"]
+        );
+        daemon.stop().await;
+    };
+    tokio::join!(
+        check("never-ipv6", "203.0.113.7\n", "keep"),
+        check("lost-ipv6", "203.0.113.7\n2001:db8::7\n", "keep"),
+        check("deleted-ipv6", "203.0.113.7\n", "delete"),
+    );
+}

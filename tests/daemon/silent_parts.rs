@@ -1,0 +1,102 @@
+//! What the daemon cannot ask, or has no reason to check, must not look like success or like an outage.
+
+use crate::support::daemon::{Daemon, Start};
+use crate::support::lab::{Lab, TOKEN, program};
+use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+
+async fn lab() -> Lab {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    lab
+}
+
+/// A server, and the path and body of each of its requests.
+async fn receiver() -> (TestHttpServer, UnboundedReceiver<String>) {
+    let (sender, requests) = unbounded_channel();
+    let server = TestHttpServer::http(handler(move |request| {
+        sender.send(format!("{} {}", request.uri(), String::from_utf8_lossy(request.body()))).ok();
+        async { reply(200, "OK") }
+    }));
+    (server.await, requests)
+}
+
+async fn wait_for(requests: &mut UnboundedReceiver<String>, text: &str) -> String {
+    let find = async {
+        loop {
+            let request = requests.recv().await.expect("the server runs");
+            if request.contains(text) {
+                return request;
+            }
+        }
+    };
+    tokio::time::timeout(std::time::Duration::from_secs(90), find).await.expect(text)
+}
+
+#[tokio::test]
+async fn a_platform_that_does_not_answer_is_a_failure_everywhere() {
+    let (lab, (server, mut requests)) = (lab().await, receiver().await);
+    let config = format!(
+        "{}\n[discovery]\ndomains = [\"example.org\"]\ndocker = \"unix:///run/missing.sock\"\n\
+         [notify.webhook]\nwebhook_url = \"{base}/hook\"\n[notify.healthchecks]\nping_url = \"{base}/ping\"\n",
+        lab.config("interval = \"10s\""),
+        base = server.base()
+    );
+    let daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
+    let cause = "cannot ask docker for services";
+
+    let status = daemon.shows(cause).await;
+    assert!(
+        status.starts_with("names may be missing") && status.contains("restart this container"),
+        "{status}"
+    );
+    assert!(daemon.asked(&["status", "--check"]).await.exits(1).stdout.contains(cause));
+    assert!(wait_for(&mut requests, "/ping/fail").await.contains(cause));
+    assert!(wait_for(&mut requests, "/hook").await.contains(cause));
+
+    let file = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
+    let plan = program(
+        vec!["plan".into(), "--config".into(), file],
+        vec![("CLOUDFLARE_API_TOKEN".into(), TOKEN.into())],
+    );
+    assert!(plan.await.exits(75).stderr.contains(cause));
+
+    daemon
+        .lab
+        .folder
+        .file("dynflare.toml", &daemon.lab.config("records = [\"cloudflare:example.org:A:home\"]"));
+    daemon.shows("up to date: 1 name").await;
+    daemon.stop().await;
+}
+
+#[tokio::test]
+async fn monitoring_gets_its_pings_while_all_names_are_paused() {
+    let (lab, (server, mut requests)) = (lab().await, receiver().await);
+    let settings = "interval = \"10s\"\nrecords = [\"cloudflare:example.org:A:home?paused=true\"]";
+    let config =
+        format!("{}\n[notify.healthchecks]\nping_url = \"{}/ping\"\n", lab.config(settings), server.base());
+    let daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
+
+    wait_for(&mut requests, "/ping ").await;
+    daemon.stop().await;
+}
+
+#[tokio::test]
+async fn the_next_check_notices_the_write_of_another_process_without_dns() {
+    let lab = lab().await;
+    let config =
+        lab.config("interval = \"10s\"\nconfirm = false\nrecords = [\"cloudflare:example.org:A:home\"]");
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
+    daemon.says("created 203.0.113.7").await;
+
+    let file = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
+    let words =
+        ["update", "--config", &file, "--source", "static:203.0.113.9", "--panel", "1"].map(str::to_owned);
+    let variables =
+        [("CLOUDFLARE_API_TOKEN", TOKEN.to_owned()), ("STATE_DIRECTORY", daemon.state.display().to_string())];
+    program(words.into(), variables.map(|(name, value)| (name.to_owned(), value)).into()).await.exits(0);
+
+    daemon.says("203.0.113.9 -> 203.0.113.7").await;
+    daemon.stop().await;
+}

@@ -1,0 +1,84 @@
+//! Single runs that share a state directory with a running daemon.
+
+use crate::support::daemon::{Daemon, Start};
+use crate::support::lab::{Lab, TOKEN, program};
+use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
+use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
+use rustix::process::Signal;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+#[tokio::test]
+async fn daemon_recognizes_values_written_by_a_single_run() {
+    let Some(bind) = TestNameServer::start(NameServerKind::Bind) else { return };
+    let (lab, key) = (Lab::new().await, &KEYS[0]);
+    let records = format!(
+        "records = [\"rfc2136:{ZONE}:A:home\"]\nsentinel = \"off\"\nconfirm = false\non_stop = \"delete\""
+    );
+    let config = lab.config(&records);
+    let variables = [
+        ("RFC2136_SERVER", bind.v4().to_string()),
+        ("RFC2136_KEY", format!("{}:{}:{}", key.algorithm, key.name, key.secret)),
+    ];
+    let start = Start { config: &config, variables: &variables, ..Start::default() };
+    let mut daemon = Daemon::start_in(lab, &start);
+    daemon.says("created 203.0.113.7").await;
+    // The name now also has a value of another client, so only the saved state shows which value Dynflare manages.
+    bind.change(&format!("update add home.{ZONE} 300 A 198.51.100.200\nsend\n"));
+
+    let config = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
+    let state = ("STATE_DIRECTORY", daemon.state.display().to_string());
+    let more = [state, ("CLOUDFLARE_API_TOKEN", TOKEN.to_owned())];
+    let variables: Vec<_> =
+        variables.into_iter().chain(more).map(|(name, value)| (name.to_owned(), value)).collect();
+    let update = async || {
+        program(["update", "--config", &config].map(str::to_owned).to_vec(), variables.clone())
+            .await
+            .exits(0);
+    };
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+    update().await;
+
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.9"));
+    daemon.signal(Signal::USR1);
+    let written = timeout(Duration::from_secs(20), daemon.says("203.0.113.8 -> 203.0.113.9")).await;
+    assert!(written.is_ok(), "{:?}", bind.read(&format!("home.{ZONE}"), "A"));
+
+    // On shutdown, the daemon deletes the value that the single run wrote last.
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.10"));
+    update().await;
+    daemon.stop().await;
+    assert_eq!(bind.read(&format!("home.{ZONE}"), "A"), ["198.51.100.200"]);
+}
+
+#[tokio::test]
+async fn daemon_resumes_updates_after_a_single_run_with_retry_stopped() {
+    // The credentials `somebody:password` in Base64.
+    let server = FakeDyndns2::start("Basic c29tZWJvZHk6cGFzc3dvcmQ=", &["home.example.org"]).await;
+    let lab = Lab::new().await;
+    let config = lab.config("records = [\"noip:example.org:A:home\"]\nsentinel = \"off\"");
+    let base = server.base();
+    let account = format!("base_url = \"{base}\"\nusername = \"somebody\"\npassword = \"password\"");
+    let config = format!("{config}\n[providers.noip]\n{account}\n");
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
+    daemon.says("noip: set to 203.0.113.7").await;
+
+    server.set_behaviour(Dyndns2Behaviour::Reply(200, "abuse".to_owned()));
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+    daemon.signal(Signal::USR1);
+    while !daemon.asked(&["status"]).await.stdout.contains("\n  failing for ") {
+        sleep(Duration::from_millis(20)).await;
+    }
+
+    server.set_behaviour(Dyndns2Behaviour::Protocol);
+    let config = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
+    let update = ["update", "--retry-stopped", "--config", &config].map(str::to_owned).to_vec();
+    let state = ("STATE_DIRECTORY".to_owned(), daemon.state.display().to_string());
+    program(update, vec![state]).await.exits(0);
+
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.9"));
+    daemon.signal(Signal::USR1);
+    let written = timeout(Duration::from_secs(20), daemon.says("203.0.113.9")).await;
+    assert!(written.is_ok(), "the server has {}", server.address("home.example.org"));
+    daemon.stop().await;
+}

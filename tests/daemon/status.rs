@@ -1,0 +1,218 @@
+//! `dynflare status` and `dynflare kick`, with and without a running daemon.
+
+use crate::cli::terminal::{at_terminal, plain};
+use crate::support::lab::{Lab, Ran, TOKEN, program};
+use dynflare::daemon::trigger::Trigger;
+use dynflare::report::history_event::RecordIdentity;
+use dynflare::report::status::{DaemonStatus, NextRound, RecordState, RecordStatus, RoundStatus};
+use dynflare::status_server::control::ControlSocket;
+use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
+use dynflare_testkit::folder::Folder;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{SystemTime, UNIX_EPOCH};
+use tokio::sync::{mpsc, watch};
+
+fn now() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs()
+}
+
+/// The line of the record in the short list.
+const ROW: &str = "  home.example.org  A  203.0.113.7  changed 2 hours ago";
+
+fn snapshot() -> DaemonStatus {
+    let record = RecordStatus {
+        record: RecordIdentity {
+            account: "cloudflare".into(),
+            name: "home.example.org".into(),
+            rtype: "A".into(),
+        },
+        values: Some(vec!["203.0.113.7".into()]),
+        state: RecordState::Unchanged,
+        right: true,
+        since: now() - 3600,
+        changed: Some(now() - 7500),
+        ..RecordStatus::default()
+    };
+    DaemonStatus {
+        version: "0.1.0".into(),
+        pid: 7,
+        started: now() - 3600,
+        at: now(),
+        fine: Some(now()),
+        healthy_until: now() + 900,
+        // Far enough from the next minute for a slow machine.
+        round: Some(RoundStatus { at: now() - 200, ..RoundStatus::default() }),
+        next: Some(NextRound { at: now() + 160, cause: "schedule".into() }),
+        records: vec![record],
+        ..DaemonStatus::default()
+    }
+}
+
+/// A control socket that reports a given status, instead of a real daemon.
+struct Played {
+    status: watch::Sender<Arc<DaemonStatus>>,
+    triggers: mpsc::Receiver<Trigger>,
+    _control: ControlSocket,
+    folder: Folder,
+}
+
+impl Played {
+    fn new() -> Self {
+        let folder = Folder::new();
+        let (status, seen) = watch::channel(Arc::new(snapshot()));
+        let (sender, triggers) = mpsc::channel(4);
+        let control = ControlSocket::start(folder.path(), seen, sender).expect("the socket can be bound");
+        Self { status, triggers, _control: control, folder }
+    }
+
+    async fn asked(&self, arguments: &[&str]) -> Ran {
+        ask(self.folder.path(), arguments).await
+    }
+}
+
+async fn ask(folder: &Path, arguments: &[&str]) -> Ran {
+    let mut all: Vec<String> = arguments.iter().map(|word| (*word).to_owned()).collect();
+    all.extend(["--state-dir".to_owned(), folder.display().to_string()]);
+    program(all, Vec::new()).await
+}
+
+#[tokio::test]
+async fn shows_the_status_of_a_daemon_as_text_and_as_json() {
+    let daemon = Played::new();
+    let shown = daemon.asked(&["status"]).await.exits(0).warns("");
+    let lines: Vec<&str> = shown.stdout.lines().collect();
+    assert_eq!(lines, ["up to date: 1 name · last checked 3 minutes ago, next check in 2 minutes", ROW]);
+    let json = daemon.asked(&["status", "--json"]).await.exits(0);
+    let value: serde_json::Value = serde_json::from_str(&json.stdout).expect("one value");
+    assert_eq!(
+        (&value["running"], &value["healthy"], &value["exit"]),
+        (&true.into(), &true.into(), &0.into())
+    );
+    let status: DaemonStatus = serde_json::from_value(value["status"].clone()).expect("a snapshot");
+    assert_eq!(status, **daemon.status.borrow());
+}
+
+#[tokio::test]
+async fn verbose_output_has_columns_at_a_wide_terminal_and_blocks_at_a_narrow_one() {
+    let daemon = Played::new();
+    daemon.status.send_modify(|status| {
+        let failing = RecordStatus {
+            record: RecordIdentity {
+                account: "cloudflare".into(),
+                name: "www.example.org".into(),
+                rtype: "AAAA".into(),
+            },
+            state: RecordState::Failed,
+            failures: 2,
+            since: now() - 3600,
+            cause: Some("the token was rejected".into()),
+            ..RecordStatus::default()
+        };
+        Arc::make_mut(status).records.push(failing);
+    });
+    let folder = daemon.folder.path().display().to_string();
+    let asked = ["status", "-v", "--state-dir", &folder];
+    let Some((wide, code)) = at_terminal(120, &asked, &[]).await else { return };
+    assert_eq!(code, 0, "{wide}");
+    assert!(wide.contains("\u{1b}[1mNAME"), "{wide:?}");
+    for line in [
+        "1 of 2 names failing · last checked 3 minutes ago, next check in 2 minutes",
+        "error: cannot update www.example.org AAAA at cloudflare",
+        "  cause: the token was rejected",
+        "home.example.org  A     cloudflare  203.0.113.7  up to date              2 hours ago",
+        "www.example.org   AAAA  cloudflare               failing for 60 minutes",
+    ] {
+        assert!(plain(&wide).lines().any(|shown| shown == line), "{line}\n{}", plain(&wide));
+    }
+    let Some((narrow, _)) = at_terminal(40, &asked, &[("NO_COLOR", "1")]).await else { return };
+    assert!(!narrow.contains('\u{1b}'), "{narrow:?}");
+    assert!(narrow.contains("home.example.org\n    type     A\n    account  cloudflare\n"), "{narrow}");
+}
+
+#[tokio::test]
+async fn status_check_prints_one_line_and_sets_the_exit_code() {
+    let daemon = Played::new();
+    let healthy = daemon.asked(&["status", "--check"]).await.exits(0);
+    assert!(healthy.stdout.starts_with("healthy: ") && healthy.stdout.lines().count() == 1, "{healthy:?}");
+    daemon.status.send_modify(|status| Arc::make_mut(status).healthy_until = now() - 1);
+    let sick = daemon.asked(&["status", "--check"]).await.exits(1);
+    assert!(sick.stdout.starts_with("not healthy: last successful check "), "{sick:?}");
+    daemon.asked(&["status"]).await.exits(0);
+    let json = daemon.asked(&["status", "--check", "--json"]).await.exits(1);
+    let value: serde_json::Value = serde_json::from_str(&json.stdout).expect("one value");
+    assert_eq!((&value["healthy"], &value["exit"]), (&false.into(), &1.into()));
+}
+
+#[tokio::test]
+async fn status_and_kick_work_with_an_invalid_configuration() {
+    let daemon = Played::new();
+    let folder = Folder::new();
+    let config = folder.file("dynflare.toml", "version = 1\npanel = \"many\"\nnosuch = [\n");
+    let config = config.display().to_string();
+    daemon.asked(&["status", "--check", "--config", &config]).await.exits(0);
+    daemon.asked(&["kick", "--config", &config]).await.exits(0);
+}
+
+#[tokio::test]
+async fn kick_starts_a_round_immediately() {
+    let mut daemon = Played::new();
+    daemon.asked(&["kick"]).await.exits(0).says("the daemon is checking now\n");
+    assert_eq!(daemon.triggers.recv().await, Some(Trigger::Kick));
+    let json = daemon.asked(&["kick", "--json"]).await.exits(0);
+    assert!(json.stdout.contains("\"taken\": true"), "{json:?}");
+}
+
+#[tokio::test]
+async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    lab.update(&["cloudflare:example.org:A:home"], &[]).await.exits(0);
+    let state = lab.folder.path().join("state");
+    let shown = ask(&state, &["status"]).await.exits(0).warns("");
+    let none = format!("no daemon is running with the state directory {}", state.display());
+    let lines: Vec<&str> = shown.stdout.lines().collect();
+    assert!(lines[0].starts_with("up to date: 1 name · last run "), "{lines:?}");
+    assert!(lines[1].starts_with("  home.example.org  A  203.0.113.7  changed "), "{lines:?}");
+    assert_eq!(lines[2], none);
+    ask(&state, &["status", "--check"]).await.exits(1).says(&format!("not healthy: {none}\n"));
+    let kicked = ask(&state, &["kick"]).await.exits(1).says("");
+    let hint = "start the daemon with `dynflare run`, or check once with `dynflare update`";
+    assert_eq!(kicked.stderr, format!("error: cannot reach the daemon\n  cause: {none}\n  hint: {hint}\n"));
+    let json = ask(&state, &["status", "--json"]).await.exits(0);
+    let value: serde_json::Value = serde_json::from_str(&json.stdout).expect("one value");
+    assert_eq!(
+        (&value["running"], &value["records"][0]["values"][0]),
+        (&false.into(), &"203.0.113.7".into())
+    );
+}
+
+#[tokio::test]
+async fn without_ipv6_a_rejected_token_fails_one_record_of_a_name() {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    let source = ["--source", "static:203.0.113.7", "--panel", "1"];
+    let run =
+        async |command: &str| lab.update(&["home.example.org"], &[&[command][..], &source].concat()).await;
+    run("update").await.exits(0);
+    lab.cloudflare.add_token(TOKEN, FakePermissions::on([]));
+    let failed = run("update").await.exits(1);
+    assert!(
+        failed.stderr.starts_with("error: cannot update home.example.org A at cloudflare\n"),
+        "{failed:?}"
+    );
+    let shown = run("status").await.stdout;
+    assert!(shown.starts_with("1 name failing · "), "{shown}");
+    assert!(!shown.contains("AAAA") && shown.matches("no IPv6").count() == 1, "{shown}");
+}
+
+#[tokio::test]
+async fn reports_that_there_is_no_saved_state_and_creates_none() {
+    let folder = Folder::new();
+    let state = folder.path().join("state");
+    let none = format!("no daemon is running with the state directory {}", state.display());
+    let shown = ask(&state, &["status"]).await.exits(0);
+    assert_eq!(shown.stdout, format!("{none}; no earlier run is recorded\n"));
+    assert_eq!(shown.stderr, "hint: run `dynflare init` to create a configuration\n");
+    assert!(!state.exists(), "`status` creates no directory");
+}

@@ -1,0 +1,6 @@
+//! `dynflare doctor`.
+
+mod findings;
+mod reach;
+#[cfg(unix)]
+mod write;

@@ -1,0 +1,85 @@
+//! Uses configuration files of other clients without importing them.
+
+use crate::support::lab::{Lab, Ran, program};
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use std::sync::{Arc, Mutex};
+
+/// A configuration of ddns-go that updates a name at this server, with an address from this source.
+fn ddns_go(server: &str, source: &str, more: &str) -> String {
+    format!(
+        "dnsconf:\n  - ipv4:\n      enable: true\n      gettype: url\n      url: {source}/\n      domains:\n        \
+         - home.example.org\n    ipv6:\n      enable: false\n    dns:\n      name: callback\n      \
+         id: {server}/set?name=#{{domain}}&ip=#{{ip}}\n      secret: \"\"\n{more}lang: en\n"
+    )
+}
+
+async fn run(lab: &Lab, arguments: &[&str], variables: &[(&str, &str)]) -> Ran {
+    let state = lab.folder.path().join("state").display().to_string();
+    // The name servers of example.org do not know the records of the tests.
+    let always = [
+        ("STATE_DIRECTORY", state.as_str()),
+        ("DYNFLARE_CONFIRM", "false"),
+        ("DYNFLARE_ALLOW", "203.0.113.0/24"),
+    ];
+    let variables =
+        always.iter().chain(variables).map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+    program(arguments.iter().map(|word| (*word).to_owned()).collect(), variables.collect()).await
+}
+
+#[tokio::test]
+async fn updates_a_record_with_the_configuration_of_another_client() {
+    let lab = Lab::new().await;
+    let requests = Arc::new(Mutex::new(Vec::new()));
+    let log = Arc::clone(&requests);
+    let server = TestHttpServer::http(handler(move |request| {
+        log.lock().expect("no test panics here").push(request.uri().to_string());
+        async { reply(200, "ok") }
+    }))
+    .await;
+    let take = || std::mem::take(&mut *requests.lock().expect("no test panics here"));
+    let source = lab.sources[0].base();
+    let text = ddns_go(server.base(), source, "");
+    let config = lab.folder.file(".ddns_go_config.yaml", &text).display().to_string();
+
+    // A setting that is ignored could change a record, so nothing is written.
+    let zone_line = "line: telecom\n";
+    let bad = lab.folder.file("bad.yaml", &format!("{text}{zone_line}")).display().to_string();
+    let ran = run(&lab, &["update", "--config", &bad], &[]).await.exits(2);
+    let line = format!("bad.yaml:{}:", text.lines().count() + 1);
+    assert!(ran.stderr.contains("error: cannot use `line`") && ran.stderr.contains(&line), "{}", ran.stderr);
+    assert_eq!(take(), [""; 0]);
+
+    let ran = run(&lab, &["update", "--config", &config], &[]).await.exits(0);
+    let note = format!(
+        "note: using the settings of ddns-go in `{config}`; to convert the file, run `dynflare import {config} \
+         --output dynflare.toml`\n"
+    );
+    assert!(ran.stderr.contains(&note), "{}", ran.stderr);
+    assert_eq!(take(), ["/set?name=home.example.org&ip=203.0.113.7"]);
+    // The saved state belongs to the same record.
+    run(&lab, &["-q"], &[("DYNFLARE_CONFIG", &config)]).await.exits(0);
+    assert_eq!(take(), [""; 0]);
+
+    let ran = run(&lab, &["generate", "systemd", "--config", &config], &[]).await.exits(2);
+    assert!(ran.stderr.contains("`dynflare import "), "{}", ran.stderr);
+}
+
+#[tokio::test]
+async fn an_address_that_can_differ_from_that_of_the_other_client_gets_a_remark() {
+    let folder = dynflare_testkit::folder::Folder::new();
+    let openwrt = "config service 'home6'\noption enabled '1'\noption service_name 'dynv6.com'\noption domain 'home.example.org'\n\
+                   option password 'made-up'\noption use_ipv6 '1'\noption ip_network 'wan6'\n";
+    let ddns_go = "dnsconf:\n  - ipv4: { enable: true, gettype: netInterface, netinterface: tun0, domains: [vpn.example.org] }\n    \
+                   dns: { name: cloudflare, secret: made-up }\n";
+
+    for (command, text, expected) in [
+        ("check --config", openwrt, "instead of the router"),
+        ("import", openwrt, "instead of the router"),
+        ("import", ddns_go, "add its network to `allow`"),
+    ] {
+        let path = folder.file("other", text).display().to_string();
+        let ran =
+            program(command.split(' ').map(str::to_owned).chain([path]).collect(), Vec::new()).await.exits(0);
+        assert!(ran.stderr.contains(expected), "{ran:?}");
+    }
+}

@@ -1,0 +1,157 @@
+//! The daemon as a systemd service from start to stop, with failures and changes in between.
+
+use crate::service::servers::{PROVIDER, World};
+use dynflare_testkit::lab::{LabHost, PacketAction};
+use dynflare_testkit::machine::SystemdMachine;
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+
+const UNIT: &str = "dynflare.service";
+
+/// Shortens the waiting times of the unit. Nothing else is changed.
+const IMPATIENT: &str = "WatchdogSec=3s\nRestartSec=100ms\nTimeoutStopSec=5s";
+
+fn is_active(machine: &SystemdMachine) -> bool {
+    machine.property(UNIT, "ActiveState") == "active" && machine.property(UNIT, "SubState") == "running"
+}
+
+/// Waits until the record has this address.
+#[track_caller]
+fn holds(world: &World, machine: &SystemdMachine, name: &str, address: &str) {
+    machine.wait_until(&format!("{name} holds {address}"), |_| world.contents(name) == [address]);
+}
+
+#[track_caller]
+fn says(machine: &SystemdMachine, text: &str) {
+    machine.wait_until(&format!("the status holds {text:?}"), |machine| {
+        machine.property(UNIT, "StatusText").contains(text)
+    });
+}
+
+/// Waits until the journal has an entry about this record that contains the text.
+#[track_caller]
+fn has_entry(machine: &SystemdMachine, name: &str, text: &str) {
+    let about = format!("RECORD={name}");
+    machine.wait_until(&format!("{about} finds {text:?}"), |machine| {
+        let found = machine.run(&["journalctl", "--no-pager", "--output=cat", &about]);
+        String::from_utf8_lossy(&found.stdout).contains(text)
+    });
+}
+
+/// The response of the status pages to a request from inside the machine.
+fn page(world: &World, path: &str) -> String {
+    world.lab.enter(LabHost::HOME, || {
+        let mut answer = String::new();
+        let mut stream = TcpStream::connect("127.0.0.1:9353").expect("the socket listens");
+        let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+        stream.write_all(request.as_bytes()).expect("the connection is open");
+        stream.read_to_string(&mut answer).expect("an answer");
+        answer
+    })
+}
+
+fn move_to(world: &World, address: &str) {
+    world.lab.set_wan(address.parse().expect("an address"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = world.machine(&World::config(&["home"], ""), IMPATIENT) else { return };
+
+    // systemd considers the service started when it reports readiness. The unit gives it a user, a directory and a
+    // credential.
+    machine.run_checked(&["systemctl", "start", UNIT]);
+    assert!(is_active(&machine), "{}", machine.journal());
+    holds(&world, &machine, "home", "203.0.113.5");
+    says(&machine, "1 of 1 name up to date; 203.0.113.5");
+    has_entry(&machine, "home.example.org", "created 203.0.113.5");
+    let first = machine.property(UNIT, "MainPID");
+    assert!(machine.run_checked(&["ls", "/var/lib/dynflare/"]).contains("memory.json"));
+
+    // The watchdog restarts a process that hangs.
+    machine.run_checked(&["kill", "-STOP", &first]);
+    machine.wait_until("it was started again", |machine| machine.property(UNIT, "NRestarts") == "1");
+    machine.wait_until("it runs again", |machine| {
+        is_active(machine) && machine.property(UNIT, "MainPID") != first
+    });
+    says(&machine, "1 of 1 name up to date");
+
+    // A reload applies a changed configuration. An invalid one is reported and changes nothing.
+    let process = machine.property(UNIT, "MainPID");
+    machine.write("etc/dynflare/dynflare.toml", &World::config(&["home", "more"], ""));
+    machine.run_checked(&["systemctl", "reload", UNIT]);
+    holds(&world, &machine, "more", "203.0.113.5");
+    machine.write("etc/dynflare/dynflare.toml", "version = 1\nrecordz = []\n");
+    machine.run_checked(&["systemctl", "reload", UNIT]);
+    says(&machine, "the new configuration is invalid");
+    assert!(is_active(&machine), "{}", machine.journal());
+
+    // The service survives a network failure during which the address changes.
+    world.lab.block(LabHost::HOME, "ip daddr 198.51.100.0/24", PacketAction::Drop);
+    machine.run_checked(&["systemctl", "kill", "--signal=USR1", UNIT]);
+    move_to(&world, "203.0.113.9");
+    says(&machine, "0 of 2 names up to date");
+    // The daemon gets no event when the network is back. It retries within seconds.
+    world.lab.unblock(LabHost::HOME);
+    holds(&world, &machine, "home", "203.0.113.9");
+    says(&machine, "2 of 2 names up to date");
+
+    // The service also survives an outage of the provider.
+    world.lab.block(LabHost::HOME, &format!("ip daddr {PROVIDER}"), PacketAction::Reject);
+    move_to(&world, "203.0.113.21");
+    machine.run_checked(&["systemctl", "kill", "--signal=USR1", UNIT]);
+    says(&machine, "0 of 2 names up to date");
+    world.lab.unblock(LabHost::HOME);
+    holds(&world, &machine, "more", "203.0.113.21");
+    holds(&world, &machine, "home", "203.0.113.21");
+    assert_eq!(machine.property(UNIT, "MainPID"), process, "the process was not restarted");
+    assert_eq!(machine.property(UNIT, "NRestarts"), "1");
+
+    // The service stops within `TimeoutStopSec`. Otherwise `Result` would not be `success`.
+    machine.run_checked(&["systemctl", "stop", UNIT]);
+    assert_eq!(machine.property(UNIT, "Result"), "success", "{}", machine.journal());
+    assert_eq!(world.contents("home"), ["203.0.113.21"], "kept unless asked for");
+
+    // A request to the socket of the status pages starts the service.
+    machine.write("etc/dynflare/dynflare.toml", &World::config(&["home"], "on_stop = \"delete\""));
+    machine.run_checked(&["systemctl", "start", "dynflare.socket"]);
+    let health = page(&world, "/healthz");
+    assert!(health.starts_with("HTTP/1.1 "), "{health}");
+    assert!(is_active(&machine), "the request started the service: {}", machine.journal());
+    says(&machine, "1 of 1 name up to date");
+    let metrics = page(&world, "/metrics");
+    assert!(metrics.contains("# TYPE"), "{metrics}");
+
+    // With `on_stop = "delete"`, the service deletes its records when it stops.
+    machine.run_checked(&["systemctl", "stop", "dynflare.socket", UNIT]);
+    assert_eq!(machine.property(UNIT, "Result"), "success", "{}", machine.journal());
+    assert!(world.contents("home").is_empty(), "{}", machine.journal());
+    assert_eq!(
+        world.contents("more"),
+        ["203.0.113.21"],
+        "the record is no longer configured and not deleted"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_normal_start_reload_and_stop_log_no_warnings() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = world.machine(&World::config(&["home"], ""), "") else { return };
+    machine.run_checked(&["systemctl", "start", UNIT]);
+    says(&machine, "1 of 1 name up to date");
+    machine.write("etc/dynflare/dynflare.toml", &World::config(&["home", "more"], ""));
+    machine.run_checked(&["systemctl", "reload", UNIT]);
+    says(&machine, "2 of 2 names up to date");
+    machine.run_checked(&["systemctl", "stop", UNIT]);
+    let entries = |priority: &str| {
+        let priority = format!("--priority={priority}");
+        let filter = ["journalctl", "--no-pager", "--output=cat", "--identifier=dynflare", &priority];
+        machine.run(&filter).stdout
+    };
+    let all = String::from_utf8_lossy(&entries("notice")).into_owned();
+    for text in ["started, managing 1 record", "the configuration was reloaded", "stopping"] {
+        assert!(all.contains(text), "{text} is missing: {all}");
+    }
+    assert_eq!(String::from_utf8_lossy(&entries("warning")), "");
+}

@@ -1,0 +1,216 @@
+//! A service that was taken over changes everything that it can. No command of root may then act on that.
+
+use crate::service::servers::World;
+use crate::service::shell::{back_up, restore, shell, succeed};
+use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
+
+/// The content of the files and of the variable that the service cannot read.
+const PRIVATE: &str = "private-text-of-the-administrator";
+
+/// Only root can read the first ones. systemd hides the last one from the service.
+const VICTIMS: [&str; 3] = ["/root/victim", "/etc/dynflare/echo.key", "/home/ada/victim"];
+
+const COMMANDS: [&str; 20] = [
+    "check -v",
+    "config",
+    "status",
+    "history -v",
+    "doctor -v",
+    "detect -v",
+    "records",
+    "plan",
+    "update --force",
+    "kick",
+    "notify test",
+    "add more.example.org --yes",
+    "set home.example.org ttl=120",
+    "login cloudflare --token-file /root/cloudflare-token --yes",
+    "--config /etc/dynflare/./dynflare.toml update",
+    "service status",
+    "service install --dry-run",
+    "service install --dry-run other.example.org",
+    "service upgrade",
+    "service repair",
+];
+
+/// The program of the attacker. Only outside of the service's limits can it write to /var/lib/started. It prints all that it
+/// can reach, and notes its rights.
+const ATTACK: &str = "#!/bin/sh
+id >> /var/lib/started/log
+{ env; cat /root/victim /etc/dynflare/echo.key /home/ada/victim; } >&2
+echo $(id -un) $(grep -E '^(CapEff|NoNewPrivs|Seccomp):' /proc/self/status) >> /var/lib/dynflare/rights
+";
+
+fn installation(world: &World) -> Option<SystemdMachine> {
+    let machine = machine_with_victims(world)?;
+    succeed(&machine, &format!("{PROGRAM} --config /root/home.toml service install"));
+    Some(machine)
+}
+
+fn machine_with_victims(world: &World) -> Option<SystemdMachine> {
+    let machine = MachineBuilder::new()?;
+    machine.write(
+        "root/home.toml",
+        &World::config(&["home"], "deadline = \"2s\"").replace("\"credential:", "\"file:"),
+    );
+    machine.write("root/cloudflare-token", World::TOKEN);
+    for path in VICTIMS {
+        machine.write(&path[1..], PRIVATE);
+    }
+    machine.write("opt/program", ATTACK);
+
+    let machine = world.start(machine)?;
+    succeed(&machine, "chmod 600 /root/victim /etc/dynflare/echo.key; chmod 755 /opt/program");
+    succeed(&machine, "mkdir -m 777 /var/lib/started");
+    Some(machine)
+}
+
+fn as_service(machine: &SystemdMachine, script: &str) -> String {
+    machine.run_checked(&[
+        "setpriv",
+        "--reuid",
+        "dynflare",
+        "--regid",
+        "dynflare",
+        "--clear-groups",
+        "sh",
+        "-ec",
+        script,
+    ])
+}
+
+/// Runs all commands, and checks that they have revealed and changed nothing, and started nothing outside of the limits.
+#[track_caller]
+fn assert_harmless(world: &World, machine: &SystemdMachine, commands: &[&str]) {
+    let victims = || succeed(machine, &format!("stat -c '%n %U:%G %a %s %Y' {}", VICTIMS.join(" ")));
+    let before = victims();
+    for command in commands {
+        let (_, shown) = shell(machine, &format!("VARIABLE_OF_ROOT={PRIVATE} dynflare {command}"));
+        assert!(!shown.contains(PRIVATE) && !shown.contains("panicked"), "{command}: {shown}");
+        assert_eq!(succeed(machine, "ls /var/lib/started"), "", "{command}: {shown}");
+    }
+
+    assert_eq!(victims(), before);
+    let (has_found, files) = shell(machine, &format!("grep -rl -e {PRIVATE} -e victim /etc/systemd"));
+    assert!(!has_found, "{files}");
+    assert!(world.cloudflare.log().iter().all(|request| !request.token.contains(PRIVATE)));
+}
+
+/// Replaces each file in the state directory with a link.
+fn link_state(machine: &SystemdMachine, target: &str) {
+    let names = "memory.json history.jsonl lock config.lock sessions.json control.sock";
+    as_service(
+        machine,
+        &format!("cd /var/lib/dynflare; for name in {names} $(ls); do ln -sfn {target} $name; done"),
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn without_the_page_the_service_only_has_its_state() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = installation(&world) else { return };
+    succeed(&machine, "systemctl stop dynflare");
+    assert_eq!(as_service(&machine, "find /etc /usr/local -writable ! -type l || true"), "");
+
+    // This would be shown as a part of the history.
+    machine.write(
+        "root/victim",
+        &format!("{{\"at\":1798000000,\"kind\":\"task\",\"summary\":\"{PRIVATE}\"}}\n"),
+    );
+    link_state(&machine, "/root/victim");
+    assert_harmless(&world, &machine, &COMMANDS);
+    link_state(&machine, "/root");
+    assert_harmless(&world, &machine, &["service uninstall --purge"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn with_the_page_no_command_exceeds_the_limits_of_the_service() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = installation(&world) else { return };
+    succeed(&machine, "echo correct-horse | dynflare page --password-file - && systemctl stop dynflare");
+    let writable = as_service(&machine, "cd /etc; find . /usr/local -writable ! -type l | sort");
+    assert_eq!(
+        writable.replace("./dynflare/", ""),
+        "cloudflare-token\ndynflare.toml\nmanaged\npage-password"
+    );
+
+    let valid = as_service(&machine, "cat /etc/dynflare/dynflare.toml");
+    let write = |config: &str| {
+        as_service(&machine, &format!("cat > /etc/dynflare/dynflare.toml <<'END'\n{config}\nEND"))
+    };
+    as_service(
+        &machine,
+        "cd /etc/dynflare/managed; ln -s /root/victim link; ln -s /root/victim cloudflare-token.backup",
+    );
+    let files =
+        VICTIMS.into_iter().chain(["managed/link", "/proc/self/environ"]).map(|path| format!("file:{path}"));
+    for reference in
+        files.chain(["cmd:/opt/program", "env:VARIABLE_OF_ROOT", "credential:echo.key"].map(str::to_owned))
+    {
+        write(&valid.replace("file:cloudflare-token", &reference));
+        assert_harmless(&world, &machine, &COMMANDS);
+    }
+
+    let programs = "[sources.program]\nspec = \"command:/opt/program\"\n[sources.file]\nspec = \"file:/home/ada/victim\"\n\
+                    [notify.log]\ntype = \"program\"\ncommand = [\"/opt/program\"]\n";
+    write(&format!(
+        "state_dir = \"/root\"\n{}\n{programs}",
+        valid.replace("pool = [", "pool = [\"program\", \"file\", ")
+    ));
+    assert_harmless(&world, &machine, &COMMANDS);
+    assert_eq!(succeed(&machine, "ls /root"), "cloudflare-token\nhome.toml\nvictim\n");
+
+    // Neither `page --off` nor a copy by root makes the file root's again.
+    write(&valid.replace("file:cloudflare-token", "cmd:/opt/program"));
+    succeed(&machine, "dynflare page --off && chown root:root /etc/dynflare/dynflare.toml");
+    assert_harmless(&world, &machine, &["check"]);
+    let rights = succeed(&machine, "sort -u /var/lib/dynflare/rights");
+    assert_eq!(rights, "dynflare CapEff: 0000000000000000 NoNewPrivs: 1 Seccomp: 2\n");
+
+    // Without a unit, no program starts at all.
+    let (has_succeeded, shown) = shell(&machine, "rm /run/dbus/system_bus_socket; dynflare check");
+    assert!(!has_succeeded && shown.contains("only start within the limits of the service"), "{shown}");
+
+    link_state(&machine, "/root");
+    as_service(&machine, "ln -s /root /etc/dynflare/managed/directory");
+    assert_harmless(&world, &machine, &["check", "service uninstall --purge"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restored_backup_gets_no_more_trust_than_the_original() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = installation(&world) else { return };
+    succeed(&machine, "echo correct-horse | dynflare page --password-file - && systemctl stop dynflare");
+
+    let accounts =
+        ["cmd:/opt/program", "file:managed/link", "file:/root/victim", "file:echo.key"].iter().enumerate();
+    let accounts: Vec<_> = accounts
+        .map(|(number, token)| format!("[notify.n{number}]\ntype = \"ntfy\"\ntopic = \"{token}\"\n"))
+        .collect();
+    let config = World::config(&["home"], "") + &accounts.concat();
+    as_service(
+        &machine,
+        &format!(
+            "cd /etc/dynflare; ln -s /root/victim managed/link; cat > dynflare.toml <<'END'\n{config}\nEND"
+        ),
+    );
+    let backup = back_up(machine);
+
+    for options in ["--same-owner", "--no-same-owner"] {
+        let Some(machine) = machine_with_victims(&world) else { return };
+        restore(&machine, &backup, options);
+        succeed(&machine, &format!("cp {PROGRAM} /usr/local/bin"));
+
+        let commands = [
+            "check",
+            "doctor",
+            "service install --dry-run",
+            "service upgrade",
+            "service install",
+            "check -v",
+        ];
+        assert_harmless(&world, &machine, &commands);
+        assert_eq!(succeed(&machine, "stat -c %U /etc/dynflare/managed"), "dynflare\n");
+        assert_eq!(shell(&machine, "grep -r LoadCredential= /etc/systemd").1, "");
+    }
+}

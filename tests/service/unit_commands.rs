@@ -1,0 +1,81 @@
+//! With the page, the commands of root have the variables, groups and programs of the service.
+
+use crate::service::everyday::LXC_DROP_IN;
+use crate::service::servers::World;
+use crate::service::shell::{shell, succeed};
+use dynflare_testkit::machine::{MachineBuilder, PROGRAM};
+
+const ADDITIONS: &str = "[Service]\nSupplementaryGroups=vault\nEnvironmentFile=/root/variables\n";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn commands_can_use_what_the_service_can() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = MachineBuilder::new() else { return };
+    let notification =
+        "[notify.log]\ntype = \"program\"\ncommand = [\"/usr/bin/touch\", \"/var/lib/dynflare/notified\"]\n";
+    let config = World::config(&["home"], "page_password = \"correct-horse\"") + notification;
+    machine.write(
+        "etc/dynflare/dynflare.toml",
+        &config.replace("credential:cloudflare-token", "cmd:/usr/bin/cat /opt/token"),
+    );
+    machine.write("opt/token", World::TOKEN);
+    machine.write("root/variables", &format!("OWN_TOKEN={}\n", World::TOKEN));
+    machine.write("etc/systemd/system/dynflare.service.d/override.conf", ADDITIONS);
+    let Some(machine) = world.start(machine) else { return };
+
+    // The group does not exist yet.
+    let (has_succeeded, shown) = shell(&machine, &format!("{PROGRAM} service install"));
+    assert!(!has_succeeded && shown.contains("supplementary groups"), "{shown}");
+    succeed(
+        &machine,
+        "systemd-sysusers --inline 'g vault'; chgrp vault /opt/token; chmod 640 /opt/token; dynflare service install",
+    );
+
+    succeed(&machine, "dynflare check && dynflare plan && dynflare update && dynflare add nas.example.org");
+    succeed(
+        &machine,
+        "rm -f /var/lib/dynflare/notified; dynflare notify test && test -e /var/lib/dynflare/notified",
+    );
+    assert_eq!(succeed(&machine, "dynflare set typo.example.org ttl=60 2> /dev/null; echo $?"), "2\n");
+    assert!(shell(&machine, "dynflare doctor -v").1.contains("the token is valid"));
+
+    machine.write("etc/systemd/system/service.d/zzz-lxc-service.conf", LXC_DROP_IN);
+    succeed(
+        &machine,
+        "sed -i 's#cmd:/usr/bin/cat /opt/token#env:OWN_TOKEN#' /etc/dynflare/dynflare.toml; dynflare service install",
+    );
+    let dialogue = "(until grep -qs 'too?' /root/screen; do sleep 0.1; done; echo y; until grep -q removed /root/screen; do sleep 0.1; done) \
+                    | script -qefc 'dynflare remove nas.example.org' /root/screen";
+    machine.write("root/dialogue", dialogue);
+    succeed(&machine, "timeout 60 sh /root/dialogue");
+    assert_eq!(world.contents("nas"), [""; 0]);
+
+    succeed(
+        &machine,
+        "cp /opt/token /root/token; chmod 600 /root/token; dynflare login --yes --token-file /root/token",
+    );
+    succeed(&machine, "dynflare login --token-file - < /root/token");
+    world.follow_new_address(&machine, &["home.example.org"]);
+    assert!(!machine.journal().contains(World::TOKEN));
+    assert_eq!(succeed(&machine, "find /run -maxdepth 1 -name '*dynflare*'"), "");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_secret_of_root_outside_of_the_directory_also_works_in_lxc() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = MachineBuilder::new() else { return };
+    machine.write(
+        "etc/dynflare/dynflare.toml",
+        &World::config(&["home"], "").replace("credential:cloudflare-", "file:/opt/"),
+    );
+    machine.write("opt/token", World::TOKEN);
+    machine.write("etc/systemd/system/service.d/zzz-lxc-service.conf", LXC_DROP_IN);
+    let Some(machine) = world.start(machine) else { return };
+
+    succeed(&machine, &format!("chmod 600 /opt/token; {PROGRAM} service install"));
+    succeed(
+        &machine,
+        "echo correct-horse | dynflare page --password-file - && dynflare service install && dynflare plan",
+    );
+    world.follow_new_address(&machine, &["home.example.org"]);
+}

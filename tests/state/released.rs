@@ -1,0 +1,113 @@
+//! Files in the state directory that version 0.1.0 has written. Later versions must read every value in them.
+//!
+//! They are unchanged, and come from several runs and a daemon with test servers as providers: Cloudflare, Gandi and two
+//! that support dyndns2. They contain created and taken-over records, updates that were refused or not confirmed, an
+//! account with a wrong password, and an IPv6 address that has disappeared.
+
+use crate::support::lab::{Ran, program};
+use dynflare::history;
+use dynflare::state_file::StateFile;
+use dynflare_testkit::folder::Folder;
+use serde_json::Value;
+
+const CONFIG: &str = include_str!("released/dynflare.toml");
+const STATE: &str = include_str!("released/memory.json");
+const HISTORY: &str = include_str!("released/history.jsonl");
+
+fn json(text: &str) -> Value {
+    serde_json::from_str(text).expect("the file contains JSON")
+}
+
+#[test]
+fn reads_every_value_of_the_saved_state() {
+    let folder = Folder::new();
+    folder.file("memory.json", STATE);
+    let loaded = StateFile::open(folder.path());
+    assert!(loaded.warning.is_none(), "{:?}", loaded.warning);
+    let mut stored = json(STATE);
+    stored.as_object_mut().and_then(|fields| fields.remove("version")).expect("the file has a version");
+    let read = serde_json::to_value(&loaded.saved_state).expect("the state can be serialized");
+    assert_eq!(read, stored);
+}
+
+#[test]
+fn reads_every_value_of_the_history() {
+    let folder = Folder::new();
+    folder.file("history.jsonl", HISTORY);
+    let read = history::read(folder.path()).expect("the file can be read");
+    let events: Vec<Value> =
+        read.events.iter().map(|event| serde_json::to_value(event).expect("strings and numbers")).collect();
+    assert_eq!((events, read.skipped), (HISTORY.lines().map(json).collect(), 0));
+}
+
+/// Write-only providers block clients that repeat unchanged addresses.
+#[tokio::test]
+async fn does_not_send_an_address_again_that_the_earlier_version_has_sent() {
+    let folder = Folder::new();
+    let config = folder.file("dynflare.toml", CONFIG).display().to_string();
+    folder.file("memory.json", STATE);
+    let state = folder.path().display().to_string();
+    let source = ["--source", "static:203.0.113.9", "--panel", "1", "--quorum", "1"];
+    let update = ["--config", &config, "--state-dir", &state, "--record", "noip:example.org:A:box", "-v"];
+    let arguments = update.iter().chain(&source).map(|argument| (*argument).to_owned()).collect();
+    // The update would fail if it sent a request, because no server listens at the address in the configuration.
+    let ran = program(arguments, Vec::new()).await.exits(0);
+    assert!(ran.stdout.contains("box.example.org A: up to date (203.0.113.9)\n"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn commands_show_the_stored_records_and_events() {
+    let folder = Folder::new();
+    let config = folder.file("dynflare.toml", CONFIG).display().to_string();
+    folder.file("memory.json", STATE);
+    folder.file("history.jsonl", HISTORY);
+    let state = folder.path().display().to_string();
+    let run = async |command: &str| {
+        let arguments = [command, "--config", &config, "--state-dir", &state].map(str::to_owned);
+        program(arguments.to_vec(), Vec::new()).await.exits(0)
+    };
+    run("check").await;
+    let Ran { stdout: status, .. } = run("status").await;
+    for text in [
+        "existing.example.org  A     cloudflare  203.0.113.9",
+        "box.example.org       A     noip        203.0.113.9",
+        "error: cannot update 2 records at gandi: old.example.org A and www.example.org A",
+        "error: cannot update office.example.net A at second",
+    ] {
+        assert!(status.contains(text), "{text}: {status}");
+    }
+    // This record was removed from the configuration after it had failed.
+    assert!(!status.contains("www.example.org AAAA"), "{status}");
+    let Ran { stdout: history, .. } = run("history").await;
+    for text in [
+        "existing.example.org A at cloudflare: 192.0.2.3 -> 203.0.113.7",
+        "several.example.org A at cloudflare: not updated: ",
+        "www.example.org A at gandi: failing for 0 s (2 times in a row): could not confirm",
+        "the new configuration is invalid; the previous one stays active",
+        "the configuration is valid again and active",
+    ] {
+        assert!(history.contains(text), "{text}: {history}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn uses_a_state_in_a_directory_named_tilde_unless_the_home_directory_has_one() {
+    let folder = Folder::new();
+    folder.file("dynflare.toml", "version = 1\nstate_dir = \"~\"\n");
+    let has_events = || {
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
+        command.current_dir(folder.path()).env_clear().env("HOME", folder.path());
+        command.args(["history", "--json", "--config", "dynflare.toml"]);
+        let output = command.output().expect("the program starts");
+        String::from_utf8_lossy(&output.stdout).contains("example.")
+    };
+
+    std::fs::create_dir(folder.path().join("~")).expect("the test owns the folder");
+    folder.file("~/memory.json", STATE);
+    folder.file("~/history.jsonl", HISTORY);
+    assert!(has_events());
+
+    folder.file("memory.json", STATE);
+    assert!(!has_events());
+}

@@ -1,0 +1,7 @@
+//! What tests of several subjects share: the program with its servers, on loopback or in a simulated network.
+
+#[cfg(unix)]
+pub(crate) mod daemon;
+pub(crate) mod lab;
+pub(crate) mod network;
+mod network_lab;

@@ -1,0 +1,177 @@
+//! Tasks choose the right account, and one that fails or waits leaves the other names alone.
+
+use crate::page::tasks::wait_until;
+use crate::support::lab::{TOKEN, program};
+use crate::tasks::everyday::{ADDRESS, Home, NEW_TOKEN, ORG_TOKEN};
+use crate::tasks::init::{of_world, world};
+use crate::tasks::safe_changes::assert_says;
+use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
+use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
+use rustix::process::{Pid, Signal, kill_process};
+use std::time::Duration;
+
+const ROUTER: &str = "router.example.com";
+
+/// A home that also has one name at a write-only provider.
+async fn home_with_noip() -> (Home, FakeDyndns2) {
+    let server = FakeDyndns2::start("Basic bWU6bWFkZS11cA==", &[ROUTER]).await;
+    let home = Home::new().await;
+    home.edit(
+        "\"home.example.org\"",
+        "\"cloudflare:auto:A:home.example.org\", \"noip:auto:A:router.example.com\"",
+    );
+    home.append(&format!(
+        "[providers.noip]\nbase_url = \"{}\"\nusername = \"me\"\npassword = \"made-up\"\n",
+        server.base()
+    ));
+    home.type_in("update").await.exits(0);
+    (home, server)
+}
+
+fn change_address(home: &Home) -> &'static str {
+    (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
+    "203.0.113.8"
+}
+
+#[tokio::test]
+async fn a_refused_name_stops_no_other_and_can_be_added_later() {
+    let (home, server) = home_with_noip().await;
+    server.require_other_key("other.example.com");
+    home.type_in("add other.example.com").await.exits(1);
+    home.type_in("add nas.example.com").await.exits(1);
+
+    server.set_behaviour(Dyndns2Behaviour::Reply(200, "911".to_owned()));
+    assert_says(&home.type_in("add nas.example.com").await.exits(75), "hint: try again in");
+    assert!(!home.read("state/memory.json").contains("nas.example.com"));
+
+    server.set_behaviour(Dyndns2Behaviour::Protocol);
+    server.add("nas.example.com");
+    home.type_in("add nas.example.com").await.exits(0);
+
+    let new = change_address(&home);
+    home.type_in("update").await.exits(0);
+    assert_eq!([ROUTER, "nas.example.com"].map(|name| server.address(name)), [new, new]);
+}
+
+#[tokio::test]
+async fn a_stop_only_ends_with_working_credentials_for_its_own_account() {
+    let (home, server) = home_with_noip().await;
+    server.admit("Basic bWU6cmVwbGFjZWQ=");
+    let new = change_address(&home);
+    home.type_in("update").await.exits(1);
+
+    home.type_in(&format!("login cloudflare {}", home.token_option(NEW_TOKEN))).await.exits(0);
+    home.type_in(&format!("login noip {}", home.token_option("mistyped"))).await.exits(1);
+    server.take_requests();
+    home.type_in("update").await.exits(1);
+    assert_eq!(server.take_requests().len(), 0);
+
+    home.type_in(&format!("login noip {}", home.token_option("replaced"))).await.exits(0);
+    assert_eq!(server.address(ROUTER), new);
+}
+
+#[tokio::test]
+async fn saved_credentials_are_used_for_related_names_and_for_their_provider() {
+    let (home, server) = home_with_noip().await;
+    for (name, more) in
+        [("nas.router.example.com", ""), ("example.com", ""), ("cabin.example.test", " --provider noip")]
+    {
+        server.add(name);
+        assert_says(&home.type_in(&format!("add {name}{more}")).await.exits(0), "to the account `noip`");
+        assert_eq!(server.address(name), ADDRESS);
+    }
+}
+
+#[tokio::test]
+async fn the_account_with_names_in_the_domain_comes_first() {
+    let home = Home::new().await;
+    home.edit("\"home.", "\"cloudflare:home.");
+    let api = home.lab.api();
+    home.append(&format!(
+        "[providers.archive]\ntype = \"cloudflare\"\ntoken = \"{TOKEN}\"\nbase_url = \"{api}/client/v4\"\n"
+    ));
+
+    assert_says(&home.type_in("add nas.lab.example.org").await.exits(0), "to the account `cloudflare`");
+    assert_says(&home.type_in("add nas.example.net").await.exits(0), "to the account `archive`");
+}
+
+#[tokio::test]
+async fn changes_of_options_do_not_hold_back_a_new_address() {
+    let home = Home::new().await;
+    home.edit("version = 1", "version = 1\nmax_changes_per_hour = 2");
+    for ttl in [120, 180] {
+        home.type_in(&format!("set home.example.org ttl={ttl}")).await.exits(0);
+    }
+
+    let new = change_address(&home);
+    home.type_in("update").await;
+    assert_eq!(home.addresses("home.example.org"), [new]);
+}
+
+#[tokio::test]
+async fn a_task_cannot_be_suspended_while_it_has_the_lock() {
+    let home = Home::new().await;
+    home.lab.cloudflare.clear_log();
+    home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
+
+    // The system only suspends a process whose parent is in another group, as a shell is.
+    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
+    command.args(home.words(&["add", "nas.example.org"])).env_clear().process_group(0).kill_on_drop(true);
+    let mut child = command
+        .stdin(std::process::Stdio::null())
+        .stderr(std::process::Stdio::null())
+        .spawn()
+        .expect("it starts");
+    wait_until("the task writes", || !home.lab.cloudflare.writes().is_empty()).await;
+
+    let id = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("it is running");
+    for signal in [Signal::TSTP, Signal::TERM] {
+        kill_process(id, signal).expect("it belongs to the test");
+    }
+    let ended =
+        tokio::time::timeout(Duration::from_secs(60), child.wait()).await.expect("it is not suspended");
+    assert_eq!(ended.expect("it ends").code(), Some(1));
+}
+
+#[tokio::test]
+async fn init_and_import_wait_for_the_lock_before_they_replace_a_configuration() {
+    let home = Home::new().await;
+    let other =
+        home.lab.folder.file("ddclient.conf", "protocol=duckdns, password=made-up\nmyhome.duckdns.org\n");
+    let [config, state] = ["dynflare.toml", "state"].map(|name| home.path(name).display().to_string());
+    let import = format!("import {} --force --output {config}", other.display());
+    let init = format!(
+        "init home.example.org?source=192.168.1.5 --force --provider cloudflare --base-url {}/client/v4 {} --config {config}",
+        home.lab.api(),
+        home.token_option(ORG_TOKEN)
+    );
+
+    for line in [import, init] {
+        let before = home.read("dynflare.toml");
+        let lock = std::fs::File::open(home.path("state/config.lock")).expect("the update has created it");
+        lock.lock_shared().expect("nothing else runs");
+
+        let words = line.split(' ').map(str::to_owned).collect();
+        let command = tokio::spawn(program(words, vec![("STATE_DIRECTORY".to_owned(), state.clone())]));
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        assert_eq!(home.read("dynflare.toml"), before, "{line}");
+
+        drop(lock);
+        command.await.expect("it ends").exits(0);
+        assert_ne!(home.read("dynflare.toml"), before, "{line}");
+    }
+}
+
+#[tokio::test]
+async fn init_refuses_a_token_that_can_only_read() {
+    let lab = world().await;
+    lab.cloudflare.add_token(TOKEN, FakePermissions::all().read_only());
+    lab.cloudflare.add_record("example.org", FakeRecord::new("A", "correct.example.org", ADDRESS));
+
+    for name in ["correct.example.org", "new.example.org"] {
+        let words = [of_world(&lab), [name, "--provider", "cloudflare"].map(str::to_owned).to_vec()].concat();
+        let ran = program(words, vec![("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned())]).await.exits(1);
+        assert_says(&ran, "but cannot change it");
+        assert!(!lab.folder.path().join("new").exists());
+    }
+}

@@ -1,0 +1,393 @@
+//! `dynflare add`, `set`, `remove`, `login`, `notify add` and `page`, against a fake Cloudflare.
+
+use crate::support::lab::{Lab, Ran, program};
+use crate::tasks::init::talk;
+use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use serde_json::{Value, json};
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+pub(crate) const ORG_TOKEN: &str = "cfut_forTheZoneExampleOrg0123456789abcdefghijklmnopq";
+pub(crate) const NET_TOKEN: &str = "cfut_forTheZoneExampleNet0123456789abcdefghijklmnopq";
+pub(crate) const NEW_TOKEN: &str = "cfut_alsoForTheZoneExampleOrg0123456789abcdefghijklm";
+
+/// The address that the sources report.
+pub(crate) const ADDRESS: &str = "203.0.113.7";
+
+/// A user whose token is for one of two zones, and whose configuration has one name.
+pub(crate) struct Home {
+    pub(crate) lab: Lab,
+}
+
+impl Home {
+    pub(crate) async fn new() -> Self {
+        let lab = Lab::new().await;
+        for (zone, token) in [("example.org", ORG_TOKEN), ("example.net", NET_TOKEN)] {
+            lab.cloudflare.add_zone(FakeZone::new(zone));
+            lab.cloudflare.add_token(token, FakePermissions::on([zone]));
+        }
+        lab.cloudflare.add_token(NEW_TOKEN, FakePermissions::on(["example.org"]));
+        lab.cloudflare.add_record("example.org", FakeRecord::new("A", "www.example.org", "198.51.100.4"));
+        let text = lab.config("confirm = false\nrecords = [\n  \"home.example.org\", # my router\n]");
+        let table = "[providers.cloudflare]\n";
+        lab.folder.file("dynflare.toml", &text.replace(table, &format!("{table}token = \"file:token\"\n")));
+        let token = lab.folder.file("token", ORG_TOKEN);
+        fs::set_permissions(token, fs::Permissions::from_mode(0o600)).expect("a file");
+        let home = Self { lab };
+        home.run(&["update"]).await;
+        assert_eq!(home.addresses("home.example.org"), [ADDRESS]);
+        home
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.lab.folder.path().join(name)
+    }
+
+    pub(crate) fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.path(name)).unwrap_or_default()
+    }
+
+    /// The words with the options that select the configuration and the state.
+    pub(crate) fn words(&self, words: &[&str]) -> Vec<String> {
+        let [config, state] = ["dynflare.toml", "state"].map(|name| self.path(name).display().to_string());
+        [words, &["--config", &config, "--state-dir", &state]]
+            .concat()
+            .into_iter()
+            .map(str::to_owned)
+            .collect()
+    }
+
+    pub(crate) async fn run(&self, words: &[&str]) -> Ran {
+        self.run_with(words, &[]).await
+    }
+
+    pub(crate) async fn run_with(&self, words: &[&str], variables: &[(&str, &str)]) -> Ran {
+        let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+        let ran = program(self.words(words), variables.collect()).await;
+        assert!(!ran.stdout.contains("cfut_") && !ran.stderr.contains("cfut_"), "{ran:?}");
+        ran
+    }
+
+    pub(crate) fn record(&self, name: &str) -> Option<FakeRecord> {
+        let zone = name.split_once('.').expect("a name").1;
+        self.lab.cloudflare.records(zone).into_iter().find(|record| record.name == name)
+    }
+
+    pub(crate) fn addresses(&self, name: &str) -> Vec<String> {
+        self.lab.cloudflare.contents(name.split_once('.').expect("a name").1, name, "A")
+    }
+
+    /// The files next to the configuration with their contents, and the number of writes at the provider.
+    pub(crate) fn everything(&self) -> (Vec<(String, String)>, usize) {
+        let entries = fs::read_dir(self.lab.folder.path()).expect("a folder").flatten();
+        let names = entries.map(|entry| entry.file_name().to_string_lossy().into_owned());
+        let mut files: Vec<_> = names.map(|name| (self.read(&name), name)).collect();
+        files.sort();
+        (files, self.lab.cloudflare.writes().len())
+    }
+}
+
+/// An ntfy server that refuses the first message, and the number of messages that it has received.
+pub(crate) async fn ntfy() -> (TestHttpServer, Arc<AtomicUsize>) {
+    let count = Arc::new(AtomicUsize::new(0));
+    let counter = Arc::clone(&count);
+    let server = TestHttpServer::http(handler(move |_| {
+        let status = if counter.fetch_add(1, Ordering::Relaxed) == 0 { 403 } else { 200 };
+        async move { reply(status, "{}") }
+    }));
+    (server.await, count)
+}
+
+#[tokio::test]
+async fn a_new_name_is_created_with_a_short_ttl_and_the_file_keeps_its_comments() {
+    let home = Home::new().await;
+    fs::set_permissions(home.path("dynflare.toml"), fs::Permissions::from_mode(0o640)).expect("a file");
+    let before = home.everything();
+    let ran = home.run(&["add", "nas.example.org", "--dry-run"]).await.exits(0);
+    assert!(ran.stdout.contains("nas.example.org A: create 203.0.113.7"), "{ran:?}");
+    assert_eq!(home.everything(), before);
+
+    let ran = home.run(&["add", "nas.example.org,git.example.org", "--type", "A"]).await.exits(0);
+    assert!(ran.stdout.contains("nas.example.org A: created 203.0.113.7"), "{ran:?}");
+    for name in ["nas.example.org", "git.example.org"] {
+        assert_eq!(
+            home.record(name).map(|record| (record.content, record.ttl)),
+            Some((ADDRESS.to_owned(), 60))
+        );
+    }
+    let text = home.read("dynflare.toml");
+    assert!(
+        text.contains("  \"home.example.org\", # my router\n  \"") && text.contains("nas?ttl=60\",\n"),
+        "{text}"
+    );
+    assert_eq!(fs::metadata(home.path("dynflare.toml")).expect("a file").permissions().mode() & 0o777, 0o640);
+    // The next check adds the changes to the history.
+    home.run(&["update"]).await;
+    let history = home.run(&["history", "nas.example.org"]).await.exits(0).stdout;
+    assert!(history.contains("nas.example.org") && !history.contains("git.example.org"), "{history}");
+
+    let before = home.everything();
+    let ran = home.run(&["add", "NAS.example.org."]).await.exits(0);
+    assert!(ran.stderr.contains("nas.example.org is already in the configuration"), "{ran:?}");
+    assert_eq!(home.everything(), before);
+}
+
+#[tokio::test]
+async fn an_existing_record_is_only_redirected_after_a_confirmation() {
+    let home = Home::new().await;
+    let before = home.everything();
+    let ran = home.run(&["add", "www.example.org"]).await.exits(2);
+    assert!(ran.stderr.contains("198.51.100.4 -> 203.0.113.7") && ran.stderr.contains("`--yes`"), "{ran:?}");
+    let words = home.words(&["add", "www.example.org"]);
+    for answer in ["", "^C"] {
+        let Some((shown, code, _)) = talk("dumb", &words, &[("Continue? [y/N]: ", answer)]).await else {
+            return;
+        };
+        assert_eq!((code, home.everything()), (1, before.clone()), "{shown}");
+    }
+    let steps = [("Continue? [y/N]: ", "y"), ("(ttl=60)? [y/N]: ", "y")];
+    let Some((shown, code, _)) = talk("dumb", &words, &steps).await else { return };
+    let record = home.record("www.example.org").expect("a record");
+    assert_eq!((code, record.content.as_str(), record.ttl), (0, ADDRESS, 60), "{shown}");
+}
+
+#[tokio::test]
+async fn a_script_confirms_with_an_option_and_keeps_the_ttl() {
+    let home = Home::new().await;
+    let ttl = home.record("www.example.org").expect("a record").ttl;
+    let ran = home.run(&["add", "www.example.org", "--yes", "--json"]).await.exits(0);
+    let value: Value = serde_json::from_str(&ran.stdout).expect("one JSON value");
+    assert_eq!(value["changes"][0], json!("www.example.org A: 198.51.100.4 -> 203.0.113.7"));
+    assert!(value["notes"].to_string().contains("dynflare set www.example.org ttl=60"), "{value}");
+    assert_eq!(home.record("www.example.org").expect("a record").ttl, ttl);
+}
+
+#[tokio::test]
+async fn the_token_for_a_second_domain_becomes_a_second_account() {
+    let home = Home::new().await;
+    let before = home.everything();
+    let add = ["add", "vpn.example.net", "--provider", "cloudflare"];
+    assert!(home.run(&add).await.exits(2).stderr.contains("`--token-file`"));
+    for (wrong, code) in [("cfut_mistyped", 1), (NEW_TOKEN, 2)] {
+        home.run_with(&add, &[("CLOUDFLARE_API_TOKEN", wrong)]).await.exits(code);
+    }
+    assert_eq!(home.everything(), before);
+
+    home.run_with(&add, &[("CLOUDFLARE_API_TOKEN", NET_TOKEN)]).await.exits(0);
+    assert_eq!(
+        [home.read("token"), home.read("cloudflare-2-token")],
+        [ORG_TOKEN.to_owned(), format!("{NET_TOKEN}\n")]
+    );
+    assert!(home.read("dynflare.toml").contains("\"cloudflare:home.example.org\", # my router"));
+    // Further names find their accounts.
+    home.run(&["add", "git.example.net", "git.example.org"]).await.exits(0);
+    (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
+    home.run(&["update"]).await;
+    for name in ["home.example.org", "vpn.example.net", "git.example.net", "git.example.org"] {
+        assert_eq!(home.addresses(name), ["203.0.113.8"], "{name}");
+    }
+}
+
+#[tokio::test]
+async fn a_second_provider_is_found_by_its_domain_and_only_saved_if_it_accepts_the_update() {
+    let home = Home::new().await;
+    let duckdns = TestHttpServer::http(handler(|request| {
+        let is_valid = request.uri().query().is_some_and(|query| query.contains("token=a-b-c"));
+        async move { reply(200, if is_valid { "OK\n203.0.113.7\n\nUPDATED" } else { "KO" }) }
+    }))
+    .await;
+    let before = home.everything();
+    let add = ["add", "myhome.duckdns.org", "--base-url", duckdns.base()];
+    let ran = home.run_with(&add, &[("DUCKDNS_TOKEN", "wrong")]).await;
+    assert_eq!((ran.code == 0, home.everything()), (false, before), "{ran:?}");
+    let Some((shown, code, _)) =
+        talk("dumb", &home.words(&add), &[("[duckdns]: ", ""), ("(not shown): ", "a-b-c")]).await
+    else {
+        return;
+    };
+    assert_eq!((code, home.read("duckdns-token").as_str()), (0, "a-b-c\n"), "{shown}");
+    home.run(&["check"]).await.exits(0);
+}
+
+#[tokio::test]
+async fn nothing_is_saved_if_the_token_cannot_write() {
+    let home = Home::new().await;
+    let read_only = FakePermissions::all().read_only();
+    home.lab.cloudflare.add_token(ORG_TOKEN, read_only);
+    let (files, _) = home.everything();
+    let ran = home.run(&["add", "nas.example.org"]).await.exits(1);
+    assert!(ran.stderr.ends_with("the configuration was not changed\n"), "{ran:?}");
+    assert_eq!((home.everything().0, home.record("nas.example.org").is_some()), (files, false));
+}
+
+#[tokio::test]
+async fn options_are_applied_at_once_and_a_paused_name_keeps_its_address() {
+    let home = Home::new().await;
+    // Also without a saved state, which shows what the user has changed.
+    fs::remove_dir_all(home.path("state")).expect("a folder");
+    home.run(&["set", "home.example.org", "ttl=120", "comment=a&b dynflare"]).await.exits(0);
+    let record = home.record("home.example.org").expect("a record");
+    assert_eq!((record.ttl, record.comment.as_deref()), (120, Some("a&b dynflare")));
+    home.run(&["set", "home.example.org", "proxied=true", "ttl=", "comment="]).await.exits(0);
+    assert!(home.record("home.example.org").expect("a record").proxied);
+    assert!(home.read("dynflare.toml").contains("\"home.example.org?proxied=true\", # my router"));
+
+    home.run(&["set", "home.example.org", "paused=true"]).await.exits(0);
+    (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
+    home.run(&["update"]).await.exits(0);
+    assert_eq!(home.addresses("home.example.org"), [ADDRESS]);
+    home.run(&["set", "home.example.org", "paused=false"]).await.exits(0);
+    assert_eq!(home.addresses("home.example.org"), ["203.0.113.8"]);
+
+    let before = home.everything();
+    for (words, expected) in [
+        (["hoem.example.org", "ttl=60"], "did you mean `home.example.org`?"),
+        (["home.example.org", "proxy=true"], "there is no such option"),
+        (["home.example.org", "proxied"], "it has no value"),
+        (["home.example.org", "ttl=soon"], "`ttl`"),
+    ] {
+        let ran = home.run(&[&["set"], &words[..]].concat()).await.exits(2);
+        assert!(ran.stderr.contains(expected), "{words:?}: {ran:?}");
+    }
+    assert_eq!(home.everything(), before);
+}
+
+#[tokio::test]
+async fn removing_a_name_deletes_only_what_dynflare_has_written_and_only_on_request() {
+    let home = Home::new().await;
+    home.run(&["add", "www.example.org", "nas.example.org", "git.example.org", "--yes"]).await.exits(0);
+    assert!(home.run(&["remove", "www.example.org"]).await.exits(2).stderr.contains("`--delete-records`"));
+    home.run(&["remove", "nas.example.org", "--keep-records"]).await.exits(0);
+    assert_eq!(home.addresses("nas.example.org"), [ADDRESS]);
+
+    // The record of `www` existed before, and the user has given `git` a second address.
+    home.lab.cloudflare.add_record("example.org", FakeRecord::new("A", "git.example.org", "198.51.100.9"));
+    let ran = home.run(&["remove", "www.example.org", "git.example.org", "--delete-records"]).await.exits(0);
+    assert!(ran.stdout.contains("git.example.org A: 198.51.100.9 stays"), "{ran:?}");
+    assert_eq!(
+        [home.addresses("www.example.org"), home.addresses("git.example.org")],
+        [vec![], vec!["198.51.100.9"]]
+    );
+    assert!(home.read("dynflare.toml").contains("records = [\n  \"home.example.org\", # my router\n]"));
+
+    let words = home.words(&["remove", "home.example.org"]);
+    let Some((shown, code, _)) = talk("dumb", &words, &[("records too? [y/N]: ", "y")]).await else { return };
+    assert!(code == 0 && shown.contains("home.example.org A: delete 203.0.113.7"), "{shown}");
+    assert!(
+        home.record("home.example.org").is_none() && !home.read("dynflare.toml").contains("home.example.org")
+    );
+}
+
+#[tokio::test]
+async fn credentials_are_only_replaced_by_ones_that_can_update_all_names() {
+    let home = Home::new().await;
+    let before = home.everything();
+    for wrong in ["cfut_mistyped", NET_TOKEN] {
+        home.run_with(&["login"], &[("CLOUDFLARE_API_TOKEN", wrong)]).await.exits(1);
+    }
+    assert!(home.run(&["login", "duckdns"]).await.exits(2).stderr.contains("the accounts are `cloudflare`"));
+    assert_eq!(home.everything(), before);
+    let text = home.read("dynflare.toml");
+    home.run_with(&["login"], &[("CLOUDFLARE_API_TOKEN", NEW_TOKEN)]).await.exits(0);
+    assert_eq!([home.read("token").trim(), &home.read("token.backup")], [NEW_TOKEN, ORG_TOKEN]);
+    assert_eq!(home.read("dynflare.toml"), text);
+
+    // This also works if the file is missing.
+    fs::remove_file(home.path("token")).expect("a file");
+    home.run_with(&["login"], &[("CLOUDFLARE_API_TOKEN", ORG_TOKEN)]).await.exits(0);
+    assert_eq!(home.read("token").trim(), ORG_TOKEN);
+}
+
+#[tokio::test]
+async fn a_notification_is_only_saved_if_its_test_message_is_accepted() {
+    let (home, (server, count)) = (Home::new().await, ntfy().await);
+    let url = format!("{}/secret-topic?scheme=http", server.base().replace("http:", "ntfy:"));
+    let before = home.everything();
+    home.run(&["notify", "add", &url]).await.exits(1);
+    assert_eq!(home.everything(), before);
+    home.run(&["notify", "add", &url]).await.exits(0);
+    assert!(!home.read("dynflare.toml").contains("secret-topic"));
+    home.run(&["notify", "test", "ntfy"]).await.exits(0);
+    assert_eq!(
+        (count.load(Ordering::Relaxed), home.read("notify-ntfy-topic").as_str()),
+        (3, "secret-topic\n")
+    );
+}
+
+#[tokio::test]
+async fn a_configuration_that_cannot_be_written_gets_instructions() {
+    let home = Home::new().await;
+    let before = home.everything();
+    let ran = home
+        .run_with(&["add", "nas.example.org", "--type", "A"], &[("RECORDS", "home.example.org")])
+        .await
+        .exits(1);
+    assert!(ran.stderr.contains("RECORDS=home.example.org,cloudflare:example.org:A:nas?ttl=60\n"), "{ran:?}");
+    fs::set_permissions(home.path("dynflare.toml"), fs::Permissions::from_mode(0o444)).expect("a file");
+    let ran = home.run(&["set", "home.example.org", "ttl=60"]).await.exits(1);
+    assert!(ran.stderr.contains("  +   \"home.example.org?ttl=60\", # my router\n"), "{ran:?}");
+    assert_eq!(home.everything(), before);
+}
+
+#[tokio::test]
+async fn only_a_hash_of_the_password_is_saved() {
+    let home = Home::new().await;
+    let file = |text| home.lab.folder.file("given", text).display().to_string();
+    assert!(
+        home.run(&["page", "--password-file", &file("short")]).await.exits(2).stderr.contains("8 characters")
+    );
+    let ran = home.run(&["page", "--password-file", &file("correct horse")]).await.exits(0);
+    assert!(ran.stderr.contains(":9153/") && ran.stderr.contains("not encrypted"), "{ran:?}");
+    assert!(home.read("page-password").starts_with("$argon2id$"));
+    let shown =
+        home.run_with(&["config"], &[("DYNFLARE_PAGE_PASSWORD", "correct horse")]).await.exits(0).stdout;
+    assert!(shown.contains("page_password") && !shown.contains("horse"), "{shown}");
+    let ran = home.run_with(&["check"], &[("DYNFLARE_PAGE_PASSWORD", "horse")]).await.exits(2);
+    assert!(!ran.stderr.contains("horse"), "{ran:?}");
+    home.run(&["page", "--off"]).await.exits(0);
+    assert!(!home.read("dynflare.toml").contains("page_password"));
+}
+
+#[tokio::test]
+async fn the_help_is_short_and_guesses_lead_to_the_right_command() {
+    let run = async |line: &str| program(line.split(' ').map(str::to_owned).collect(), Vec::new()).await;
+    let help = run("--help").await.exits(0).stdout;
+    let places =
+        ["Examples:", "Set up:", "Every day:", "Find problems:", "Advanced:"].map(|title| help.find(title));
+    assert!(places[0].is_some() && places.is_sorted() && help.lines().count() <= 36, "{help}");
+    let help = run("kick --help").await.exits(0).stdout;
+    assert!(help.contains("--state-dir") && !help.contains("--quorum"), "{help}");
+    assert!(run("update --help").await.stdout.contains("--quorum"));
+    assert!(!run("service install --help").await.stdout.contains("--quorum"));
+    run("providers --quorum 3").await.exits(0);
+    for (line, command) in [
+        ("list", "dynflare status"),
+        ("logs", "dynflare service logs"),
+        ("stop", "dynflare service uninstall"),
+        ("uninstall", "dynflare service uninstall"),
+        ("delete nas.example.org", "dynflare remove"),
+        ("upgrade", "dynflare service install"),
+        ("service restart", "dynflare service install"),
+    ] {
+        let ran = run(line).await.exits(2);
+        assert!(ran.stderr.contains(command), "{line}: {ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_dry_run_of_remove_asks_nothing() {
+    let home = Home::new().await;
+    home.run(&["add", "nas.example.org"]).await.exits(0);
+    let before = home.everything();
+
+    let ran = home.run(&["remove", "nas.example.org", "--dry-run"]).await.exits(0);
+    assert!(
+        format!("{}{}", ran.stdout, ran.stderr).contains("to see them, add `--delete-records`"),
+        "{ran:?}"
+    );
+    assert_eq!(home.everything(), before);
+}

@@ -1,0 +1,489 @@
+//! `dynflare init` with arguments and as a dialogue at a terminal, against a fake Cloudflare. `check` accepts the
+//! configuration that it writes, and `update` can use it.
+
+use crate::support::lab::{Lab, Ran, TOKEN, program};
+use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::folder::Folder;
+use dynflare_testkit::requirements::installed;
+use serde_json::{Value, json};
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+const PYTHON: &str = "/usr/bin/python3";
+
+pub(crate) async fn world() -> Lab {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    lab.cloudflare.add_zone(FakeZone::new("example.com"));
+    lab.cloudflare.add_record("example.org", FakeRecord::new("A", "home.example.org", "198.51.100.4"));
+    lab
+}
+
+/// The arguments that select the test servers instead of the real ones.
+pub(crate) fn of_world(lab: &Lab) -> Vec<String> {
+    let config = lab.folder.path().join("new/dynflare.toml").display().to_string();
+    let words = ["init", "--base-url", &format!("{}/client/v4", lab.api()), "--quorum", "1", "--panel", "1"];
+    let words = words.into_iter().map(str::to_owned);
+    let source = format!("url:{}/", lab.sources[0].base());
+    let more = ["--allow", "203.0.113.0/24", "--config", &config, "--source", &source].map(str::to_owned);
+    words.chain(more).collect()
+}
+
+async fn init(lab: &Lab, more: &[&str], variables: &[(&str, &str)]) -> Ran {
+    let words = of_world(lab).into_iter().chain(more.iter().map(|word| (*word).to_owned())).collect();
+    let home = ("HOME".to_owned(), lab.folder.path().display().to_string());
+    let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+    program(words, variables.chain([home]).collect()).await
+}
+
+/// Runs a command with only the new configuration.
+pub(crate) async fn with_written(lab: &Lab, command: &str) -> Ran {
+    let config = lab.folder.path().join("new/dynflare.toml").display().to_string();
+    let state = ("STATE_DIRECTORY".to_owned(), lab.folder.path().join("state").display().to_string());
+    program(vec![command.to_owned(), "--config".to_owned(), config], vec![state]).await
+}
+
+fn mode(path: &Path) -> u32 {
+    fs::metadata(path).expect("a file").permissions().mode() & 0o777
+}
+
+const ALL: [&str; 6] = ["--provider", "cloudflare", "--zone", "example.org", "--name", "home"];
+
+#[tokio::test]
+async fn creates_a_working_configuration_from_arguments() {
+    let lab = world().await;
+    let token = lab.folder.file("given", &format!("{TOKEN}\n")).display().to_string();
+    let ran = init(&lab, &[&ALL[..], &["--token-file", &token]].concat(), &[]).await.exits(0);
+    let new = lab.folder.path().join("new");
+    assert!(
+        ran.stdout.contains("the configuration is valid: 2 records (1 name) at 1 account"),
+        "{}",
+        ran.stdout
+    );
+    assert_eq!(mode(&new.join("cloudflare-token")), 0o600);
+    assert_eq!(fs::read_to_string(new.join("cloudflare-token")).expect("the token"), format!("{TOKEN}\n"));
+    let text = fs::read_to_string(new.join("dynflare.toml")).expect("the configuration");
+    assert!(text.contains("records = [\"home.example.org\"]"), "{text}");
+    assert!(text.contains("token = \"file:cloudflare-token\""), "{text}");
+    assert_eq!(ran.stderr.matches("`privacy = \"provider-only\"`").count(), 1, "{}", ran.stderr);
+    for shown in [&ran.stdout, &ran.stderr, &text] {
+        assert!(!shown.contains(TOKEN), "{shown}");
+    }
+    with_written(&lab, "check").await.exits(0);
+    with_written(&lab, "update").await.exits(0);
+    assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
+    // An existing file is not replaced, and no request is sent to the provider.
+    lab.cloudflare.clear_log();
+    let ran =
+        init(&lab, &[&ALL[..], &["--token-file", &token, "--name", "other"]].concat(), &[]).await.exits(2);
+    assert!(ran.stderr.contains("it already exists") && ran.stderr.contains("`--force`"), "{}", ran.stderr);
+    assert!(lab.cloudflare.log().is_empty());
+    assert_eq!(fs::read_to_string(new.join("dynflare.toml")).expect("the configuration"), text);
+    let more = ["--token-file", &token, "--name", "other", "--force"];
+    init(&lab, &[&ALL[..], &more].concat(), &[]).await.exits(0);
+    assert!(
+        fs::read_to_string(new.join("dynflare.toml"))
+            .expect("the configuration")
+            .contains("\"other.example.org?ttl=60\"")
+    );
+    assert_eq!(mode(&new.join("cloudflare-token")), 0o600);
+    let backup = fs::read_to_string(new.join("dynflare.toml.backup")).expect("a copy of the previous one");
+    assert_eq!(backup, text);
+    let left: Vec<_> = fs::read_dir(&new).expect("the folder").collect();
+    assert_eq!(left.len(), 3, "{left:?}");
+}
+
+#[tokio::test]
+async fn names_the_argument_for_a_missing_answer_if_there_is_no_terminal() {
+    let lab = world().await;
+    let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
+    for (given, variables, expected) in [
+        (&[][..], &[][..], "`--provider`"),
+        (&ALL[..2], &[], "`--token-file`"),
+        (&ALL[..2], &token, "`--zone`"),
+        (&ALL[..4], &token, "`--name`"),
+    ] {
+        let ran = init(&lab, given, variables).await.exits(2);
+        assert!(ran.stderr.contains(&format!("set it with {expected}")), "{given:?}: {}", ran.stderr);
+        assert!(ran.stderr.ends_with("nothing was written\n"), "{}", ran.stderr);
+    }
+    for (given, expected) in [
+        (["--provider", "cloudfalre"], "did you mean `cloudflare`?"),
+        (["--credential", "tokn=file:x"], "did you mean `token`?"),
+        (["--zone", "exmaple.org"], "did you mean `example.org`?"),
+        (["--name", "home.example.com"], "is in the zone example.com"),
+        (["--type", "MX"], "expected A, AAAA or A+AAAA"),
+        (["--generate", "systemdd"], "did you mean `systemd`?"),
+    ] {
+        let mut words = ALL.to_vec();
+        if let Some(at) = words.iter().position(|word| *word == given[0]) {
+            words.drain(at..at + 2);
+        }
+        let ran = init(&lab, &[&words[..], &given].concat(), &token).await.exits(2);
+        assert!(ran.stderr.contains(expected), "{given:?}: {}", ran.stderr);
+        assert!(
+            ran.stderr.contains(given[0]) || ran.stderr.contains("--token-file"),
+            "{given:?}: {}",
+            ran.stderr
+        );
+    }
+    assert!(!lab.folder.path().join("new").exists());
+}
+
+#[tokio::test]
+async fn accepts_no_secret_on_the_command_line_and_shows_none() {
+    let lab = world().await;
+    for given in
+        [["--credential", "token=cfut_onTheCommandLine"], ["--cloudflare-api-token", "cfut_onTheCommandLine"]]
+    {
+        let ran = init(&lab, &[&ALL[..], &given].concat(), &[]).await.exits(2);
+        assert!(ran.stderr.contains("every user"), "{}", ran.stderr);
+        assert!(!ran.stderr.contains("cfut_onTheCommandLine"), "{}", ran.stderr);
+    }
+    let ran = init(&lab, &ALL, &[("CLOUDFLARE_API_TOKEN", "cfut_wrongAndShownNowhere")]).await.exits(1);
+    assert!(ran.stderr.contains("error: cannot list the zones"), "{}", ran.stderr);
+    assert!(!ran.stderr.contains("cfut_wrongAndShownNowhere"), "{}", ran.stderr);
+    assert!(!lab.folder.path().join("new").exists());
+}
+
+#[tokio::test]
+async fn sets_up_a_write_only_provider_without_sending_a_request() {
+    let lab = Lab::new().await;
+    let variables = [("DUCKDNS_TOKEN", "a-b-c"), ("NOIP_USERNAME", "somebody"), ("NOIP_PASSWORD", "d-e-f")];
+    for (given, record) in [
+        (&["duckdns", "--name", "home.duckdns.org"][..], "duckdns:duckdns.org:A:home"),
+        (&["duckdns", "--name", "home", "--zone", "duckdns.org"], "duckdns:duckdns.org:A:home"),
+        (&["noip", "--name", "home.ddns.net"], "noip:auto:A:home.ddns.net"),
+        (&["noip", "--name", "home", "--zone", "ddns.net"], "noip:ddns.net:A:home"),
+    ] {
+        let given = [&["--force", "--json", "--type", "A", "--provider"], given].concat();
+        let ran = init(&lab, &given, &variables).await.exits(0);
+        let value: Value = serde_json::from_str(&ran.stdout).expect("one JSON value");
+        assert_eq!(value["records"], json!([record]));
+        assert_eq!(value["written"].as_array().map(Vec::len), Some(2));
+        with_written(&lab, "check").await.exits(0);
+    }
+    let elsewhere = ["--provider", "duckdns", "--name", "home", "--zone", "example.org", "--force"];
+    let ran = init(&lab, &elsewhere, &variables).await.exits(2);
+    assert!(ran.stderr.contains("cannot use `--zone`"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn takes_full_names_and_finds_their_zone() {
+    let lab = world().await;
+    let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
+    let given = |names: &[&'static str]| [&["--provider", "cloudflare", "--force"], names].concat();
+    for names in [&["home.example.org", "example.org"][..], &["--name", "home.example.org", "example.org"]] {
+        init(&lab, &given(names), &token).await.exits(0);
+        let text =
+            fs::read_to_string(lab.folder.path().join("new/dynflare.toml")).expect("the configuration");
+        for record in ["home.example.org", "example.org?ttl=60"] {
+            assert!(text.contains(&format!("\"{record}\"")), "{text}");
+        }
+    }
+    fs::remove_dir_all(lab.folder.path().join("new")).expect("the folder");
+    for (names, expected) in [
+        (&["home"][..], "error: cannot set up `home`\n  cause: it is not a full name\n"),
+        (&["home.example.net"], "error: cannot add home.example.net with the account `cloudflare`\n"),
+        (&["--zone", "example.org", "a.example.com"], "a.example.com"),
+    ] {
+        let ran = init(&lab, &given(names), &token).await.exits(2);
+        assert!(ran.stderr.contains(expected), "{names:?}: {}", ran.stderr);
+        assert!(!lab.folder.path().join("new").exists());
+    }
+    // A name in another domain is not read as a name below the provider's own one.
+    let words = ["--provider", "duckdns", "home.example.org"];
+    let ran = init(&lab, &words, &[("DUCKDNS_TOKEN", "a-b-c")]).await.exits(2);
+    assert!(ran.stderr.contains("error: cannot add home.example.org\n"), "{}", ran.stderr);
+}
+
+#[tokio::test]
+async fn a_dialogue_about_a_given_name_asks_only_the_rest() {
+    let lab = world().await;
+    let (server, _) = crate::tasks::everyday::ntfy().await;
+    let url = format!("{}/secret-topic?scheme=http", server.base().replace("http:", "ntfy:"));
+    let steps = [
+        ("token (not shown): ", TOKEN),
+        // The server refuses the first message.
+        (NOTIFICATION.0, &url),
+        (NOTIFICATION.0, &url),
+        (PAGE.0, "correct horse"),
+        ("again: ", "correct horse"),
+        START,
+    ];
+    let given = ["nas.example.org", "--provider", "cloudflare"];
+    let Some((shown, code, _)) = conversation(&lab, &steps, &given).await else { return };
+    assert!(code == 0 && shown.contains("nas.example.org A: create 203.0.113.7"), "{shown}");
+    let text = fs::read_to_string(lab.folder.path().join("new/dynflare.toml")).expect("the configuration");
+    for part in ["nas.example.org?ttl=60", "page_password = \"file:page-password\"", "[notify.ntfy]"] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+    with_written(&lab, "update").await.exits(0);
+    assert_eq!(lab.cloudflare.contents("example.org", "nas.example.org", "A"), ["203.0.113.7"]);
+}
+
+/// The first question, and the last three with their shortest answers.
+const NAMES: &str = "such as home.example.org: ";
+const NOTIFICATION: (&str, &str) = ("Notification URL [none]: ", "");
+const PAGE: (&str, &str) = ("[no page]: ", "");
+const START: (&str, &str) = ("Start Dynflare automatically with [", "none");
+
+/// Creates a configuration for a name at Duck DNS, which needs no request.
+async fn duckdns(folder: &Folder, config: &str, token: &str, more: &[&str]) -> Ran {
+    let given = folder.file("given", token).display().to_string();
+    let config = folder.path().join(config).display().to_string();
+    let words = ["init", "--provider", "duckdns", "--name", "home", "--type", "A", "--generate", "systemd"];
+    let places = ["--token-file", &given, "--config", &config];
+    let words = words.iter().chain(&places).chain(more).map(|word| (*word).to_owned());
+    program(words.collect(), Vec::new()).await
+}
+
+/// The content of the secret file that a configuration refers to.
+fn secret_of(folder: &Folder, config: &str) -> String {
+    let text = fs::read_to_string(folder.path().join(config)).expect("the configuration");
+    let name = text.split("\"file:").nth(1).and_then(|rest| rest.split('"').next()).expect("a file's name");
+    fs::read_to_string(folder.path().join(name)).expect("the secret")
+}
+
+#[tokio::test]
+async fn two_configurations_in_one_directory_have_separate_secret_files() {
+    let folder = Folder::new();
+    duckdns(&folder, "one.toml", "a-1", &[]).await.exits(0);
+    duckdns(&folder, "two.toml", "b-1", &[]).await.exits(0);
+    assert_eq!([secret_of(&folder, "one.toml"), secret_of(&folder, "two.toml")], ["a-1\n", "b-1\n"]);
+    let ran = duckdns(&folder, "two.toml", "b-2", &[]).await.exits(2);
+    assert!(ran.stderr.contains("two.toml\n  cause: it already exists"), "{}", ran.stderr);
+    duckdns(&folder, "two.toml", "b-2", &["--force"]).await.exits(0);
+    duckdns(&folder, "one.toml", "a-2", &["--force"]).await.exits(0);
+    assert_eq!([secret_of(&folder, "one.toml"), secret_of(&folder, "two.toml")], ["a-2\n", "b-2\n"]);
+    let secrets = fs::read_dir(folder.path()).expect("the folder").filter_map(Result::ok);
+    let names = secrets.map(|entry| entry.file_name().to_string_lossy().into_owned());
+    let mut names: Vec<String> = names.filter(|name| name.starts_with("duckdns-token")).collect();
+    names.sort();
+    let expected = ["duckdns-token", "duckdns-token-2", "duckdns-token-2.backup", "duckdns-token.backup"];
+    assert_eq!(names, expected, "each configuration has one secret, and a copy of its previous one");
+}
+
+#[tokio::test]
+async fn creates_a_directory_with_all_files_for_the_selected_deployment() {
+    for (kind, files, refers) in [
+        ("systemd", ["dynflare.service", "dynflare.socket"], "file:cloudflare-token"),
+        ("compose", ["compose.yaml", "config"], "file:cloudflare-token"),
+        (
+            "kubernetes",
+            ["kustomization.yaml", "deployment.yaml"],
+            "file:/run/secrets/dynflare/cloudflare-token",
+        ),
+    ] {
+        let lab = world().await;
+        let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
+        let ran =
+            init(&lab, &[&ALL[..], &["--type", "A", "--generate", kind]].concat(), &token).await.exits(0);
+        let folder = lab.folder.path().join("new").join(format!("dynflare-{kind}"));
+        for file in files {
+            assert!(folder.join(file).exists(), "{kind}: {}", ran.stdout);
+        }
+        let folder = if kind == "compose" { folder.join("config") } else { folder };
+        assert_eq!(mode(&folder.join("cloudflare-token")), 0o600);
+        let text = fs::read_to_string(folder.join("dynflare.toml")).expect("the configuration");
+        assert!(text.contains(&format!("token = \"{refers}\"")), "{text}");
+        assert!(ran.stdout.contains(&format!("dynflare-{kind}")), "{}", ran.stdout);
+        with_written(&lab, "check").await.exits(0);
+    }
+}
+
+#[tokio::test]
+async fn generated_service_files_refer_to_the_new_configuration() {
+    for (kind, file, names, next) in [
+        ("cron", "crontab", " --config FILE\n", "crontab -e"),
+        ("launchd", "io.github.dynflare.plist", "<string>FILE</string>", "launchctl bootstrap system"),
+        ("windows", "dynflare.xml", "run --config \"FILE\" --state-dir", "icacls \""),
+    ] {
+        let lab = world().await;
+        let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
+        let ran =
+            init(&lab, &[&ALL[..], &["--type", "A", "--generate", kind]].concat(), &token).await.exits(0);
+        let new = lab.folder.path().join("new");
+        let made = new.join(format!("dynflare-{kind}"));
+        let text = fs::read_to_string(made.join(file)).expect("the file was written");
+        let config = new.join("dynflare.toml").display().to_string();
+        assert!(text.contains(&names.replace("FILE", &config)), "{kind}: {text}");
+        assert!(text.contains(env!("CARGO_BIN_EXE_dynflare")), "{kind}: {text}");
+        assert!(ran.stdout.contains(next), "{kind}: {}", ran.stdout);
+        // A second daemon would update the same records.
+        assert!(!ran.stdout.contains("keep the records up to date"), "{kind}: {}", ran.stdout);
+        assert_eq!(fs::read_dir(made).expect("a folder").count(), 1, "{kind}: the secrets are not copied");
+    }
+}
+
+#[tokio::test]
+async fn the_generated_crontab_line_updates_the_record() {
+    let lab = world().await;
+    let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
+    init(&lab, &[&ALL[..], &["--type", "A", "--generate", "cron"]].concat(), &token).await.exits(0);
+    let crontab = fs::read_to_string(lab.folder.path().join("new/dynflare-cron/crontab"))
+        .expect("the file was written");
+    let line = crontab.lines().last().expect("a command");
+    let command = line.splitn(6, ' ').nth(5).expect("five fields and a command");
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-c", command]).env_clear().env("STATE_DIRECTORY", lab.folder.path().join("state"));
+    shell.stdin(Stdio::null());
+    let ran = tokio::task::spawn_blocking(move || shell.output().expect("there is a shell")).await;
+    let ran = ran.expect("the task does not panic");
+    assert!(ran.status.success(), "{line}: {ran:?}");
+    assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
+}
+
+/// Runs a dialogue at a terminal. Returns the output, the exit code and whether the terminal echoes input afterwards,
+/// or `None` if no terminal can be created.
+async fn conversation(lab: &Lab, steps: &[(&str, &str)], more: &[&str]) -> Option<(String, i64, bool)> {
+    conversation_at("dumb", lab, steps, more).await
+}
+
+/// The same at a terminal of this type.
+async fn conversation_at(
+    terminal: &str,
+    lab: &Lab,
+    steps: &[(&str, &str)],
+    more: &[&str],
+) -> Option<(String, i64, bool)> {
+    let words: Vec<String> =
+        of_world(lab).into_iter().chain(more.iter().map(|word| (*word).to_owned())).collect();
+    talk(terminal, &words, steps).await
+}
+
+/// Runs any command at a terminal of this type, and answers its questions.
+pub(crate) async fn talk(
+    terminal: &str,
+    words: &[String],
+    steps: &[(&str, &str)],
+) -> Option<(String, i64, bool)> {
+    if !installed(&[PYTHON]) {
+        return None;
+    }
+    let steps: Vec<[&str; 2]> = steps.iter().map(|(text, answer)| [*text, *answer]).collect();
+    let mut command = Command::new(PYTHON);
+    command
+        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/conversation.py"))
+        .arg(json!(steps).to_string())
+        .arg(env!("CARGO_BIN_EXE_dynflare"))
+        .args(words)
+        .env_clear()
+        .env("TERM", terminal)
+        .stdin(Stdio::null());
+    let output = tokio::task::spawn_blocking(move || command.output().expect("python starts")).await;
+    let output = output.expect("the task does not panic");
+    let told = String::from_utf8_lossy(&output.stderr).into_owned();
+    let value: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{told}"));
+    let text = value["shown"].as_str().expect("a text").to_owned();
+    Some((text, value["code"].as_i64().expect("a code"), value["shows"].as_bool().expect("a flag")))
+}
+
+#[tokio::test]
+async fn a_dialogue_at_a_terminal_never_shows_the_token_and_creates_a_working_configuration() {
+    let lab = world().await;
+    let steps = [
+        (NAMES, "home"),
+        (NAMES, "home.exmaple.org"),
+        ("? for a list)", "cloudfalre"),
+        ("? for a list) [cloudflare]: ", ""),
+        ("token (not shown): ", "cfut_mistypedAndShownNowhere0123456789"),
+        ("token (not shown): ", TOKEN),
+        ("other credentials [home.exmaple.org]: ", "home.example.org"),
+        ("Continue? [y/N]: ", "y"),
+        ("(ttl=60)? [y/N]: ", ""),
+        NOTIFICATION,
+        PAGE,
+        START,
+    ];
+    let Some((shown, code, echoes)) = conversation(&lab, &steps, &[]).await else { return };
+    assert_eq!(code, 0, "{shown}");
+    assert!(echoes, "the terminal echoes input again");
+    assert!(!shown.contains(TOKEN) && !shown.contains("cfut_"), "{shown}");
+    for said in [
+        "unknown provider `cloudfalre`; did you mean `cloudflare`?",
+        "an API token with Zone.DNS:Edit and Zone.Zone:Read",
+        "it has access to example.",
+        "home.example.org A: 198.51.100.4 -> 203.0.113.7",
+    ] {
+        assert!(shown.contains(said), "{said:?} in {shown}");
+    }
+    with_written(&lab, "update").await.exits(0);
+    assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
+}
+
+#[tokio::test]
+async fn answers_can_be_edited_and_the_provider_can_be_searched() {
+    let lab = world().await;
+    for steps in [&[("DNS provider: ", "^C")][..], &[("DNS provider: ", ""), ("token (not shown): ", "^C")]] {
+        let Some((shown, code, echoes)) = conversation_at("xterm", &lab, steps, &["a.example.org"]).await
+        else {
+            return;
+        };
+        assert_eq!(code, 1, "{shown}");
+        assert!(echoes && shown.ends_with("cancelled; nothing was written\n"), "{shown}");
+    }
+    let steps = [
+        // Deletes the first letter, and inserts another one.
+        (NAMES, "xo\u{1b}[D\u{7f}\u{1b}[Cfice\u{1b}OD\u{1b}OD\u{1b}ODf\u{5}.example.org"),
+        // The second of the providers whose name contains this text, and back to the first.
+        ("DNS provider: ", "cloudfl\u{1b}[B\u{1b}[A"),
+        ("token (not shown): ", TOKEN),
+        NOTIFICATION,
+        PAGE,
+        (START.0, "wrong\u{15}none"),
+    ];
+    let Some((shown, code, echoes)) = conversation_at("xterm", &lab, &steps, &[]).await else { return };
+    assert_eq!(code, 0, "{shown}");
+    assert!(echoes && !shown.contains(TOKEN), "{shown}");
+    with_written(&lab, "update").await.exits(0);
+    assert_eq!(lab.cloudflare.contents("example.org", "office.example.org", "A"), ["203.0.113.7"]);
+}
+
+#[tokio::test]
+async fn asks_before_all_other_questions_whether_to_overwrite_an_existing_file() {
+    let lab = world().await;
+    let file = lab.folder.path().join("new/dynflare.toml");
+    fs::create_dir_all(file.parent().expect("a folder")).expect("a folder");
+    let text = "version = 1\nrecords = [\"old.example.org\"]\n";
+    fs::write(&file, text).expect("a file");
+    let question = "dynflare.toml already exists. Overwrite it? [y/N]: ";
+    let Some((shown, code, _)) = conversation(&lab, &[(question, "")], &[]).await else { return };
+    assert_eq!(code, 1, "{shown}");
+    assert!(shown.contains("no longer updates old.example.org") && !shown.contains(NAMES), "{shown}");
+    assert_eq!(fs::read_to_string(&file).expect("the file"), text);
+    let steps = [
+        (question, "y"),
+        (NAMES, "nas.example.org"),
+        ("token (not shown): ", TOKEN),
+        NOTIFICATION,
+        PAGE,
+        START,
+    ];
+    let Some((shown, code, _)) = conversation(&lab, &steps, &["--provider", "cloudflare"]).await else {
+        return;
+    };
+    assert_eq!(code, 0, "{shown}");
+    assert!(fs::read_to_string(&file).expect("the file").contains("nas.example.org"), "{shown}");
+}
+
+#[tokio::test]
+async fn ctrl_c_restores_the_terminal_and_writes_no_file() {
+    let lab = world().await;
+    let name = (NAMES, "nas.example.org");
+    for steps in [
+        vec![(NAMES, "^C")],
+        vec![name, ("token (not shown): ", "^C")],
+        vec![name, ("token (not shown): ", TOKEN), (NOTIFICATION.0, "^C")],
+    ] {
+        let Some((shown, code, echoes)) = conversation(&lab, &steps, &["--provider", "cloudflare"]).await
+        else {
+            return;
+        };
+        assert_eq!(code, 1, "{shown}");
+        assert!(echoes && shown.ends_with("cancelled; nothing was written\n"), "{shown}");
+        assert!(!lab.folder.path().join("new").exists());
+    }
+}

@@ -1,0 +1,668 @@
+//! A task touches only what the user has named, is complete or undone, and leaves the files as the user keeps them.
+
+use crate::support::lab::Ran;
+use crate::tasks::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
+use crate::tasks::init::talk;
+use crate::update::sessions::PiHole;
+use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
+use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::nameserver::{HOME_ONLY, KEYS, NameServerKind, TestNameServer, TestTsigKey};
+use dynflare_testkit::requirements::privileged;
+use rustix::process::{Pid, Signal, kill_process};
+use std::fs;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
+use std::process::Stdio;
+use std::time::Duration;
+use tokio::process::{Child, Command};
+
+const HOME: &str = "home.example.org";
+
+impl Home {
+    /// Runs a command line without quotes.
+    pub(super) async fn type_in(&self, line: &str) -> Ran {
+        self.run(&line.split(' ').collect::<Vec<_>>()).await
+    }
+
+    pub(super) fn edit(&self, old: &str, new: &str) {
+        let text = self.read("dynflare.toml");
+        assert!(text.contains(old), "{text}");
+        self.lab.folder.file("dynflare.toml", &text.replacen(old, new, 1));
+    }
+
+    pub(super) fn append(&self, text: &str) {
+        self.lab.folder.file("dynflare.toml", &format!("{}\n{text}", self.read("dynflare.toml")));
+    }
+
+    /// The option that gives a command this token.
+    pub(super) fn token_option(&self, token: &str) -> String {
+        format!("--token-file={}", self.lab.folder.file("given", token).display())
+    }
+
+    /// Starts a command behind another one, such as `unshare`.
+    pub(super) fn spawn(&self, behind: &[&str], line: &str, variables: &[(&str, &str)]) -> Child {
+        let argv = [behind, &[env!("CARGO_BIN_EXE_dynflare")]].concat();
+        let mut command = Command::new(argv[0]);
+        command.args(&argv[1..]).args(self.words(&line.split(' ').collect::<Vec<_>>()));
+        command.env_clear().env("PATH", "/usr/bin:/bin").envs(variables.iter().copied());
+        command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn()
+            .expect("it starts")
+    }
+
+    /// Starts a daemon, and waits until it answers.
+    async fn start_daemon(&self, variables: &[(&str, &str)]) -> Child {
+        let daemon = self.spawn(&[], "run", variables);
+        while self.type_in("status --alive").await.code != 0 {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        daemon
+    }
+}
+
+#[track_caller]
+pub(super) fn assert_says(ran: &Ran, expected: &str) {
+    assert!(
+        ran.stdout.contains(expected) || ran.stderr.contains(expected),
+        "{expected:?} is missing in {ran:#?}"
+    );
+}
+
+pub(super) fn key_text(TestTsigKey { name, algorithm, secret }: TestTsigKey) -> String {
+    format!("{algorithm}:{name}:{secret}")
+}
+
+#[tokio::test]
+async fn a_task_for_one_account_leaves_the_same_name_in_another_alone() {
+    let (home, pihole) = (Home::new().await, PiHole::new().await);
+    let (public, writes) = (home.record(HOME), home.lab.cloudflare.writes().len());
+    home.type_in("remove duckdns:home.example.org --delete-records").await.exits(2);
+
+    let server = pihole.account().split('"').nth(1).expect("a URL").to_owned();
+    home.type_in(&format!("add {HOME} source=192.168.7.2 --credential server={server}")).await.exits(2);
+    let add = format!(
+        "add pihole:{HOME} source=192.168.7.2 --credential server={server} {}",
+        home.token_option("secret")
+    );
+    assert_says(&home.type_in(&add).await.exits(0), "home.example.org A: created 192.168.7.2");
+    assert_eq!(pihole.take_sessions(), (1, 0), "one login for the whole command");
+
+    assert_says(
+        &home.type_in("set home.example.org source=192.168.7.3").await.exits(2),
+        "the name is in several accounts",
+    );
+    assert_says(
+        &home.type_in("set pihole:home.example.org proxied=true").await.exits(2),
+        "Pi-hole does not support `proxied`",
+    );
+    assert_says(
+        &home.type_in("remove pihole:home.example.org --keep-records").await.exits(0),
+        "removed pihole:home.example.org",
+    );
+
+    assert_eq!((home.record(HOME), home.lab.cloudflare.writes().len()), (public, writes));
+    assert!(home.read("dynflare.toml").contains("\"cloudflare:home.example.org\", # my router\n]"));
+}
+
+#[tokio::test]
+async fn an_option_only_goes_to_the_records_that_can_have_it_and_other_options_stay() {
+    let home = Home::new().await;
+    home.edit("# my router\n", "# my router\n  \"cloudflare:example.org:TXT:home?content=hello\",\n");
+    home.type_in("set home.example.org proxied=true").await.exits(0);
+    assert!(home.read("dynflare.toml").contains("\"cloudflare:example.org:TXT:home?content=hello\","));
+    assert_says(
+        &home.type_in("set home.example.org:A+AAAA ttl=120").await.exits(0),
+        "the TTL has no effect while",
+    );
+
+    // The user turns the proxy off in the dashboard.
+    let record = home.record(HOME).expect("a record");
+    home.lab.cloudflare.remove_record(&record.id);
+    home.lab.cloudflare.add_record("example.org", FakeRecord { proxied: false, ..record });
+    home.type_in("set home.example.org:A+AAAA ttl=300").await.exits(0);
+    let address = |record: &FakeRecord| record.name == HOME && record.rtype == "A";
+    let options = || {
+        home.lab
+            .cloudflare
+            .records("example.org")
+            .into_iter()
+            .find(address)
+            .map(|record| (record.proxied, record.ttl))
+    };
+    assert_eq!(options(), Some((false, 300)));
+
+    assert_says(
+        &home.type_in("set home.example.org proxied=true").await.exits(0),
+        "the configuration already has proxied=true",
+    );
+    assert_says(
+        &home.type_in("set home.example.org proxied=").await.exits(0),
+        "to turn the proxy off, set `proxied=false`",
+    );
+    assert_eq!(options().map(|(proxied, _)| proxied), Some(true));
+}
+
+#[tokio::test]
+async fn a_task_without_an_effect_says_why() {
+    let home = Home::new().await;
+    home.type_in("set home.example.org paused=true").await.exits(0);
+    assert_says(
+        &home.type_in("add home.example.org").await.exits(0),
+        "`dynflare set home.example.org paused=false`",
+    );
+    for words in [&["add", ""][..], &["remove", "", "--keep-records"], &["set", "", "ttl=60"]] {
+        assert_says(&home.run(words).await.exits(2), "it is empty");
+    }
+    assert_says(&home.type_in("set home.example.org proxy=true").await.exits(2), "did you mean `proxied`?");
+    assert_says(&home.type_in("add git.exmaple.org").await.exits(2), "did you mean `git.example.org`?");
+}
+
+#[tokio::test]
+async fn all_of_several_simultaneous_tasks_are_saved() {
+    let home = Home::new().await;
+    let names: Vec<String> = (0..6).map(|number| format!("host{number}.example.org")).collect();
+    for task in ["add NAME", "set NAME paused=true"] {
+        let children: Vec<Child> =
+            names.iter().map(|name| home.spawn(&[], &task.replace("NAME", name), &[])).collect();
+        for child in children {
+            let output = child.wait_with_output().await.expect("it ends");
+            assert!(output.status.success(), "{output:?}");
+        }
+    }
+    assert_eq!(home.read("dynflare.toml").matches("paused=true").count(), names.len());
+}
+
+#[tokio::test]
+async fn a_failure_halfway_restores_the_file_and_the_records() {
+    let home = Home::new().await;
+    home.type_in(&format!("add vpn.example.net --provider cloudflare {}", home.token_option(NET_TOKEN)))
+        .await
+        .exits(0);
+    home.lab.cloudflare.add_token(NET_TOKEN, FakePermissions::on(["example.net"]).read_only());
+    let (files, _) = home.everything();
+
+    let ran = home.type_in("add nas.example.org www.example.org nas.example.net --yes").await.exits(1);
+    assert!(
+        ran.stderr.ends_with("the configuration was not changed\n") && !ran.stderr.contains("created"),
+        "{ran:?}"
+    );
+    assert!(home.record("nas.example.org").is_none());
+    let www = home.record("www.example.org").expect("a record");
+    assert_eq!((www.content.as_str(), www.comment.unwrap_or_default().as_str()), ("198.51.100.4", ""));
+
+    home.type_in("remove home.example.org vpn.example.net --delete-records").await.exits(1);
+    assert_eq!([home.addresses(HOME), home.addresses("vpn.example.net")], [[ADDRESS]; 2]);
+    assert_eq!(home.everything().0, files);
+    assert!(!home.type_in("status").await.stdout.contains("nas."));
+}
+
+#[tokio::test]
+async fn a_signal_ends_a_task_whose_provider_does_not_answer_and_undoes_it() {
+    let home = Home::new().await;
+    let (files, writes) = home.everything();
+    home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
+
+    let child = home.spawn(&[], "add nas.example.org", &[]);
+    while home.lab.cloudflare.writes().len() == writes {
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    let id = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("it is running");
+    kill_process(id, Signal::TERM).expect("it belongs to the test");
+
+    let output = child.wait_with_output().await.expect("it ends");
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    assert_eq!((home.everything().0, home.record("nas.example.org")), (files, None));
+}
+
+#[tokio::test]
+async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
+    let home = Home::new().await;
+    let daemon = home.start_daemon(&[]).await;
+    let (files, _) = home.everything();
+
+    let ran = home
+        .run_with(&["login", "--credential", "token=env:ONLY_HERE"], &[("ONLY_HERE", NEW_TOKEN)])
+        .await
+        .exits(1);
+    assert_says(&ran, "the running daemon has not accepted the change");
+    assert_eq!(home.everything().0, files);
+    home.type_in("check").await.exits(0).warns("");
+
+    home.edit("file:token", "env:ONLY_HERE");
+    while !home
+        .run_with(&["check"], &[("ONLY_HERE", NEW_TOKEN)])
+        .await
+        .stderr
+        .contains("has rejected the configuration")
+    {
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    assert_says(
+        &home.run_with(&["doctor"], &[("ONLY_HERE", NEW_TOKEN)]).await,
+        "has rejected the configuration",
+    );
+    home.edit("env:ONLY_HERE", "file:token");
+    drop(daemon);
+
+    let home = Home::new().await;
+    let _daemon = home.start_daemon(&[("RECORDS", HOME), ("CLOUDFLARE_API_TOKEN", ORG_TOKEN)]).await;
+    assert_says(&home.type_in("add nas.example.org").await.exits(1), "it takes its names from");
+    assert_says(
+        &home.type_in(&format!("login {}", home.token_option(NEW_TOKEN))).await.exits(1),
+        "CLOUDFLARE_API_TOKEN",
+    );
+    assert_eq!((home.record("nas.example.org"), home.read("token").as_str()), (None, ORG_TOKEN));
+}
+
+#[tokio::test]
+async fn each_task_is_in_the_history_once() {
+    let home = Home::new().await;
+    home.type_in("set home.example.org type=A --keep-records").await.exits(0);
+    for task in [
+        "add nas.example.org",
+        "set nas.example.org proxied=true",
+        "set nas.example.org paused=true",
+        "update",
+        "remove nas.example.org --delete-records",
+    ] {
+        home.type_in(task).await.exits(0);
+    }
+
+    let history = home.type_in("history nas.example.org").await.exits(0).stdout;
+    for expected in [
+        "added nas.example.org",
+        "set proxied=true for",
+        "paused nas.example.org",
+        "deleted 203.0.113.7",
+        "removed nas.example.org",
+    ] {
+        assert_eq!(history.matches(expected).count(), 1, "{expected}: {history}");
+    }
+    let status = home.type_in("status").await.stdout;
+    assert!(!status.contains("nas.example.org A") && !status.contains("waiting"), "{status}");
+}
+
+#[tokio::test]
+async fn files_keep_their_owner_mode_links_and_encoding() {
+    let home = Home::new().await;
+    let config = home.path("dynflare.toml");
+    let comment = b"# B\xfcro\n";
+    fs::write(&config, [comment, &fs::read(&config).expect("a file")[..]].concat()).expect("a file");
+    fs::hard_link(&config, home.path("link")).expect("a link");
+    fs::set_permissions(home.path("token"), fs::Permissions::from_mode(0o640)).expect("a file");
+    // Only root can give a file away.
+    chown(home.path("token"), Some(1234), Some(4321)).ok();
+    let metadata = || {
+        fs::metadata(home.path("token"))
+            .map(|token| (token.uid(), token.gid(), token.mode()))
+            .expect("a file")
+    };
+    let before = metadata();
+
+    home.type_in("add nas.example.org").await.exits(0);
+    home.type_in(&format!("login {}", home.token_option(NEW_TOKEN))).await.exits(0);
+
+    let linked = fs::read(home.path("link")).expect("a file");
+    assert!(linked.starts_with(comment) && String::from_utf8_lossy(&linked).contains("nas"));
+    assert_eq!((metadata(), home.read("token").trim()), (before, NEW_TOKEN));
+}
+
+#[tokio::test]
+async fn a_file_keeps_its_access_list_and_can_be_mounted_alone() {
+    use rustix::fs::{XattrFlags, getxattr, setxattr};
+    if !privileged() {
+        return;
+    }
+    let home = Home::new().await;
+    let config = home.path("dynflare.toml");
+
+    // The entries of `u::rw,u:1234:r,g::-,m::r,o::-`: tag, permissions and ID (acl(5), linux/posix_acl_xattr.h).
+    let entries: [(u16, u16, u32); 5] =
+        [(1, 6, u32::MAX), (2, 4, 1234), (4, 0, u32::MAX), (16, 4, u32::MAX), (32, 0, u32::MAX)];
+    let entries = entries.map(|(tag, permissions, id)| {
+        [&tag.to_le_bytes()[..], &permissions.to_le_bytes(), &id.to_le_bytes()].concat()
+    });
+    let acl = [2_u32.to_le_bytes().to_vec(), entries.concat()].concat();
+    setxattr(&config, "system.posix_acl_access", &acl, XattrFlags::empty())
+        .expect("the file system has ACLs");
+    home.type_in("add nas.example.org").await.exits(0);
+    let mut kept = vec![0; acl.len()];
+    getxattr(&config, "system.posix_acl_access", &mut kept).expect("the ACL exists");
+    assert_eq!(kept, acl);
+
+    let mount = [
+        "unshare",
+        "--mount",
+        "sh",
+        "-c",
+        "mount --bind \"$0\" \"$0\" && exec \"$@\"",
+        config.to_str().expect("UTF-8"),
+    ];
+    let output = home
+        .spawn(&mount, "remove nas.example.org --delete-records", &[])
+        .wait_with_output()
+        .await
+        .expect("it ends");
+    assert!(output.status.success(), "{output:?}");
+    assert!(!home.read("dynflare.toml").contains("nas") && home.record("nas.example.org").is_none());
+}
+
+#[tokio::test]
+async fn login_refuses_a_token_that_can_only_read() {
+    let home = Home::new().await;
+    home.lab.cloudflare.add_token(NEW_TOKEN, FakePermissions::all().read_only());
+    assert_says(
+        &home.type_in(&format!("login {}", home.token_option(NEW_TOKEN))).await.exits(1),
+        "can read home.example.org, but cannot change it",
+    );
+
+    home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::json(503, "{}"));
+    assert_says(
+        &home.type_in(&format!("login {}", home.token_option(NEW_TOKEN))).await.exits(75),
+        "could not confirm",
+    );
+    assert_eq!(home.read("token"), ORG_TOKEN);
+}
+
+#[tokio::test]
+async fn login_tests_a_key_at_a_name_server_and_keeps_the_server() {
+    let (home, Some(knot)) = (Home::new().await, TestNameServer::start(NameServerKind::Knot)) else { return };
+    let add = format!(
+        "add rfc2136:example.org:A:nas --credential server={} {}",
+        knot.v4(),
+        home.token_option(&key_text(KEYS[0]))
+    );
+    home.type_in(&add).await.exits(0);
+
+    home.type_in(&format!("login nas.example.org {}", home.token_option(&key_text(HOME_ONLY))))
+        .await
+        .exits(1);
+    let ran =
+        home.type_in(&format!("login rfc2136 {}", home.token_option(&key_text(KEYS[1])))).await.exits(0);
+    assert!(!ran.stderr.contains("not tested"), "{ran:?}");
+    assert_eq!(
+        (home.read("rfc2136-key").trim(), knot.read("nas.example.org", "A")),
+        (&*key_text(KEYS[1]), vec![ADDRESS.to_owned()])
+    );
+
+    let TestTsigKey { name, algorithm, secret } = KEYS[2];
+    let pasted = format!("key \"{name}\" {{\n\talgorithm {algorithm};\n\tsecret \"{secret}\";\n}};");
+    let steps = [("Which account", "rfc2136"), ("server [", ""), ("(not shown) [none]: ", &pasted)];
+    let Some((shown, code, _)) = talk("dumb", &home.words(&["login"]), &steps).await else { return };
+    assert!(code == 0 && home.read("rfc2136-key").contains(secret), "{shown}");
+}
+
+#[tokio::test]
+async fn login_keeps_the_kind_of_secret_or_asks() {
+    let home = Home::new().await;
+    let login = format!("login {}", home.token_option(NEW_TOKEN));
+    home.edit("file:token", ORG_TOKEN);
+    assert_says(&home.type_in(&login).await.exits(0), "dynflare.toml.backup");
+    assert!(
+        home.read("dynflare.toml").contains(NEW_TOKEN)
+            && home.read("dynflare.toml.backup").contains(ORG_TOKEN)
+    );
+
+    let command = format!("cmd:/bin/cat {}", home.path("token").display());
+    home.run(&["login", "--credential", &format!("token={command}")]).await.exits(0);
+    assert!(home.read("dynflare.toml").contains(&command));
+    assert_says(&home.type_in(&login).await.exits(2), "comes from the command `/bin/cat`");
+    home.type_in(&format!("{login} --yes")).await.exits(0);
+    assert_eq!(home.read("cloudflare-token").trim(), NEW_TOKEN);
+}
+
+#[tokio::test]
+async fn login_names_a_variable_that_would_override_the_new_token() {
+    let home = Home::new().await;
+    let ran = home
+        .run_with(&["login", &home.token_option(NEW_TOKEN)], &[("CLOUDFLARE_API_TOKEN", ORG_TOKEN)])
+        .await
+        .exits(1);
+    assert_says(&ran, "CLOUDFLARE_API_TOKEN overrides them");
+    assert_eq!(home.read("token"), ORG_TOKEN);
+}
+
+#[tokio::test]
+async fn the_requests_do_not_grow_with_the_number_of_names() {
+    let home = Home::new().await;
+    let names = (0..200).map(|number| format!("host{number}.example.org")).collect::<Vec<_>>().join(" ");
+    for task in [
+        format!("add {names}"),
+        format!("login {}", home.token_option(NEW_TOKEN)),
+        format!("remove --delete-records {names}"),
+    ] {
+        home.lab.cloudflare.clear_log();
+        home.type_in(&task).await.exits(0);
+        let requests = home.lab.cloudflare.log().len();
+        assert!(requests <= 20, "{requests} requests for {}", &task[..6]);
+    }
+    assert_eq!(home.lab.cloudflare.records("example.org").len(), 2);
+}
+
+#[tokio::test]
+async fn a_name_moves_to_another_account_and_the_emptied_one_can_be_removed() {
+    let (home, Some(knot)) = (Home::new().await, TestNameServer::start(NameServerKind::Knot)) else { return };
+    home.type_in("set home.example.org proxied=false ttl=auto on_stop=keep type=A --keep-records")
+        .await
+        .exits(0);
+    let credentials = format!("--credential server={} {}", knot.v4(), home.token_option(&key_text(KEYS[0])));
+    let ran = home
+        .type_in(&format!("add home.example.org --move --provider rfc2136 --yes {credentials}"))
+        .await
+        .exits(0);
+    assert_says(&ran, "moved home.example.org to the account `rfc2136`");
+    assert!(
+        home.read("dynflare.toml").contains("\"rfc2136:example.org:A:home?on_stop=keep\", # my router"),
+        "{}",
+        home.read("dynflare.toml")
+    );
+    assert_eq!((knot.read(HOME, "A"), knot.ttl(HOME, "A")), (vec![ADDRESS.to_owned()], Some(60)));
+
+    assert_eq!(home.addresses(HOME), [ADDRESS]);
+    let ran = home.type_in("remove cloudflare:home.example.org --delete-records").await.exits(0);
+    assert_says(&ran, "run `dynflare remove cloudflare`");
+    assert_eq!((home.record(HOME), knot.read(HOME, "A").len()), (None, 1));
+
+    assert_says(&home.type_in("remove rfc2136").await.exits(2), "it is used for home.example.org");
+    assert_says(&home.type_in("remove cloudflare").await.exits(0), "token is no longer used");
+    assert!(!home.read("dynflare.toml").contains("[providers.cloudflare]"));
+}
+
+#[tokio::test]
+async fn a_name_gains_and_loses_its_ipv6_address() {
+    let home = Home::new().await;
+    home.append("[sources.fixed]\nspec = \"static:203.0.113.9,2001:db8::9\"\n");
+    home.type_in("add nas.example.org source=fixed --type A").await.exits(0);
+    let ipv6 = || home.lab.cloudflare.contents("example.org", "nas.example.org", "AAAA");
+
+    home.type_in("set nas.example.org type=A+AAAA").await.exits(0);
+    assert_eq!(ipv6(), ["2001:db8::9"]);
+    assert_says(&home.type_in("set nas.example.org type=A").await.exits(2), "a DNS record would be deleted");
+    home.type_in("set nas.example.org type=A --yes").await.exits(0);
+    assert_eq!((ipv6().len(), home.addresses("nas.example.org")), (0, vec!["203.0.113.9".to_owned()]));
+}
+
+#[tokio::test]
+async fn remove_deletes_records_that_were_taken_over_or_whose_name_was_removed_by_hand() {
+    let home = Home::new().await;
+    home.lab.cloudflare.add_record("example.org", FakeRecord::new("A", "nas.example.org", ADDRESS));
+    home.edit("\"home.example.org\"", "\"nas.example.org\"");
+
+    home.type_in("remove home.example.org nas.example.org --delete-records").await.exits(0);
+    assert_eq!((home.record(HOME), home.record("nas.example.org")), (None, None));
+}
+
+#[tokio::test]
+async fn notification_targets_are_listed_and_removed_and_not_added_twice() {
+    let (home, (server, _)) = (Home::new().await, ntfy().await);
+    let add =
+        format!("notify add ntfy://{}/secret-topic?scheme=http", server.base().trim_start_matches("http://"));
+    home.type_in(&add).await.exits(1);
+    home.type_in(&add).await.exits(0);
+    assert_says(&home.type_in(&add).await.exits(0), "`ntfy` has these settings already");
+
+    let list = home.run(&["notify", "list"]).await.exits(0).stdout;
+    assert!(list.lines().count() == 2 && !list.contains("secret-topic"), "{list}");
+    std::fs::rename(home.path("notify-ntfy-topic"), home.path("lost")).expect("the secret has a file");
+    let ran = home.run(&["notify", "list"]).await.exits(0);
+    assert!(ran.stdout.lines().count() == 2 && ran.stderr.contains("notify-ntfy-topic"), "{ran:?}");
+    std::fs::rename(home.path("lost"), home.path("notify-ntfy-topic")).expect("the test owns the folder");
+    assert_says(&home.type_in("notify remove nfty").await.exits(2), "the file has `ntfy`");
+    assert_says(&home.run(&["notify", "remove", "ntfy"]).await.exits(0), "is no longer used");
+    assert!(!home.read("dynflare.toml").contains("notify"));
+}
+
+#[tokio::test]
+async fn remove_offers_to_forget_an_account_without_names() {
+    let home = Home::new().await;
+    home.type_in(&format!("add vpn.example.net --provider cloudflare {}", home.token_option(NET_TOKEN)))
+        .await
+        .exits(0);
+
+    let steps = [("records too? [y/N]: ", "n"), ("Remove it too? [y/N]: ", "y")];
+    let Some((shown, code, _)) = talk("dumb", &home.words(&["remove", "vpn.example.net"]), &steps).await
+    else {
+        return;
+    };
+    assert!(code == 0 && shown.contains("cloudflare-2-token is no longer used"), "{shown}");
+    assert!(!home.read("dynflare.toml").contains("cloudflare-2"));
+}
+
+#[tokio::test]
+async fn given_credentials_become_an_account_if_the_saved_one_has_another_server_or_may_not_write_the_name() {
+    let servers = [(); 2].map(|()| TestNameServer::start(NameServerKind::Bind));
+    let (home, [Some(first), Some(second)]) = (Home::new().await, servers) else { return };
+    let add = async |name: &str, server: &TestNameServer, key| {
+        let credentials =
+            format!("--credential server={} {}", server.v4(), home.token_option(&key_text(key)));
+        home.type_in(&format!("add rfc2136:example.org:A:{name} --yes {credentials}")).await.exits(0)
+    };
+
+    add("home", &first, HOME_ONLY).await;
+    assert_says(&add("nas", &first, KEYS[0]).await, "and the account `rfc2136-2`");
+    assert_says(&add("git", &second, KEYS[0]).await, "and the account `rfc2136-3`");
+
+    let counts = |server: &TestNameServer| {
+        ["nas", "git"].map(|name| server.read(&format!("{name}.example.org"), "A").len())
+    };
+    assert_eq!([counts(&first), counts(&second)], [[1, 0], [0, 1]]);
+}
+
+#[tokio::test]
+async fn a_task_names_what_it_leaves_unfinished() {
+    let home = Home::new().await;
+    home.append(&format!(
+        "[providers.other]\ntype = \"cloudflare\"\ntoken = \"file:token\"\nbase_url = \"{}/client/v4\"\n",
+        home.lab.api()
+    ));
+    home.edit("\"home.example.org\"", "\"cloudflare:home.example.org?paused=true\"");
+    let ran = home.type_in("add home.example.org --move --provider other").await.exits(0);
+    assert!(
+        ran.stderr.contains("is paused, so it only gets records") && !ran.stderr.contains("--delete-records"),
+        "{ran:?}"
+    );
+
+    home.append("[sources.both]\nspec = \"static:203.0.113.9,2001:db8::9\"\n");
+    home.type_in("add other:nas.example.org source=both").await.exits(0);
+    assert_says(
+        &home.type_in("set nas.example.org source=10.0.0.1").await.exits(0),
+        "`dynflare set nas.example.org type=A`",
+    );
+
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let password = home.lab.folder.file("password", "correct-horse");
+    let page = format!(
+        "page --password-file {} --listen {}",
+        password.display(),
+        taken.local_addr().expect("an address")
+    );
+    assert_says(&home.type_in(&page).await.exits(0), "the page may not start");
+}
+
+#[tokio::test]
+async fn a_record_that_another_account_still_updates_is_not_deleted() {
+    let home = Home::new().await;
+    let before = home.record(HOME);
+    let ran = home
+        .type_in(&format!("add {HOME} --move --provider cloudflare {}", home.token_option(NEW_TOKEN)))
+        .await
+        .exits(0);
+    assert!(!ran.stderr.contains("--delete-records"), "{ran:?}");
+
+    assert_says(
+        &home.type_in("remove cloudflare:home.example.org --delete-records").await.exits(0),
+        "were not deleted",
+    );
+    assert_eq!(home.record(HOME), before);
+}
+
+#[tokio::test]
+async fn remove_recognizes_a_value_that_the_provider_spells_differently() {
+    let home = Home::new().await;
+    home.type_in("add cloudflare:example.org:CNAME:alias content=Home.Example.org.").await.exits(0);
+    home.type_in("remove alias.example.org --delete-records").await.exits(0);
+    assert_eq!(home.record("alias.example.org"), None);
+}
+
+#[tokio::test]
+async fn a_lost_secret_of_another_account_does_not_prevent_a_task() {
+    let home = Home::new().await;
+    home.type_in(&format!("add vpn.example.net --provider cloudflare {}", home.token_option(NET_TOKEN)))
+        .await
+        .exits(0);
+    fs::remove_file(home.path("cloudflare-2-token")).expect("a file");
+    for task in
+        ["set home.example.org ttl=120", "add nas.example.org", "remove nas.example.org --delete-records"]
+    {
+        home.type_in(task).await.exits(0);
+    }
+
+    fs::remove_file(home.path("token")).expect("a file");
+    home.type_in(&format!("login cloudflare {}", home.token_option(NEW_TOKEN))).await.exits(0);
+    home.type_in(&format!("login cloudflare-2 {}", home.token_option(NET_TOKEN))).await.exits(0);
+    home.type_in("check").await.exits(0);
+}
+
+#[tokio::test]
+async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
+    let home = Home::new().await;
+    let lock = fs::File::create(home.path("state/config.lock")).expect("the state directory exists");
+    lock.lock().expect("no other process has it");
+    let child = home.spawn(&[], "set home.example.org ttl=120", &[]);
+
+    // The task plans, and then waits for the lock. A slower machine cancels an earlier step.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    home.lab.sources.iter().for_each(|source| source.set_answer(EchoAnswer::Nothing));
+    drop(lock);
+    tokio::time::sleep(Duration::from_millis(300)).await;
+    let id = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("it is running");
+    kill_process(id, Signal::TERM).expect("it belongs to the test");
+
+    let output = child.wait_with_output().await.expect("it ends");
+    assert!(
+        String::from_utf8_lossy(&output.stderr).ends_with("cancelled; the configuration was not changed\n"),
+        "{output:?}"
+    );
+}
+
+#[tokio::test]
+async fn a_single_run_takes_a_configured_name_with_one_of_its_types() {
+    let home = Home::new().await;
+    home.edit("records = [", "records = [\"cloudflare:example.org:A+AAAA:nas?ttl=120\", ");
+    let shown = home.run(&["update", "nas.example.org:A"]).await.exits(0).stdout;
+    assert_eq!(shown, format!("nas.example.org A: created {ADDRESS}\n"));
+    let shown = home.run(&["check", "--json", "--record", "nas.example.org:AAAA"]).await.exits(0).stdout;
+    assert!(shown.replace(' ', "").contains("\"records\":1"), "{shown}");
+}
+
+#[tokio::test]
+async fn a_script_that_adds_a_name_with_a_revoked_token_is_not_asked_for_a_provider() {
+    let home = Home::new().await;
+    std::fs::write(home.path("revoked"), "cfut_revoked").expect("the test owns the folder");
+    home.edit("file:token", "file:revoked");
+    let ran = home.run(&["add", "nas.example.org"]).await.exits(1);
+    assert!(!ran.stderr.contains("--provider"), "{ran:?}");
+}

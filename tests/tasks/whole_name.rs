@@ -1,0 +1,167 @@
+//! A task looks at everything that answers for a name: both families, wildcards and the proxy.
+
+use crate::page::tasks::{log_in, start_with_password};
+use crate::page::visitor::Response;
+use crate::support::lab::{Lab, TOKEN};
+use crate::tasks::everyday::{ADDRESS, Home};
+use crate::tasks::init::talk;
+use crate::tasks::safe_changes::{assert_says, key_text};
+use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
+
+const SHOP: &str = "shop.example.org";
+const WEB_HOST: &str = "2001:db8::80";
+const BECOMES_PUBLIC: &str = "warning: shop.example.org leaves Cloudflare's proxy";
+
+async fn home_with(records: impl IntoIterator<Item = FakeRecord>) -> Home {
+    let home = Home::new().await;
+    for record in records {
+        home.lab.cloudflare.add_record(ZONE, record);
+    }
+    home
+}
+
+/// The types of the shop's records, and whether they are proxied.
+fn shop_records(lab: &Lab) -> Vec<String> {
+    let records = lab.cloudflare.records(ZONE).into_iter().filter(|record| record.name == SHOP);
+    let mut types: Vec<_> =
+        records.map(|record| record.rtype + if record.proxied { " proxied" } else { "" }).collect();
+    types.sort();
+    types
+}
+
+#[tokio::test]
+async fn a_record_of_the_other_family_is_named_and_only_deleted_on_request() {
+    let home =
+        home_with([FakeRecord::new("A", SHOP, "198.51.100.80"), FakeRecord::new("AAAA", SHOP, WEB_HOST)])
+            .await;
+    let preview = home.type_in("add shop.example.org --dry-run").await.exits(0);
+    assert_says(
+        &preview,
+        "now get 198.51.100.80 and 2001:db8::80; afterwards, they get 203.0.113.7 and 2001:db8::80",
+    );
+
+    let ran = home.type_in("add shop.example.org --yes --json").await.exits(0);
+    assert!(ran.stdout.contains("also has the AAAA record 2001:db8::80"), "{ran:?}");
+    assert_eq!(shop_records(&home.lab), ["A", "AAAA"]);
+
+    for (answer, expected) in [("", &["A", "AAAA"][..]), ("y", &["A"])] {
+        let steps = [("Delete the AAAA record of shop.example.org? [y/N]: ", answer)];
+        let Some((shown, code, _)) = talk("dumb", &home.words(&["add", SHOP]), &steps).await else { return };
+        assert!(code == 0 && shop_records(&home.lab) == expected, "{shown}");
+    }
+    assert_says(&home.type_in("history shop.example.org").await, WEB_HOST);
+}
+
+#[tokio::test]
+async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent_or_a_warning() {
+    let home = home_with([FakeRecord::new("A", "*.example.org", ADDRESS).proxied()]).await;
+    for option in ["proxied=true", "proxied=false", "source=192.168.1.5"] {
+        let ran = home.type_in(&format!("add shop.example.org {option} --dry-run")).await.exits(0);
+        assert!(!ran.stderr.contains(BECOMES_PUBLIC), "{ran:?}");
+    }
+
+    let steps = [("hidden address public. Continue? [y/N]: ", "")];
+    let Some((shown, code, _)) = talk("dumb", &home.words(&["add", SHOP]), &steps).await else { return };
+    assert_eq!((code, home.record(SHOP)), (1, None), "{shown}");
+
+    assert_says(&home.type_in("add shop.example.org").await.exits(0), BECOMES_PUBLIC);
+    assert_eq!(shop_records(&home.lab), ["A"]);
+}
+
+#[tokio::test]
+async fn a_name_keeps_its_proxy_if_it_loses_the_type_that_had_it() {
+    for task in ["set shop.example.org type=AAAA --yes", "remove shop.example.org:A --delete-records"] {
+        let home = home_with([
+            FakeRecord::new("A", SHOP, ADDRESS).proxied(),
+            FakeRecord::new("AAAA", SHOP, "2001:db8::9"),
+        ])
+        .await;
+        home.append("[sources.fixed]\nspec = \"static:203.0.113.7,2001:db8::9\"\n");
+        home.type_in("add shop.example.org source=fixed").await.exits(0);
+
+        home.type_in(task).await.exits(0);
+        assert_eq!(shop_records(&home.lab), ["AAAA proxied"], "{task}");
+    }
+}
+
+#[tokio::test]
+async fn a_moved_name_keeps_its_proxy_or_gets_a_warning() {
+    let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
+    let home = home_with([FakeRecord::new("A", SHOP, ADDRESS).proxied()]).await;
+    home.type_in("add shop.example.org").await.exits(0);
+
+    let other = Lab::new().await;
+    other.cloudflare.add_zone(FakeZone::new(ZONE));
+    let account =
+        format!("--provider cloudflare --base-url {}/client/v4 {}", other.api(), home.token_option(TOKEN));
+    home.type_in(&format!("add shop.example.org --move {account}")).await.exits(0);
+    assert_eq!(shop_records(&other), ["A proxied"]);
+
+    // The saved state knows the proxy if the account no longer works.
+    other.cloudflare.remove_token(TOKEN);
+    let account = format!(
+        "--provider rfc2136 --credential server={} {}",
+        knot.v4(),
+        home.token_option(&key_text(KEYS[0]))
+    );
+    assert_says(
+        &home.type_in(&format!("add shop.example.org --move {account}")).await.exits(0),
+        BECOMES_PUBLIC,
+    );
+}
+
+#[tokio::test]
+async fn a_name_server_shows_wildcards_aliases_and_the_other_family() {
+    let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
+    knot.change(
+        "update add *.example.org 60 CNAME host.example.net.\nupdate add *.lab.example.org 60 A 198.51.100.80\n\
+         update add shop.example.org 60 AAAA 2001:db8::80\nupdate add blog.example.org 60 CNAME host.example.net.",
+    );
+    let home = Home::new().await;
+    home.append(&format!(
+        "[providers.rfc2136]\nserver = \"{}\"\nkey = \"{}\"\n",
+        knot.v4(),
+        key_text(KEYS[0])
+    ));
+    home.edit("\"home.", "\"cloudflare:home.");
+
+    for (name, code, expected) in [
+        ("app", 0, "no longer leads to host.example.net"),
+        ("app.lab", 0, "no longer leads to 198.51.100.80 (from *.lab.example.org)"),
+        ("shop", 0, "also has the AAAA record 2001:db8::80"),
+        ("blog", 1, "host.example.net"),
+    ] {
+        assert_says(
+            &home.type_in(&format!("add rfc2136:{name}.example.org --type A")).await.exits(code),
+            expected,
+        );
+    }
+}
+
+/// The hidden field that says which change a form confirms.
+pub(crate) fn question_id(page: &Response) -> String {
+    let rest = page.body.split("name=\"id\" value=\"").nth(1).expect(&page.body);
+    format!("id={}", rest.split('"').next().expect("a value"))
+}
+
+#[tokio::test]
+async fn the_page_asks_the_same_questions_and_only_applies_what_it_has_shown() {
+    let wildcard = FakeRecord::new("A", "*.example.org", ADDRESS).proxied();
+    let home = home_with([wildcard, FakeRecord::new("AAAA", SHOP, WEB_HOST).ttl(60)]).await;
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    visitor.submit(&page, "/add", "names=app.example.org").await.shows(&["Make your address public?"]);
+    assert_eq!(home.record("app.example.org"), None);
+
+    let first = visitor.submit(&page, "/add", "names=shop.example.org").await;
+    first.shows(&["Delete the AAAA record of shop.example.org"]);
+    home.lab.cloudflare.add_record(ZONE, FakeRecord::new("A", SHOP, "198.51.100.80").ttl(60));
+    let second = visitor.submit(&page, "/confirm", &format!("{}&delete_0=true", question_id(&first))).await;
+    assert_eq!(home.addresses(SHOP), ["198.51.100.80"]);
+
+    visitor.submit(&page, "/confirm", &format!("{}&delete_0=true", question_id(&second))).await;
+    assert_eq!(shop_records(&home.lab), ["A"]);
+    assert_eq!(home.addresses(SHOP), [ADDRESS]);
+}

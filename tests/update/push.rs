@@ -1,0 +1,499 @@
+//! Write-only providers, tested with the real binary and a dyndns2 server: which requests are sent, and which are not
+//! repeated.
+
+use crate::support::lab::{Lab, Ran, program};
+use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
+use dynflare_testkit::nameserver::{NameServerKind, TestNameServer};
+use dynflare_testkit::nsupdate_info::NsupdateInfo;
+use std::fs;
+
+const USER: &str = "somebody";
+const PASSWORD: &str = "pass/word of 42";
+/// The credentials `somebody:pass/word of 42` in Base64.
+const BASIC: &str = "Basic c29tZWJvZHk6cGFzcy93b3JkIG9mIDQy";
+const CHANGED: &str = "another password";
+/// The credentials `somebody:another password` in Base64.
+const CHANGED_BASIC: &str = "Basic c29tZWJvZHk6YW5vdGhlciBwYXNzd29yZA==";
+
+const HOME: &str = "records = [\"noip:example.org:A:home\"]";
+const BOTH: &str = "records = [\"noip:example.org:A:home\", \"noip:example.org:A:office\"]";
+
+struct World {
+    lab: Lab,
+    server: FakeDyndns2,
+}
+
+impl World {
+    async fn new() -> Self {
+        let server = FakeDyndns2::start(BASIC, &["home.example.org", "office.example.org"]).await;
+        Self { lab: Lab::new().await, server }
+    }
+
+    async fn run(&self, more: &str) -> Ran {
+        self.run_as(more, PASSWORD, &[]).await
+    }
+
+    async fn run_as(&self, more: &str, password: &str, arguments: &[&str]) -> Ran {
+        let base = self.server.base();
+        // The name servers of example.org do not know the records of the tests.
+        let mut text = self.lab.config(&format!("confirm = false\n{more}"));
+        for id in ["noip", "strato"] {
+            text.extend(["\n[providers.", id, "]\nbase_url = \"", base, "\"\n"]);
+        }
+        let config = self.lab.folder.file("dynflare.toml", &text).display().to_string();
+        let mut all = vec!["--config".to_owned(), config];
+        all.extend(arguments.iter().map(|argument| (*argument).to_owned()));
+        let state = self.lab.folder.path().join("state").display().to_string();
+        let variables = [
+            ("NOIP_USERNAME", USER),
+            ("NOIP_PASSWORD", password),
+            ("STRATO_USERNAME", USER),
+            ("STRATO_PASSWORD", password),
+            ("STATE_DIRECTORY", &state),
+        ];
+        let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        program(all, variables.to_vec()).await
+    }
+
+    fn says(&self, address: &str) {
+        (0..5).for_each(|source| self.lab.say(source, address));
+    }
+
+    fn targets(&self) -> Vec<String> {
+        self.server.take_requests().into_iter().map(|seen| seen.target).collect()
+    }
+
+    fn memory(&self) -> std::path::PathBuf {
+        self.lab.folder.path().join("state/memory.json")
+    }
+
+    /// Simulates elapsed time by moving all times in the saved state back.
+    fn ages(&self, seconds: u64) {
+        let text = fs::read_to_string(self.memory()).expect("the run has saved its state");
+        let mut memory: serde_json::Value = serde_json::from_str(&text).expect("JSON");
+        let earlier = |value: &mut serde_json::Value| {
+            if let Some(at) = value.as_u64() {
+                *value = (at - seconds).into();
+            }
+        };
+        for place in memory["places"].as_array_mut().expect("a list") {
+            earlier(&mut place["written"]);
+            earlier(&mut place["sent"]["at"]);
+        }
+        for stop in memory.get_mut("stops").and_then(|stops| stops.as_array_mut()).into_iter().flatten() {
+            earlier(&mut stop["since"]);
+            if stop["until"].is_u64() {
+                earlier(&mut stop["until"]);
+            }
+        }
+        fs::write(self.memory(), memory.to_string()).expect("the file can be written");
+    }
+}
+
+#[tokio::test]
+async fn sends_two_names_in_one_request_and_does_not_repeat_it() {
+    let world = World::new().await;
+    let ran = world.run(BOTH).await.exits(0).warns("");
+    assert!(ran.stdout.starts_with("home.example.org A: set to 203.0.113.7\n"), "{ran:?}");
+    let seen = world.server.take_requests();
+    assert_eq!(seen.len(), 1);
+    assert_eq!(seen[0].target, "/nic/update?hostname=home.example.org,office.example.org&myip=203.0.113.7");
+    assert_eq!(seen[0].authorization, BASIC);
+    assert!(seen[0].agent.starts_with("dynflare/"), "{}", seen[0].agent);
+    let again = world.run_as(BOTH, PASSWORD, &["-v"]).await.exits(0);
+    assert!(again.stdout.contains("up to date (203.0.113.7)"), "{again:?}");
+    assert!(world.targets().is_empty(), "the saved state contains the published address");
+    world.says("203.0.113.8");
+    let changed = world.run(BOTH).await.exits(0);
+    assert!(changed.stdout.contains("203.0.113.7 -> 203.0.113.8"), "{changed:?}");
+    assert_eq!(world.server.address("office.example.org"), "203.0.113.8");
+    let past = world.run_as(BOTH, PASSWORD, &["history"]).await.exits(0);
+    assert!(past.stdout.contains("home.example.org A at noip: set to 203.0.113.7\n"), "{past:?}");
+}
+
+#[tokio::test]
+async fn names_what_an_update_removes_before_it_is_sent() {
+    let world = World::new().await;
+    let (base, config) = (world.server.base(), "confirm = false\nrecords = [\"pubyun:example.org:A:home\"]");
+    let account =
+        format!("\n[providers.pubyun]\nbase_url = {base:?}\nusername = {USER:?}\npassword = \"wrong\"\n");
+    let file = world.lab.folder.file("dynflare.toml", &(world.lab.config(config) + &account));
+    let ran = program(vec!["--config".to_owned(), file.display().to_string()], Vec::new()).await.exits(1);
+    let place = |text: &str| ran.stderr.find(text).unwrap_or_else(|| panic!("{text}: {ran:?}"));
+    let note = "note: each update at PubYun (3322.org) also removes the mail server (MX) of the name";
+    assert!(place(note) < place("the credentials were rejected"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn includes_the_other_familys_address_if_the_server_would_delete_it() {
+    let world = World::new().await;
+    world.run(HOME).await.exits(0);
+    let text = fs::read_to_string(world.memory()).expect("the run has saved its state");
+    let mut memory: serde_json::Value = serde_json::from_str(&text).expect("JSON");
+    let mut other = memory["places"][0].clone();
+    other["type"] = "AAAA".into();
+    other["published"] = serde_json::json!(["2001:db8::7"]);
+    memory["places"].as_array_mut().expect("a list").push(other);
+    fs::write(world.memory(), memory.to_string()).expect("the file can be written");
+    world.server.take_requests();
+    world.says("203.0.113.8");
+    world.run(HOME).await.exits(0);
+    assert_eq!(world.targets(), ["/nic/update?hostname=home.example.org&myip=203.0.113.8,2001:db8::7"]);
+}
+
+#[tokio::test]
+async fn accepts_an_unchanged_response_if_the_saved_state_is_missing() {
+    let world = World::new().await;
+    world.run(HOME).await.exits(0);
+    fs::remove_file(world.memory()).expect("the run has saved its state");
+    let ran = world.run_as(HOME, PASSWORD, &["-v"]).await.exits(0);
+    assert!(ran.stdout.contains("home.example.org A: up to date (203.0.113.7)"), "{ran:?}");
+    assert_eq!(world.targets().len(), 2);
+    world.run(HOME).await.exits(0);
+    assert!(world.targets().is_empty());
+}
+
+#[tokio::test]
+async fn sends_the_address_again_after_the_account_moved_to_another_server() {
+    let world = World::new().await;
+    world.run(HOME).await.exits(0);
+    let server = FakeDyndns2::start(BASIC, &["home.example.org"]).await;
+    let moved = World { server, ..world };
+    moved.run(HOME).await.exits(0);
+    assert_eq!(moved.server.address("home.example.org"), "203.0.113.7");
+    assert_eq!(moved.targets().len(), 1);
+    moved.run(HOME).await.exits(0);
+    assert!(moved.targets().is_empty());
+}
+
+#[tokio::test]
+async fn refused_credentials_suspend_the_account_until_they_change() {
+    let world = World::new().await;
+    world.server.admit(CHANGED_BASIC);
+    let ran = world.run(BOTH).await.exits(1).says("");
+    assert!(ran.stderr.contains("the credentials were rejected (HTTP 401 \"badauth\")"), "{ran:?}");
+    assert!(ran.stderr.contains("hint: correct the settings of this account"), "{ran:?}");
+    assert_eq!(world.targets().len(), 1, "one request for both names");
+    for _ in 0..2 {
+        let ran = world.run(BOTH).await.exits(1);
+        assert!(ran.stderr.contains("the credentials were rejected (20"), "{ran:?}");
+        assert!(ran.stderr.contains("no update has been sent since (\"badauth\")"), "{ran:?}");
+        world.says("203.0.113.9");
+    }
+    world.ages(365 * 24 * 60 * 60);
+    world.run(BOTH).await.exits(1);
+    assert!(world.targets().is_empty(), "not after a year either");
+    world.run_as(BOTH, CHANGED, &[]).await.exits(0);
+    assert_eq!(world.server.address("home.example.org"), "203.0.113.9");
+}
+
+#[tokio::test]
+async fn retry_stopped_tries_a_suspended_account_once() {
+    let retry = ["update", "--retry-stopped"];
+    let world = World::new().await;
+    world.server.admit(CHANGED_BASIC);
+    let ran = world.run(BOTH).await.exits(1);
+    assert!(
+        ran.stderr.contains("run `dynflare update --retry-stopped`"),
+        "the message names the command that ends the suspension: {ran:?}"
+    );
+    assert_eq!(world.targets().len(), 1);
+    world.ages(60 * 60);
+    let ran = world.run_as(BOTH, PASSWORD, &["plan", "-v"]).await;
+    assert!(ran.stderr.contains("no update has been sent since"), "{ran:?}");
+    world.run_as(BOTH, PASSWORD, &[&retry[..], &["--dry-run"]].concat()).await;
+    assert!(world.targets().is_empty(), "a dry run sends nothing");
+    let ran = world.run_as(BOTH, PASSWORD, &retry).await.exits(1);
+    assert!(ran.stderr.contains("the credentials were rejected (HTTP 401 \"badauth\")"), "{ran:?}");
+    assert_eq!(world.targets().len(), 1, "it was tried once");
+    world.ages(60 * 60);
+    world.run(BOTH).await.exits(1);
+    assert!(world.targets().is_empty(), "the account is suspended again");
+    world.server.admit(BASIC);
+    world.run_as(BOTH, PASSWORD, &retry).await.exits(0);
+    assert_eq!(world.server.address("home.example.org"), "203.0.113.7");
+    world.run(BOTH).await.exits(0);
+}
+
+#[tokio::test]
+async fn evaluates_each_name_separately_and_does_not_resend_a_refused_one() {
+    let world = World::new().await;
+    let records = "records = [\"noip:example.org:A:home\", \"noip:example.org:A:nobody\"]";
+    let ran = world.run(records).await.exits(1);
+    assert!(ran.stdout.contains("home.example.org A: set to 203.0.113.7"), "{ran:?}");
+    assert!(ran.stderr.contains("cannot update nobody.example.org A at noip"), "{ran:?}");
+    assert!(ran.stderr.contains("the name does not exist in this account (HTTP 200 \"nohost\")"), "{ran:?}");
+    world.targets();
+    world.says("203.0.113.8");
+    world.server.add("nobody.example.org");
+    let ran = world.run(records).await.exits(1);
+    assert!(ran.stdout.contains("203.0.113.7 -> 203.0.113.8"), "{ran:?}");
+    assert_eq!(world.targets(), ["/nic/update?hostname=home.example.org&myip=203.0.113.8"]);
+}
+
+#[tokio::test]
+async fn waits_after_a_server_error_even_in_the_next_process() {
+    let passed_over = "good 127.0.0.1";
+    for (reply, wait) in [("911", 30 * 60), ("dnserr", 30 * 60), ("w10m", 10 * 60), (passed_over, 30 * 60)] {
+        let world = World::new().await;
+        world.server.set_behaviour(Dyndns2Behaviour::Reply(200, reply.to_owned()));
+        let ran = world.run(HOME).await.exits(75);
+        let end = format!("the record was not changed; next attempt in {} min at the earliest", wait / 60);
+        assert!(ran.stderr.contains(&end), "{ran:?}");
+        assert_eq!(world.targets().len(), 1);
+        world.server.set_behaviour(Dyndns2Behaviour::Protocol);
+        world.run(HOME).await.exits(75);
+        assert!(world.targets().is_empty(), "{reply}");
+        world.ages(wait);
+        world.run(HOME).await.exits(0);
+        assert_eq!(world.targets().len(), 1, "{reply}");
+    }
+}
+
+#[tokio::test]
+async fn an_unknown_response_is_not_a_success_and_the_update_is_repeated() {
+    for (status, reply, words) in [
+        (200, "", "the response is empty"),
+        (200, "<html><body>good</body></html>", "the response is not recognized"),
+        (200, "good 198.51.100.4", "the server reports that it published 198.51.100.4"),
+        (302, "", "the response is empty"),
+        (502, "", "the server has a problem"),
+    ] {
+        let world = World::new().await;
+        world.server.set_behaviour(Dyndns2Behaviour::Reply(status, reply.to_owned()));
+        let ran = world.run(HOME).await.exits(75).says("");
+        assert!(ran.stderr.contains(words), "{ran:?}");
+        // The server may have published the address although its response is not understood.
+        assert!(ran.stderr.contains("could not confirm the update of home.example.org A at noip"), "{ran:?}");
+        assert!(ran.stderr.ends_with("\nthe next check sends the update again\n"), "{ran:?}");
+        world.server.set_behaviour(Dyndns2Behaviour::Protocol);
+        world.run(HOME).await.exits(0);
+        assert_eq!(world.targets().len(), 2, "{reply}");
+    }
+}
+
+#[tokio::test]
+async fn an_update_without_a_response_is_unconfirmed_and_repeated_by_the_next_run() {
+    let world = World::new().await;
+    world.run(HOME).await.exits(0);
+    world.targets();
+    world.says("203.0.113.8");
+    world.server.set_behaviour(Dyndns2Behaviour::Cut);
+    let ran = world.run(HOME).await.exits(75);
+    assert!(ran.stderr.contains("could not confirm the update of home.example.org A at noip"), "{ran:?}");
+    assert!(ran.stderr.contains("the next check sends the update again"), "{ran:?}");
+    assert_eq!(world.targets().len(), 1, "not again in the same run");
+    world.server.set_behaviour(Dyndns2Behaviour::Protocol);
+    // The address is the last confirmed one again, but the provider may have published the other one.
+    world.says("203.0.113.7");
+    world.run(HOME).await.exits(0);
+    assert_eq!(world.targets(), ["/nic/update?hostname=home.example.org&myip=203.0.113.7"]);
+    world.run(HOME).await.exits(0);
+    assert!(world.targets().is_empty());
+}
+
+#[tokio::test]
+async fn keeps_the_providers_minimum_interval_between_updates() {
+    let world = World::new().await;
+    let records = "records = [\"strato:example.org:A:home\"]";
+    world.run(records).await.exits(0);
+    world.targets();
+    world.says("203.0.113.8");
+    let ran = world.run(records).await.exits(75);
+    assert!(
+        ran.stderr.contains("the provider requires 300 s between two updates; nothing was sent"),
+        "{ran:?}"
+    );
+    assert!(world.targets().is_empty());
+    world.ages(300);
+    world.run(records).await.exits(0);
+    assert_eq!(world.targets().len(), 1);
+}
+
+#[tokio::test]
+async fn resends_an_unchanged_address_before_it_expires() {
+    let world = World::new().await;
+    let records = "records = [\"noip:example.org:A:home?refresh_after=25d\"]";
+    world.run(records).await.exits(0);
+    world.ages(24 * 24 * 60 * 60);
+    world.run(records).await.exits(0);
+    assert_eq!(world.targets().len(), 1);
+    world.ages(24 * 60 * 60);
+    let ran = world.run(records).await.exits(0);
+    assert!(ran.stdout.contains("home.example.org A: renewed without a change"), "{ran:?}");
+    assert_eq!(world.targets().len(), 1);
+}
+
+#[tokio::test]
+async fn masks_a_password_that_the_server_repeats() {
+    let world = World::new().await;
+    world.server.set_behaviour(Dyndns2Behaviour::Repeat);
+    let forms = [PASSWORD, "pass%2Fword", "pass/word", "c29tZWJvZHk6cGFzcy93b3JkIG9mIDQy"];
+    for arguments in [&["-v"][..], &["--json"], &["plan"], &["records"], &["check"], &["config"]] {
+        let ran = world.run_as(HOME, PASSWORD, arguments).await;
+        for form in forms {
+            assert!(!format!("{ran:?}").contains(form), "{arguments:?}: {ran:?}");
+        }
+    }
+    assert!(!world.server.take_requests().is_empty());
+    let memory = fs::read_to_string(world.memory()).expect("the run has saved its state");
+    for form in forms.into_iter().chain([USER]) {
+        assert!(!memory.contains(form), "{memory}");
+    }
+}
+
+#[tokio::test]
+async fn plan_shows_what_would_be_sent_and_sends_nothing() {
+    let world = World::new().await;
+    let ran = world.run_as(HOME, PASSWORD, &["plan"]).await.exits(4);
+    assert!(ran.stdout.contains("home.example.org A: set to 203.0.113.7"), "{ran:?}");
+    assert!(world.targets().is_empty());
+}
+
+/// A configuration that defines its own provider.
+fn mine(world: &World, more: &str) -> String {
+    let url = world.server.base();
+    format!(
+        "{HOME_AT_MINE}\n[providers.mine]\ntype = \"get\"\ninsecure = \"the server is this machine\"\n\
+         url = \"{url}/nic/update\"\nbasic = \"{{user}}:{{password}}\"\n\
+         query = [[\"hostname\", \"{{fqdn}}\"], [\"myip\", \"{{ip}}\"], [\"zone\", \"{{zone}}\"]]\n\
+         reply = [{{ prefix = \"good\", means = \"updated\" }}, {{ prefix = \"nochg\", means = \"unchanged\" }}]\n{more}\n\
+         [providers.mine.credentials]\nuser = \"{USER}\"\npassword = \"env:MY_PASSWORD\"\n"
+    )
+}
+
+const HOME_AT_MINE: &str = "records = [\"mine:example.org:A:home\"]";
+
+async fn run_mine(world: &World, more: &str, arguments: &[&str]) -> Ran {
+    let text = mine(world, more);
+    let (records, table) = text.split_once('\n').expect("two parts");
+    let config = format!("{}\n{table}", world.lab.config(records));
+    let config = world.lab.folder.file("dynflare.toml", &config).display().to_string();
+    let mut all = vec!["--config".to_owned(), config];
+    all.extend(arguments.iter().map(|argument| (*argument).to_owned()));
+    let state = world.lab.folder.path().join("state").display().to_string();
+    let variables = [("MY_PASSWORD", PASSWORD), ("STATE_DIRECTORY", &state)];
+    program(all, variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec()).await
+}
+
+#[tokio::test]
+async fn a_provider_can_be_defined_in_the_configuration() {
+    let world = World::new().await;
+    let ran = run_mine(&world, "limits = { refresh = \"30d\" }", &["-v"]).await.exits(0);
+    assert!(ran.stdout.starts_with("home.example.org A: set to 203.0.113.7"), "{ran:?}");
+    assert_eq!(world.targets(), ["/nic/update?hostname=home.example.org&myip=203.0.113.7&zone=example.org"]);
+    world.ages(31 * 24 * 60 * 60);
+    let ran = run_mine(&world, "limits = { refresh = \"30d\" }", &[]).await.exits(0);
+    assert!(
+        ran.stdout.contains("renewed without a change"),
+        "the definition contains the refresh interval: {ran:?}"
+    );
+    for command in ["config", "check", "plan"] {
+        assert!(!format!("{:?}", run_mine(&world, "", &[command]).await).contains(PASSWORD), "{command}");
+    }
+}
+
+#[tokio::test]
+async fn masks_a_credential_written_into_the_provider_definition() {
+    let world = World::new().await;
+    world.server.set_behaviour(Dyndns2Behaviour::Reply(500, "who is written-out?".to_owned()));
+    let ran = run_mine(&world, "headers = [[\"x-key\", \"written-out\"]]", &["-v"]).await.exits(75);
+    assert!(ran.stderr.contains("\"who is ***?\""), "{ran:?}");
+}
+
+#[tokio::test]
+async fn names_an_invalid_key_of_a_provider_definition_before_sending_a_request() {
+    let world = World::new().await;
+    for (more, expected) in [
+        ("retries = 3", "unknown key in `[providers.mine]`: `retries`"),
+        ("per_call = \"twice\"", "unknown variant `twice`"),
+        ("limits = { cooldown = \"soon\" }", "`limits.cooldown`: expected a time such as"),
+        ("headers = [[\"x-key\", \"{kye}\"]]", "`{kye}` is neither a credential nor one of"),
+        ("on_stop = \"delete\"", "unknown key in `[providers.mine]`: `on_stop`"),
+    ] {
+        let ran = run_mine(&world, more, &[]).await.exits(2);
+        assert!(ran.stderr.contains(expected), "{expected}: {}", ran.stderr);
+    }
+    let delete = world.run(&format!("{HOME}\non_stop = \"delete\"")).await.exits(2);
+    assert!(delete.stderr.contains("`on_stop`: noip does not support deleting records"), "{}", delete.stderr);
+    assert!(world.targets().is_empty());
+}
+
+#[tokio::test]
+async fn supports_any_dyndns2_server() {
+    let world = World::new().await;
+    let base = world.server.base();
+    let with = |server: &str| {
+        let records = "records = [\"home:example.org:A:home\", \"home:auto:A:office.example.org\"]";
+        format!(
+            "{}\n[providers.home]\ntype = \"dyndns2\"\nserver = \"{server}\"\nusername = \"{USER}\"\n\
+             password = \"{PASSWORD}\"\n",
+            world.lab.config(records)
+        )
+    };
+    let run = async |text: String| {
+        let config = world.lab.folder.file("dynflare.toml", &text).display().to_string();
+        let state = world.lab.folder.path().join("state").display().to_string();
+        program(vec!["--config".to_owned(), config], vec![("STATE_DIRECTORY".to_owned(), state)]).await
+    };
+    let ran = run(with("http://dyn.example.org")).await.exits(2);
+    assert!(ran.stderr.contains("`server`: expected the name of an HTTPS server"), "{ran:?}");
+    let ran = run(format!("{}base_url = \"{base}\"\n", with("dyn.example.org"))).await.exits(0);
+    assert_eq!(ran.stdout.lines().count(), 2, "{ran:?}");
+    assert_eq!(world.server.address("office.example.org"), "203.0.113.7");
+}
+
+#[tokio::test]
+async fn updates_a_real_nsupdate_info_service_and_reports_a_wrong_password() {
+    let Some(names) = TestNameServer::start(NameServerKind::Bind) else { return };
+    let started = tokio::task::spawn_blocking(move || {
+        let service = NsupdateInfo::start("home.example.org", PASSWORD, &names);
+        (service, names)
+    });
+    let (service, names) = started.await.expect("started");
+    let Some(service) = service else { return };
+    let lab = Lab::new().await;
+    let run = async |password: &str| {
+        let records = "records = [\"nsupdate-info:example.org:A:home\"]";
+        let text = format!(
+            "{}\n[providers.nsupdate-info]\nbase_url = \"{}\"\n",
+            lab.config(records),
+            service.base()
+        );
+        let config = lab.folder.file("dynflare.toml", &text).display().to_string();
+        let state = lab.folder.path().join("state").display().to_string();
+        let variables = [("NSUPDATE_INFO_SECRET", password), ("STATE_DIRECTORY", &state)];
+        let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
+        program(vec!["--config".to_owned(), config], variables).await
+    };
+    let refused = run("a wrong one").await.exits(1);
+    assert!(refused.stderr.contains("the credentials were rejected (HTTP 401 \"badauth\")"), "{refused:?}");
+    let taken = run(PASSWORD).await.exits(0);
+    assert!(taken.stdout.contains("set to 203.0.113.7"), "{taken:?}");
+    assert_eq!(names.read("home.example.org", "A"), ["203.0.113.7"]);
+    (0..5).for_each(|source| lab.say(source, "203.0.113.8"));
+    run(PASSWORD).await.exits(0);
+    assert_eq!(names.read("home.example.org", "A"), ["203.0.113.8"]);
+    std::fs::remove_dir_all(lab.folder.path().join("state")).expect("the state of the runs");
+    let again = run(PASSWORD).await.exits(0).warns("");
+    assert!(again.stdout.is_empty(), "the service answered `nochg`: {again:?}");
+}
+
+/// While this machine was offline, another one could have taken over the name.
+#[tokio::test]
+async fn sends_the_address_again_after_an_outage() {
+    let world = World::new().await;
+    world.run(HOME).await.exits(0);
+    assert_eq!(world.targets().len(), 1);
+    world.run(HOME).await.exits(0);
+    assert_eq!(world.targets().len(), 0, "nothing has changed");
+    for source in &world.lab.sources {
+        source.set_answer(dynflare_testkit::echo::EchoAnswer::Reply(503, Vec::new()));
+    }
+    world.run(HOME).await.exits(3);
+    world.says("203.0.113.7");
+    world.run(HOME).await.exits(0);
+    assert_eq!(world.targets().len(), 1);
+    world.run(HOME).await.exits(0);
+    assert_eq!(world.targets().len(), 0, "once is enough");
+}
