@@ -14,7 +14,9 @@ use toml_edit::Item;
 /// The credentials that the user has entered for a provider.
 #[derive(Clone)]
 pub struct NewAccount {
+    /// The provider.
     pub info: &'static ProviderInfo,
+    /// The values, by the keys of the provider's fields.
     pub values: BTreeMap<String, String>,
 }
 
@@ -72,13 +74,17 @@ pub fn name_default_account(edit: &mut PreparedEdit) -> Result<(), EditError> {
     let settings = edit.draft.settings(SecretsToRead::None)?;
     let unnamed = settings.all_records().find(|record| !split_options(&record.text).0.contains(':'));
 
-    // The domains of `[discovery]` can only lack an account if there is just one.
-    let only = Some(all(&edit.draft)?)
-        .filter(|accounts| accounts.len() == 1)
-        .and_then(|accounts| accounts.into_keys().next());
-    match unnamed.map(|record| record.account.clone()).or(only).filter(|account| !account.is_empty()) {
-        Some(account) => edit.apply(&FileEdit::NameAccount(account)),
-        None => Ok(()),
+    let accounts = all(&edit.draft)?;
+    let default_account = match unnamed {
+        Some(record) => Some(record.account.clone()),
+        // The domains of `[discovery]` can only lack an account if there is just one.
+        None if accounts.len() == 1 => accounts.into_keys().next(),
+        None => None,
+    };
+
+    match default_account {
+        Some(account) if !account.is_empty() => edit.apply(&FileEdit::NameAccount(account)),
+        _ => Ok(()),
     }
 }
 
@@ -93,11 +99,13 @@ pub fn add(
     let is_reserved =
         secret_from_variables(&variables(account.info), "the value", &edit.draft.environment).is_some();
     let name = unused_name(account.info.id, |name| {
-        !(existing.contains_key(name) || is_reserved && name == account.info.id)
+        let is_taken = existing.contains_key(name) || (is_reserved && name == account.info.id);
+        !is_taken
     });
 
     name_default_account(edit)?;
-    let (provider, values) = (account.info.id.to_owned(), account.values.clone());
+    let provider = account.info.id.to_owned();
+    let values = account.values.clone();
     edit.apply(&FileEdit::SetAccount { name: name.clone(), provider, values, references: BTreeMap::new() })?;
     if let Some(base_url) = base_url {
         edit.draft.file.set(&["providers", &name, "base_url"], base_url);

@@ -1,6 +1,7 @@
 //! Adds names, or moves them to another account. [`account_search`] finds the account that can update each of them.
 
 mod account_search;
+mod candidates;
 mod missing_account;
 mod moves;
 mod new_entry;
@@ -27,7 +28,7 @@ use dynflare_net::suggest::quoted_list;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use itertools::Itertools as _;
 pub use missing_account::{AccountRefusal, MissingAccount, similar_name, suggest_provider};
-use new_entry::{NewEntry, sort_requests};
+use new_entry::{NewEntry, SortedRequests, sort_requests};
 use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::Item;
 
@@ -43,12 +44,13 @@ pub struct AddOptions {
     pub account: Option<NewAccount>,
     /// The URL of the new account's API, if it is not the default.
     pub base_url: Option<String>,
-    /// The values of `--credential`. An account with another server or user is not meant.
+    /// The values of `--credential`. An account with another server or user is skipped.
     pub given_fields: BTreeMap<String, String>,
     /// Whether the user has given credentials without being asked.
     pub has_credentials: bool,
     /// Whether the existing accounts get no new names, because one has turned out to be unable to write.
     pub needs_new_account: bool,
+    /// The zone of the names that do not contain one.
     pub zone: Option<DomainName>,
     /// A, AAAA or both. Without them, the other names and the addresses of this machine decide.
     pub types: Option<Vec<RecordType>>,
@@ -78,7 +80,9 @@ impl AddOptions {
 
 /// Why no name was added.
 pub enum AddError {
+    /// No account can update one of the names.
     NoAccount(Box<MissingAccount>),
+    /// An error that another account would not solve.
     Other(EditError),
 }
 
@@ -94,7 +98,7 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Prepare
     let before = edit.draft.settings(SecretsToRead::None)?;
     let accounts = accounts::all(&edit.draft)?;
 
-    let (new, existing) = sort_requests(&mut edit, options, &accounts)?;
+    let SortedRequests { new, existing } = sort_requests(&mut edit, options, &accounts)?;
     let has_automatic_types = new.iter().any(|entry| entry.types.is_none());
     let new_names = new.iter().map(|entry| entry.record.key().name.to_string()).collect_vec();
 
@@ -107,6 +111,7 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Prepare
     if !has_automatic_types && !options.tests_writing {
         return Ok(edit);
     }
+
     let settings = edit.round_settings()?;
     let events = edit.round(&settings, &edit.saved_state()?, RoundMode::Plan, &Interrupt::default()).await;
     edit.planned = Some(events.clone());
@@ -127,7 +132,9 @@ async fn test_new_account(
     events: &[RecordEvent],
     settings: &Settings,
 ) -> Result<(), AddError> {
-    let (Some(account), Some(first)) = (edit.new_credentials.clone(), events.first()) else { return Ok(()) };
+    let Some(account) = edit.new_credentials.clone() else { return Ok(()) };
+    let Some(first) = events.first() else { return Ok(()) };
+
     match write_test::run(&account, events, settings, &edit.draft.adapters).await {
         Ok(notes) => edit.note_all(notes),
         Err(error @ EditError::Denied(_)) => {
@@ -148,36 +155,59 @@ fn summarize(
     options: &AddOptions,
     saved_accounts: usize,
 ) {
-    let existing_names = existing.iter().map(|request| request.selector.name.clone()).collect_vec();
-    let names = list_names(if new_names.is_empty() { &existing_names } else { new_names });
-    let targets = quoted_list(edit.named.keys().map(|key| key.account.as_str()).unique());
+    if new_names.is_empty() {
+        let names = list_names(existing.iter().map(|request| &request.selector.name));
+        edit.summary = TaskSummary::of_names("changed", names);
+        return;
+    }
 
-    let (verb, end) = match &edit.new_credentials {
-        _ if new_names.is_empty() => ("changed", String::new()),
-        _ if options.moves_names => ("moved", format!(" to the account {targets}")),
-        Some(account) => ("added", format!(", and the account `{account}`")),
-        None if saved_accounts > 1 => ("added", format!(" to the account {targets}")),
-        None => ("added", String::new()),
-    };
-    edit.summary = TaskSummary::of_names(verb, names);
-    edit.summary.append(&end);
+    let verb = if options.moves_names { "moved" } else { "added" };
+    edit.summary = TaskSummary::of_names(verb, list_names(new_names));
+
+    if !options.moves_names
+        && let Some(account) = &edit.new_credentials
+    {
+        edit.summary.append(&format!(", and the account `{account}`"));
+    } else if options.moves_names || saved_accounts > 1 {
+        let targets = quoted_list(edit.named.keys().map(|key| key.account.as_str()).unique());
+        edit.summary.append(&format!(" to the account {targets}"));
+    }
 }
 
 /// Says which of the added names another account updates, too.
 fn note_other_accounts(edit: &mut PreparedEdit, before: &Settings) {
     let added: BTreeSet<_> = edit.named.keys().map(|key| &key.key).collect();
-    let is_other = |record: &&RecordSettings| {
-        let key = record.account_rrset_key();
-        added.contains(record.key()) && !edit.named.contains_key(&key) && !edit.removed.contains(&key)
-    };
 
-    let others = before
-        .all_records()
-        .filter(is_other)
-        .map(|record| format!("{}:{}", record.account, record.key().name));
-    let others = others.collect_vec();
+    let mut others = Vec::new();
+    for record in before.all_records() {
+        let key = record.account_rrset_key();
+        if added.contains(record.key()) && !edit.named.contains_key(&key) && !edit.removed.contains(&key) {
+            others.push(format!("{}:{}", record.account, record.key().name));
+        }
+    }
+
     if !others.is_empty() {
         edit.note(format!("the configuration also keeps {}", list_names(&others)));
+    }
+}
+
+/// The events without an agreed address, except for the entries whose IPv4 address is unknown, too.
+fn unknown_ipv6_events(events: &[RecordEvent]) -> Vec<&RecordEvent> {
+    let unknown = events.iter().filter(|event| matches!(event.outcome, RecordOutcome::NotAgreed(_)));
+    let unknown_ipv4 = unknown.clone().filter(|event| event.key.rtype == RecordType::A);
+    let entries_without_ipv4: BTreeSet<_> = unknown_ipv4.map(|event| &event.record_text).collect();
+
+    unknown.filter(|event| !entries_without_ipv4.contains(&event.record_text)).collect()
+}
+
+/// The head that limits the entry of an event to IPv4. It has the zone that was found for the A record.
+fn ipv4_head(event: &RecordEvent, events: &[RecordEvent]) -> EntryHead {
+    let ipv4_event = events.iter().find(|other| other.record_text == event.record_text);
+    EntryHead::Complete {
+        account: event.account.clone(),
+        zone: ipv4_event.and_then(|ipv4| ipv4.zone.clone()),
+        types: vec![RecordType::A],
+        name: event.key.name.clone(),
     }
 }
 
@@ -188,36 +218,24 @@ fn leave_out_unknown_ipv6(
     events: &[RecordEvent],
     before: &Settings,
 ) -> Result<(), EditError> {
-    let is_unknown = |event: &&RecordEvent| matches!(event.outcome, RecordOutcome::NotAgreed(_));
-    let without_ipv4 = events.iter().filter(is_unknown).filter(|event| event.key.rtype == RecordType::A);
-    let without_ipv4: BTreeSet<_> = without_ipv4.map(|event| &event.record_text).collect();
     let configured: BTreeSet<_> = before.all_records().map(RecordSettings::account_rrset_key).collect();
-
     let settings = edit.draft.settings(SecretsToRead::None)?;
     let entries = ConfigEntries::new(&settings);
-    let (mut heads, mut names) = (BTreeMap::new(), Vec::new());
-    for event in events.iter().filter(is_unknown).filter(|event| !without_ipv4.contains(&event.record_text)) {
+
+    let mut heads = BTreeMap::new();
+    let mut names = Vec::new();
+    for event in unknown_ipv6_events(events) {
+        if configured.contains(&event.account_rrset_key()) {
+            continue;
+        }
+
         let selector = RecordSelector {
             account: Some(event.account.clone()),
             name: event.key.name.to_string(),
             types: vec![event.key.rtype],
         };
-        let is_new = |entry: &ConfigEntry<'_>| {
-            entry.is_partly_selected() && !configured.contains(&event.account_rrset_key())
-        };
-
-        for entry in entries.find(&selector).into_iter().filter(is_new) {
-            let zone = events
-                .iter()
-                .find(|other| other.record_text == event.record_text)
-                .and_then(|ipv4| ipv4.zone.as_ref());
-            let head = EntryHead::Complete {
-                account: event.account.clone(),
-                zone: zone.cloned(),
-                types: vec![RecordType::A],
-                name: event.key.name.clone(),
-            };
-            heads.extend(entry.edits(EntryEdit::of_head(head)));
+        for entry in entries.find(&selector).into_iter().filter(ConfigEntry::is_partly_selected) {
+            heads.extend(entry.edits(EntryEdit::of_head(ipv4_head(event, events))));
             edit.named.remove(&event.account_rrset_key());
             names.push(entry.label);
         }

@@ -21,31 +21,45 @@ use std::collections::{BTreeMap, BTreeSet};
 /// One effect on one name.
 #[derive(Clone)]
 pub struct NameConcern {
+    /// What causes it.
     pub kind: ConcernKind,
+    /// What happens to the name, without secrets.
     pub message: String,
+    /// How the user can avoid it.
     pub hint: Option<String>,
 }
 
+/// The cause of a concern.
 #[derive(Clone)]
 pub enum ConcernKind {
     /// DNS shows an address that the proxy has hidden.
     RevealsAddress,
     /// The name leads elsewhere now: through a wildcard or an alias, or at a write-only provider.
     Redirects,
-    /// A record of the other family stays. Contains its place and its values if the task can delete it.
-    OtherFamily(Option<(RecordPlace, Vec<String>)>),
+    /// A record of the other family stays. Contains the record if the task can delete it.
+    OtherFamily(Option<DeletableRecords>),
+}
+
+/// The values of a record set that a task offers to delete.
+#[derive(Clone)]
+pub struct DeletableRecords {
+    pub(crate) place: RecordPlace,
+    pub(crate) values: Vec<String>,
 }
 
 impl NameConcern {
     /// The message with its hint.
     pub fn sentence(&self) -> String {
-        self.hint.as_ref().map_or_else(|| self.message.clone(), |hint| format!("{}; {hint}", self.message))
+        match &self.hint {
+            Some(hint) => format!("{}; {hint}", self.message),
+            None => self.message.clone(),
+        }
     }
 
     /// The offer to delete the record that causes it, if the task can do that.
     pub fn deletion_offer(&self) -> Option<String> {
-        let ConcernKind::OtherFamily(Some((place, _))) = &self.kind else { return None };
-        let RrSetKey { name, rtype } = &place.key.key;
+        let ConcernKind::OtherFamily(Some(deletable)) = &self.kind else { return None };
+        let RrSetKey { name, rtype } = &deletable.place.key.key;
         Some(format!("Delete the {rtype} record of {name}"))
     }
 }
@@ -118,9 +132,7 @@ impl Facts<'_> {
 
         let entry = keys.iter().find_map(|key| self.configured.get(key));
         let becomes_public = match &change.after {
-            Some(after) if !after.is_empty() && after.wildcard.is_none() => {
-                !has_only_local_addresses(&after.values())
-            }
+            Some(after) if after.has_own_records() => !has_only_local_addresses(&after.values()),
             // A later check creates the record.
             _ => entry.is_some_and(|record| record.attributes.proxied != Some(true)),
         };
@@ -145,7 +157,7 @@ impl Facts<'_> {
         Some(NameConcern { kind: ConcernKind::RevealsAddress, message, hint: Some(hint) })
     }
 
-    /// The plan of the round shows all other redirections.
+    /// A name that leaves a wildcard, or loses a value at a write-only provider. The plan shows all other redirections.
     fn redirection(&self, change: &AnswerChange) -> Option<NameConcern> {
         let before = change.before.as_ref()?;
         let after = change.after.as_ref()?;
@@ -157,11 +169,14 @@ impl Facts<'_> {
             Some(wildcard) => !self.leads_here(change, wildcard, before, after),
             None => change.place.is_write_only() && self.loses_foreign_value(change, before, after),
         };
+        if !is_redirected {
+            return None;
+        }
 
         let mut lost = before.clone();
         lost.sets.retain(|rtype, set| after.sets.get(rtype).is_none_or(|kept| kept.values != set.values));
         let message = format!("{} no longer leads to {lost}", change.name());
-        is_redirected.then_some(NameConcern { kind: ConcernKind::Redirects, message, hint: None })
+        Some(NameConcern { kind: ConcernKind::Redirects, message, hint: None })
     }
 
     /// A write-only provider may accept an address for an alias, and never publish it.
@@ -204,15 +219,16 @@ impl Facts<'_> {
         })
     }
 
+    /// Whether checks update a record with the new configuration.
+    fn is_updated(&self, key: &AccountRrSetKey) -> bool {
+        let is_skipped = self.skipped.contains(key) && self.state.managed_values(key).is_empty();
+        self.configured.contains_key(key) && !is_skipped
+    }
+
     fn other_family(&self, change: &AnswerChange) -> Option<NameConcern> {
         let after = change.after.as_ref().filter(|after| after.wildcard.is_none())?;
-        let is_updated = |place: &RecordPlace| {
-            let is_skipped =
-                self.skipped.contains(&place.key) && self.state.managed_values(&place.key).is_empty();
-            self.configured.contains_key(&place.key) && !is_skipped
-        };
         let [ipv4, ipv6] = ADDRESS_TYPES.map(|rtype| change.place.with_type(rtype));
-        let (updated, other) = match (is_updated(&ipv4), is_updated(&ipv6)) {
+        let (updated, other) = match (self.is_updated(&ipv4.key), self.is_updated(&ipv6.key)) {
             (true, false) => (ipv4, ipv6),
             (false, true) => (ipv6, ipv4),
             _ => return None,
@@ -230,7 +246,8 @@ impl Facts<'_> {
         let hint = Some(format!("unless you need it, delete it at {provider}"));
 
         let hides_address = set.is_proxied && !after.sets.get(&updated.key.key.rtype)?.is_proxied;
-        let deletable = (!other.is_write_only() && !hides_address).then(|| (other, set.values.clone()));
+        let can_delete = !other.is_write_only() && !hides_address;
+        let deletable = can_delete.then(|| DeletableRecords { place: other, values: set.values.clone() });
         Some(NameConcern { kind: ConcernKind::OtherFamily(deletable), message, hint })
     }
 }

@@ -49,34 +49,51 @@ impl DeletionRequest {
     ) -> Result<Vec<RecordDeletion>, EditError> {
         let mut deletions = Vec::new();
         for (place, found) in self.places.iter().zip(lookup::records(&self.places).await) {
-            let hint = "keep the records (`--keep-records`), and delete the name on the provider's website";
-            let found = found.and_then(|found| found.ok_or_else(|| write_only_fault().with_hint(hint)));
-            let found = found.map_err(|fault| self.error(&place.key, &fault))?;
-
-            let chosen = self.chosen_values.get(&place.key).cloned();
-            let managed = chosen.unwrap_or_else(|| state.lock().managed_values(&place.key));
-            let is_managed = |record: &Record| {
-                let mark = self
-                    .settings
-                    .owner
-                    .value
-                    .ownership_of(record.attributes.comment.as_deref().unwrap_or_default());
-                // A record keeps its mark if the user gives it another address, so the saved state comes first.
-                if managed.is_empty() { mark == Ownership::Ours } else { has_content(&managed, record) }
-            };
-            let (deleted, kept) = found.records.iter().cloned().partition(is_managed);
-            deletions.push(RecordDeletion { place: place.clone(), found, deleted, kept });
+            match found {
+                Ok(Some(found)) => deletions.push(self.select_managed(place, found, state)),
+                Ok(None) => {
+                    let hint =
+                        "keep the records (`--keep-records`), and delete the name on the provider's website";
+                    return Err(self.error(&place.key, &write_only_fault().with_hint(hint)));
+                }
+                Err(fault) => return Err(self.error(&place.key, &fault)),
+            }
         }
 
-        let unclear = deletions.iter().filter(|deletion| !deletion.kept.is_empty());
-        let own =
-            self.own_values(unclear.map(|deletion| deletion.place.key.clone()).collect(), adapters).await;
+        let with_kept_values = deletions.iter().filter(|deletion| !deletion.kept.is_empty());
+        let keys = with_kept_values.map(|deletion| deletion.place.key.clone()).collect();
+        let own_values = self.own_values(keys, adapters).await;
         for RecordDeletion { place, deleted, kept, .. } in &mut deletions {
-            let is_own =
-                |record: &mut Record| own.get(&place.key).is_some_and(|own| has_content(own, record));
-            deleted.extend(kept.extract_if(.., is_own));
+            if let Some(own) = own_values.get(&place.key) {
+                deleted.extend(kept.extract_if(.., |record| has_content(own, record)));
+            }
         }
         Ok(deletions)
+    }
+
+    /// Selects the values that the user has chosen, or else those that Dynflare manages.
+    fn select_managed(
+        &self,
+        place: &RecordPlace,
+        found: FoundRecords,
+        state: &StateHandle,
+    ) -> RecordDeletion {
+        let values = match self.chosen_values.get(&place.key) {
+            Some(chosen) => chosen.clone(),
+            None => state.lock().managed_values(&place.key),
+        };
+
+        // A record keeps its mark if the user gives it another address, so the saved state comes first.
+        let is_managed = |record: &Record| {
+            if values.is_empty() { self.has_own_mark(record) } else { has_content(&values, record) }
+        };
+        let (deleted, kept) = found.records.iter().cloned().partition(is_managed);
+        RecordDeletion { place: place.clone(), found, deleted, kept }
+    }
+
+    fn has_own_mark(&self, record: &Record) -> bool {
+        let comment = record.attributes.comment.as_deref().unwrap_or_default();
+        self.settings.owner.value.ownership_of(comment) == Ownership::Ours
     }
 
     /// The values that a check would write now. The saved state lacks them if it was lost, or if no check has run yet.
@@ -117,11 +134,14 @@ impl DeletionRequest {
         let label = record_labels(deletions.iter().map(|deletion| &deletion.found.key));
         for RecordDeletion { place, deleted, kept, .. } in deletions {
             let key = label(&place.key);
-            lines.extend(deleted.iter().map(|record| format!("{key}: {verb} {}", value(record))));
-            lines.extend(kept.iter().map(|record| {
-                format!("{key}: {} stays, because Dynflare does not manage it", value(record))
-            }));
+            for record in deleted {
+                lines.push(format!("{key}: {verb} {}", value(record)));
+            }
+            for record in kept {
+                lines.push(format!("{key}: {} stays, because Dynflare does not manage it", value(record)));
+            }
         }
+
         if lines.is_empty() {
             lines.push("there are no DNS records to delete".to_owned());
         }

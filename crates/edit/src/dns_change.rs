@@ -7,9 +7,30 @@ use dynflare_core::record::{Record, RecordAttributes, RecordType, comparison_for
 use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RrSetAdapter};
 use futures_util::{StreamExt as _, stream};
 use itertools::{EitherOrBoth, Itertools as _};
+use std::collections::HashMap;
 
 /// A record set as it was read, and the records that it gets.
-pub(super) type RecordWrite<'w> = (&'w FoundRecords, Vec<Record>);
+pub(super) struct RrSetWrite<'w> {
+    pub(super) found: &'w FoundRecords,
+    pub(super) wanted: Vec<Record>,
+}
+
+impl RrSetWrite<'_> {
+    /// The steps for a provider that changes single records.
+    fn changes(&self) -> Vec<RecordChange> {
+        changes(&self.found.records, &self.wanted)
+    }
+
+    /// The step for a provider that replaces whole sets.
+    fn replacement(&self) -> RrSetReplacement {
+        let ttl = self.wanted.iter().chain(&self.found.records).find_map(|record| record.attributes.ttl);
+        RrSetReplacement {
+            expect: self.found.rrset(),
+            values: self.wanted.iter().map(|record| record.content.clone()).sorted().collect(),
+            ttl: ttl.unwrap_or(DEFAULT_TTL),
+        }
+    }
+}
 
 /// What a task has done to one record set, or may have done.
 #[derive(Clone)]
@@ -28,31 +49,44 @@ pub(super) struct DnsChange {
 impl DnsChange {
     /// The change that the steps of a round make.
     pub(super) fn of_steps(place: RecordPlace, steps: &Steps, effect: &PlanEffect) -> Self {
-        let earlier_record = |change: &RecordChange| match change {
-            RecordChange::Update { record, .. } | RecordChange::Delete { record } => Some(record.clone()),
-            RecordChange::Create { .. } => None,
-        };
-        let mut earlier = steps.changes().iter().filter_map(earlier_record).collect_vec();
-        earlier.extend(steps.replace().iter().flat_map(|step| lookup::records_of(&step.expect)));
+        let mut earlier = Vec::new();
+        for change in steps.changes() {
+            match change {
+                RecordChange::Update { record, .. } | RecordChange::Delete { record } => {
+                    earlier.push(record.clone());
+                }
+                RecordChange::Create { .. } => {}
+            }
+        }
+        if let Some(step) = steps.replace() {
+            earlier.extend(lookup::records_of(&step.expect));
+        }
 
         Self { place, earlier, added: effect.added.clone(), keeps_values: false, is_unclear: false }
+    }
+
+    pub(super) fn unconfirmed_deletion(place: RecordPlace, deleted: Vec<Record>) -> Self {
+        Self { place, earlier: deleted, added: Vec::new(), keeps_values: false, is_unclear: true }
     }
 
     /// The records that the set has after an undo.
     fn undone(&self, current: &[Record]) -> Vec<Record> {
         if self.keeps_values {
-            let with_earlier_options = |record: &Record| {
-                let earlier = self.earlier.iter().find(|earlier| earlier.id == record.id).unwrap_or(record);
-                Record { attributes: earlier.attributes.clone(), ..record.clone() }
-            };
-            return current.iter().map(with_earlier_options).collect();
+            return current.iter().map(|record| self.with_earlier_options(record)).collect();
         }
 
-        let is_untouched = |record: &&Record| {
-            !has_content(&self.added, record)
-                && self.earlier.iter().all(|earlier| earlier.content != record.content)
-        };
-        self.earlier.iter().chain(current.iter().filter(is_untouched)).cloned().collect()
+        let mut records = self.earlier.clone();
+        for record in current {
+            if !has_content(&self.added, record) && find_same_content(&self.earlier, record).is_none() {
+                records.push(record.clone());
+            }
+        }
+        records
+    }
+
+    fn with_earlier_options(&self, record: &Record) -> Record {
+        let earlier = self.earlier.iter().find(|earlier| earlier.id == record.id).unwrap_or(record);
+        Record { attributes: earlier.attributes.clone(), ..record.clone() }
     }
 }
 
@@ -67,17 +101,26 @@ pub(super) fn is_among(rtype: RecordType, content: &str, contents: &[String]) ->
 
 /// Undoes changes, and returns their results.
 pub(super) async fn undo(changes: &[DnsChange]) -> Vec<Result<(), Fault>> {
-    let found = lookup::records(&changes.iter().map(|change| change.place.clone()).collect_vec()).await;
-    let found = found.into_iter().map(|found| found?.ok_or_else(write_only_fault)).collect_vec();
+    let places = changes.iter().map(|change| change.place.clone()).collect_vec();
+    let lookups = lookup::records(&places).await;
 
-    let readable =
-        found.iter().zip(changes).filter_map(|(found, change)| Some((found.as_ref().ok()?, change)));
-    let writes = readable.map(|(found, change)| (found, change.undone(&found.records))).collect_vec();
+    let mut writes = Vec::new();
+    for (lookup, change) in lookups.iter().zip(changes) {
+        if let Ok(Some(found)) = lookup {
+            writes.push(RrSetWrite { found, wanted: change.undone(&found.records) });
+        }
+    }
     let mut written = write(&writes).await.into_iter();
-    found
-        .into_iter()
-        .map(|found| found.and_then(|_| written.next().expect("each write has a result")))
-        .collect()
+
+    let mut results = Vec::new();
+    for lookup in lookups {
+        results.push(match lookup {
+            Ok(Some(_)) => written.next().expect("each write has a result"),
+            Ok(None) => Err(write_only_fault()),
+            Err(fault) => Err(fault),
+        });
+    }
+    results
 }
 
 /// The fault of a provider that neither shows nor deletes records.
@@ -86,14 +129,18 @@ pub(super) fn write_only_fault() -> Fault {
 }
 
 /// Gives record sets other records, and returns the results in the same order. A zone needs as few requests as possible.
-pub(super) async fn write(writes: &[RecordWrite<'_>]) -> Vec<Result<(), Fault>> {
-    let mut results = vec![Ok(()); writes.len()];
-    let necessary =
-        writes.iter().enumerate().filter(|(_, (found, wanted))| !changes(&found.records, wanted).is_empty());
+pub(super) async fn write(writes: &[RrSetWrite<'_>]) -> Vec<Result<(), Fault>> {
+    let mut indices_by_zone: HashMap<_, Vec<usize>> = HashMap::new();
+    for (index, write) in writes.iter().enumerate() {
+        if !write.changes().is_empty() {
+            indices_by_zone.entry((&write.found.account, &write.found.zone)).or_default().push(index);
+        }
+    }
 
-    for group in necessary.into_group_map_by(|(_, (found, _))| (&found.account, &found.zone)).into_values() {
-        let (indices, in_zone): (Vec<usize>, Vec<&RecordWrite<'_>>) = group.into_iter().unzip();
-        let FoundRecords { adapter, zone, .. } = in_zone[0].0;
+    let mut results = vec![Ok(()); writes.len()];
+    for indices in indices_by_zone.into_values() {
+        let in_zone = indices.iter().map(|index| &writes[*index]).collect_vec();
+        let FoundRecords { adapter, zone, .. } = in_zone[0].found;
         let written = match adapter {
             Adapter::Records(adapter) => write_records(adapter.as_ref(), zone, &in_zone).await,
             Adapter::RrSets(adapter) => write_sets(adapter.as_ref(), zone, &in_zone).await,
@@ -109,28 +156,26 @@ pub(super) async fn write(writes: &[RecordWrite<'_>]) -> Vec<Result<(), Fault>> 
 async fn write_records(
     adapter: &dyn RecordAdapter,
     zone: &ProviderZone,
-    writes: &[&RecordWrite<'_>],
+    writes: &[&RrSetWrite<'_>],
 ) -> Vec<Result<(), Fault>> {
-    let steps = writes.iter().map(|(found, wanted)| changes(&found.records, wanted)).collect_vec();
-    let mut results = adapter.apply(zone, &steps.concat()).await.into_iter();
-    steps.iter().map(|steps| results.by_ref().take(steps.len()).collect_vec().into_iter().collect()).collect()
+    let steps_by_write = writes.iter().map(|write| write.changes()).collect_vec();
+    let mut step_results = adapter.apply(zone, &steps_by_write.concat()).await.into_iter();
+
+    let mut results = Vec::new();
+    for steps in &steps_by_write {
+        // Takes all results of this write, so that none is left for the next one after a fault.
+        let own_results = step_results.by_ref().take(steps.len()).collect_vec();
+        results.push(own_results.into_iter().find(Result::is_err).unwrap_or(Ok(())));
+    }
+    results
 }
 
 async fn write_sets(
     adapter: &dyn RrSetAdapter,
     zone: &ProviderZone,
-    writes: &[&RecordWrite<'_>],
+    writes: &[&RrSetWrite<'_>],
 ) -> Vec<Result<(), Fault>> {
-    let step = |(found, wanted): &&RecordWrite<'_>| RrSetReplacement {
-        expect: found.rrset(),
-        values: wanted.iter().map(|record| record.content.clone()).sorted().collect(),
-        ttl: wanted
-            .iter()
-            .chain(&found.records)
-            .find_map(|record| record.attributes.ttl)
-            .unwrap_or(DEFAULT_TTL),
-    };
-    let steps = writes.iter().map(step).collect_vec();
+    let steps = writes.iter().map(|write| write.replacement()).collect_vec();
     let results: Vec<_> = match adapter.replace_all(zone, &steps) {
         Some(request) => request.await,
         None => {
@@ -148,29 +193,41 @@ async fn write_sets(
 
 /// The steps from the current records to the wanted ones. A record is changed rather than replaced.
 fn changes(current: &[Record], wanted: &[Record]) -> Vec<RecordChange> {
-    let find = |records: &[Record], other: &Record| {
-        records.iter().find(|record| record.content == other.content).cloned()
-    };
-    let staying = current.iter().filter_map(|record| Some(EitherOrBoth::Both(record, find(wanted, record)?)));
-    let unwanted = current.iter().filter(|record| find(wanted, record).is_none());
-    let missing = wanted.iter().filter(|record| find(current, record).is_none()).cloned();
+    let mut changes = Vec::new();
+    let mut unwanted = Vec::new();
+    for record in current {
+        match find_same_content(wanted, record) {
+            Some(target) => changes.extend(update(record, target)),
+            None => unwanted.push(record),
+        }
+    }
 
-    let change = |pair: EitherOrBoth<&Record, Record>| match pair {
-        EitherOrBoth::Left(record) => Some(RecordChange::Delete { record: record.clone() }),
-        EitherOrBoth::Right(Record { key, content, attributes, .. }) => {
-            Some(RecordChange::Create { key, content, attributes })
+    let missing = wanted.iter().filter(|record| find_same_content(current, record).is_none());
+    for pair in unwanted.into_iter().zip_longest(missing) {
+        match pair {
+            EitherOrBoth::Both(record, target) => changes.extend(update(record, target)),
+            EitherOrBoth::Left(record) => changes.push(RecordChange::Delete { record: record.clone() }),
+            EitherOrBoth::Right(target) => {
+                let Record { key, content, attributes, .. } = target.clone();
+                changes.push(RecordChange::Create { key, content, attributes });
+            }
         }
-        EitherOrBoth::Both(record, wanted) => {
-            let attributes = with_defaults(wanted.attributes).drift_from(&record.attributes);
-            let content = Some(wanted.content).filter(|content| *content != record.content);
-            (content.is_some() || !attributes.is_empty()).then(|| RecordChange::Update {
-                record: record.clone(),
-                content,
-                attributes,
-            })
-        }
-    };
-    staying.chain(unwanted.zip_longest(missing)).filter_map(change).collect()
+    }
+    changes
+}
+
+fn find_same_content<'r>(records: &'r [Record], other: &Record) -> Option<&'r Record> {
+    records.iter().find(|record| record.content == other.content)
+}
+
+/// The step that gives a record the content and the attributes of `target`. `None` if it has them.
+fn update(record: &Record, target: &Record) -> Option<RecordChange> {
+    let attributes = with_defaults(target.attributes.clone()).drift_from(&record.attributes);
+    let content = (target.content != record.content).then(|| target.content.clone());
+    if content.is_none() && attributes.is_empty() {
+        return None;
+    }
+    Some(RecordChange::Update { record: record.clone(), content, attributes })
 }
 
 /// The attributes of a record that was read, in which a missing comment means an empty one.

@@ -1,11 +1,10 @@
 //! A configuration file with changes that are not saved yet.
 
 mod differences;
+mod saving;
 mod secrets;
 
 use super::EditError;
-use dynflare_command::exit::Exit;
-use dynflare_command::output_file::{self, FileToWrite, StagedFiles};
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{
     self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, Installation,
@@ -13,15 +12,12 @@ use dynflare_config::{
 };
 use dynflare_core::encoding::decode_text;
 use dynflare_core::quantity::format_size;
-use dynflare_engine::config_lock::ConfigLock;
-use dynflare_net::error::os_error_text;
 use dynflare_net::secret::Secret;
-use dynflare_report::problem::Problem;
 use parking_lot::Mutex;
 pub use secrets::BackupPolicy;
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// The variables that can contain the records. The last one that is set applies.
@@ -33,13 +29,17 @@ const VARIABLE_PREFIX: &str = "draft.";
 /// A configuration with its changes.
 #[derive(Clone, Default)]
 pub struct ConfigDraft {
+    /// Where the configuration is saved.
     pub path: PathBuf,
+    /// The text, with the changes.
     pub file: ConfigEditor,
     /// The secrets to save, by the paths of their files. A relative one starts next to the configuration.
     pub secrets: Vec<(String, Secret)>,
     /// The new secrets that are in the text itself.
     inline_secrets: Vec<Secret>,
+    /// Which replaced files are kept.
     pub backups: BackupPolicy,
+    /// The variables with which the draft is loaded.
     pub environment: Environment,
     /// The settings on the command line. They apply to the tests, and are not saved.
     pub arguments: ConfigArguments,
@@ -54,10 +54,13 @@ pub struct ConfigDraft {
     /// The variable that has the records, which the file then does not have.
     records_variable: Option<&'static str>,
     /// Loading takes long for a large file, and runs the programs of secrets.
-    last_loaded: Arc<Mutex<Option<LoadResult>>>,
+    last_loaded: Arc<Mutex<Option<CachedSettings>>>,
 }
 
-type LoadResult = (LoadInput, Arc<Settings>);
+struct CachedSettings {
+    input: LoadInput,
+    settings: Arc<Settings>,
+}
 
 /// Everything that the settings of a draft depend on.
 #[derive(PartialEq, Eq)]
@@ -93,27 +96,36 @@ impl ConfigDraft {
         let mut draft = Self::new(path, environment, arguments);
 
         let mut loaded = None;
-        if !draft.path.symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
+        let is_missing =
+            draft.path.symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound);
+        if !is_missing {
             // Reports errors with their locations.
-            loaded = Some(
-                config::load(environment, arguments, SecretsToRead::None).map_err(EditError::Invalid)?.0,
-            );
+            let (settings, _) =
+                config::load(environment, arguments, SecretsToRead::None).map_err(EditError::Invalid)?;
+            loaded = Some(Arc::new(settings));
             draft.file = draft.parse_previous()?;
         }
 
+        draft.take_records_from_variables(environment);
+        draft.initial_text = draft.file.to_string();
+
+        if let Some(settings) = loaded {
+            let input = draft.load_input(SecretsToRead::None);
+            *draft.last_loaded.lock() = Some(CachedSettings { input, settings });
+        }
+        Ok(draft)
+    }
+
+    /// Moves the records of a variable into the text, where a task can change them.
+    fn take_records_from_variables(&mut self, environment: &Environment) {
         for name in RECORDS_VARIABLES {
             if let Some(value) = environment.get(name) {
                 let records = value.split([',', '\n']).map(str::trim).filter(|record| !record.is_empty());
-                draft.file.set(&["records"], records.collect::<toml_edit::Value>());
-                draft.environment = draft.environment.without(name);
-                draft.records_variable = Some(name);
+                self.file.set(&["records"], records.collect::<toml_edit::Value>());
+                self.environment = self.environment.clone().without(name);
+                self.records_variable = Some(name);
             }
         }
-
-        draft.initial_text = draft.file.to_string();
-        *draft.last_loaded.lock() =
-            loaded.map(|settings| (draft.load_input(SecretsToRead::None), Arc::new(settings)));
-        Ok(draft)
     }
 
     fn parse_previous(&self) -> Result<ConfigEditor, EditError> {
@@ -156,6 +168,7 @@ impl ConfigDraft {
         self.initial_text != self.file.to_string()
     }
 
+    /// The text of the file when it was read. Empty if it did not exist.
     pub fn previous_text(&self) -> String {
         decode_text(self.previous.as_deref().unwrap_or_default())
     }
@@ -163,28 +176,39 @@ impl ConfigDraft {
     /// The settings that would result from saving.
     pub fn settings(&self, secrets: SecretsToRead) -> Result<Arc<Settings>, EditError> {
         let input = self.load_input(secrets);
-        if let Some((_, settings)) = self.last_loaded.lock().as_ref().filter(|(last, _)| *last == input) {
-            return Ok(Arc::clone(settings));
+        if let Some(cached) = self.last_loaded.lock().as_ref()
+            && cached.input == input
+        {
+            return Ok(Arc::clone(&cached.settings));
         }
 
-        let settings = Arc::new(self.load(secrets).map_err(EditError::in_draft)?.0);
-        *self.last_loaded.lock() = Some((input, Arc::clone(&settings)));
+        let (settings, _) = self.load(secrets).map_err(EditError::in_draft)?;
+        let settings = Arc::new(settings);
+        *self.last_loaded.lock() = Some(CachedSettings { input, settings: Arc::clone(&settings) });
         Ok(settings)
+    }
+
+    /// Fails if the draft is not a valid configuration. Secrets are not read.
+    pub(crate) fn check_valid(&self) -> Result<(), EditError> {
+        self.settings(SecretsToRead::None)?;
+        Ok(())
     }
 
     /// The settings with the secrets of these accounts. If those of another account cannot be read, its records are left out.
     pub(crate) fn settings_for(&self, is_needed: impl Fn(&str) -> bool) -> Result<Arc<Settings>, EditError> {
-        self.settings(SecretsToRead::ReadRecords).or_else(|_| {
-            let settings = self.settings(SecretsToRead::None)?;
-            let others = settings.all_records().filter(|record| !is_needed(&record.account));
-            let texts: BTreeSet<&String> =
-                others.flat_map(|record| record.duplicate_texts.iter().chain([&record.text])).collect();
+        if let Ok(settings) = self.settings(SecretsToRead::ReadRecords) {
+            return Ok(settings);
+        }
 
-            let mut reduced = self.clone();
-            reduced.file.remove_records(|text| texts.contains(&text.to_owned()));
-            reduced.file.remove(&["discovery"]);
-            reduced.settings(SecretsToRead::ReadRecords)
-        })
+        let settings = self.settings(SecretsToRead::None)?;
+        let others = settings.all_records().filter(|record| !is_needed(&record.account));
+        let texts: BTreeSet<&String> =
+            others.flat_map(|record| record.duplicate_texts.iter().chain([&record.text])).collect();
+
+        let mut reduced = self.clone();
+        reduced.file.remove_records(|text| texts.contains(&text.to_owned()));
+        reduced.file.remove(&["discovery"]);
+        reduced.settings(SecretsToRead::ReadRecords)
     }
 
     fn load_input(&self, secrets: SecretsToRead) -> LoadInput {
@@ -209,32 +233,15 @@ impl ConfigDraft {
             return Err(vec![Diagnostic::without_location(message)]);
         }
 
-        let environment =
-            self.secrets.iter().fold(self.environment.clone(), |environment, (name, secret)| {
-                environment.with(&variable(name), secret.expose())
-            });
+        let mut environment = self.environment.clone();
+        for (name, secret) in &self.secrets {
+            environment = environment.with(&variable(name), secret.expose());
+        }
+
         let (mut settings, notices) =
             config::load_text(&environment, &self.arguments, (&self.path, &text), secrets)?;
         settings.credential_sources.retain(|_, source| !source.description.contains(VARIABLE_PREFIX));
         Ok((settings, notices))
-    }
-
-    /// The secrets and the configuration, in this order, so that the configuration never refers to missing files.
-    pub fn files(&self) -> Vec<FileToWrite> {
-        let mut files = self.secret_files();
-        if self.has_changed_text() {
-            let needs_backup = self.backups == BackupPolicy::SecretsAndConfig;
-            files.push(FileToWrite {
-                needs_backup,
-                ..FileToWrite::usual(self.path.clone(), self.file.to_bytes())
-            });
-        }
-
-        let backup_dir = self.new_files_dir();
-        for file in files.iter_mut().filter(|_| backup_dir != Path::new("")) {
-            file.backup_dir = Some(self.path.with_file_name(backup_dir));
-        }
-        files
     }
 
     /// Whether this is the configuration of the service. A container has none.
@@ -244,109 +251,6 @@ impl ConfigDraft {
 
     fn cannot_change(&self) -> String {
         format!("cannot change {}", self.path.display())
-    }
-
-    /// Fails if only root can change the file, and the user is another one.
-    pub fn check_user(&self) -> Result<(), EditError> {
-        let is_denied = output_file::check_writable(&self.path)
-            .is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
-        if !is_denied || !self.is_of_service() || self.records_variable.is_some() {
-            return Ok(());
-        }
-
-        let (cause, hint) = if self.environment.is_for_service() {
-            ("the service's user may not write it", "allow that with `sudo chmod u+w`, or edit the file")
-        } else {
-            (
-                "it is the configuration of the service, which only root can change",
-                "run the command with `sudo`",
-            )
-        };
-        Err(EditError::failed(&self.cannot_change(), cause, Some(hint)))
-    }
-
-    /// Fails if the file was changed since it was read.
-    pub fn check_unchanged(&self) -> Result<(), EditError> {
-        if config::read_config_bytes(&self.path).ok() == self.previous {
-            return Ok(());
-        }
-        Err(EditError::failed(&self.cannot_change(), "it was edited in the meantime", Some("try again")))
-    }
-
-    /// Fails if the text has changed and cannot be saved. The message says what the user must change instead.
-    pub fn check_writable(&self) -> Result<(), EditError> {
-        if self.has_changed_text() { self.check_can_change() } else { Ok(()) }
-    }
-
-    /// Fails if a new secret could not be saved, which also needs a new file or a backup. Call this before asking for one.
-    pub fn check_can_save_secret(&self) -> Result<(), EditError> {
-        self.check_can_change()?;
-        self.check_path(&Path::new(".").join(&self.path).with_file_name(self.new_files_dir()))
-    }
-
-    /// Fails if no change of the text could be saved.
-    pub fn check_can_change(&self) -> Result<(), EditError> {
-        if let Some(name) = self.records_variable {
-            return Err(self.read_only_error(&format!("it is in variables, such as {name}"), None));
-        }
-
-        self.check_path(&self.path)
-    }
-
-    fn check_path(&self, path: &Path) -> Result<(), EditError> {
-        output_file::check_writable(path).map_err(|error| {
-            self.read_only_error(
-                &format!("{}: {}", path.display(), os_error_text(&error)),
-                Some((path, error.kind())),
-            )
-        })
-    }
-
-    /// `denied` is the file that cannot be written, with the reason.
-    fn read_only_error(&self, cause: &str, denied: Option<(&Path, ErrorKind)>) -> EditError {
-        let remedy = match (Installation::current().container(), denied) {
-            (Some(container), Some((path, ErrorKind::PermissionDenied))) => Some(container.file_hint(path)),
-            (Some(_), Some(_)) => Some("mount a volume or a folder there: no single file, and without `:ro`".to_owned()),
-            (Some(_), None) => Some("to make changes with commands or in a browser, start the container with DYNFLARE_PAGE_PASSWORD in place of RECORDS".to_owned()),
-            (None, _) if self.is_for_browser && self.is_of_service() => {
-                Some("let the service save changes with `sudo dynflare service install`".to_owned())
-            }
-            (None, _) => None,
-        };
-
-        // The differences of a new file are all of it.
-        let has_differences =
-            self.has_changed_text() && (remedy.is_none() || denied.is_none() || !self.is_new());
-        let (end, differences) = if has_differences { (":", self.differences()) } else { Default::default() };
-        let by_hand = format!("make this change where the configuration comes from{end}");
-        let hint = match remedy {
-            Some(remedy) if has_differences => format!("{remedy}; or {by_hand}"),
-            remedy => remedy.unwrap_or(by_hand),
-        };
-        let problem = Problem::error("cannot change the configuration").with_cause(cause).with_hint(hint);
-        EditError::Failed(vec![problem.with_listing(differences)], Exit::Failed)
-    }
-
-    /// Writes the files under temporary names.
-    pub(crate) fn stage(&self) -> Result<StagedFiles, EditError> {
-        StagedFiles::prepare(&self.files()).map_err(|failure| match failure.error.kind() {
-            ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem => {
-                let cause =
-                    format!("{} or its directory: {}", failure.path.display(), os_error_text(&failure.error));
-                self.read_only_error(
-                    &cause,
-                    Some((failure.path.parent().unwrap_or(&failure.path), failure.error.kind())),
-                )
-            }
-            _ => failure.into(),
-        })
-    }
-
-    /// Writes the files, or none of them. This does not involve DNS, and does not wait for the daemon.
-    pub fn save(&self, _lock: &ConfigLock) -> Result<StagedFiles, EditError> {
-        self.check_unchanged()?;
-        self.check_writable()?;
-        Ok(output_file::write(&self.files())?)
     }
 }
 

@@ -29,6 +29,7 @@ pub struct ConfigEntry<'s> {
 }
 
 impl<'s> ConfigEntries<'s> {
+    /// Indexes all records, including the paused ones.
     pub fn new(settings: &'s Settings) -> Self {
         let mut by_name: BTreeMap<&str, Vec<&RecordSettings>> = BTreeMap::new();
         for record in settings.all_records() {
@@ -39,23 +40,21 @@ impl<'s> ConfigEntries<'s> {
 
     /// The entries that have a selected record.
     pub fn find(&self, selector: &RecordSelector) -> Vec<ConfigEntry<'s>> {
-        let records = self.by_name.get(selector.name.as_str()).map_or(&[][..], Vec::as_slice);
+        let Some(records) = self.by_name.get(selector.name.as_str()) else { return Vec::new() };
         let has_one_account = records.iter().map(|record| &record.account).all_equal();
 
-        let entry = |text: &String| {
+        let mut entries = Vec::new();
+        for text in records.iter().map(|record| &record.text).unique() {
             let own = records.iter().copied().filter(|record| record.text == *text);
             let selected = own.clone().filter(|record| selector.selects(record)).collect_vec();
-            let record = *selected.first()?;
-            let account = if has_one_account { String::new() } else { format!("{}:", record.account) };
-            let label = format!("{account}{}", record.key().name);
-            Some(ConfigEntry {
-                record,
-                selected,
-                types: own.map(|record| record.key().rtype).collect(),
-                label,
-            })
-        };
-        records.iter().map(|record| &record.text).unique().filter_map(entry).collect()
+            let Some(&record) = selected.first() else { continue };
+
+            let name = &record.key().name;
+            let label = if has_one_account { name.to_string() } else { format!("{}:{name}", record.account) };
+            let types = own.map(|record| record.key().rtype).collect();
+            entries.push(ConfigEntry { record, selected, types, label });
+        }
+        entries
     }
 
     /// The same for a text of the user, which must select something. `verb` is the task in the error.
@@ -83,8 +82,12 @@ impl<'s> ConfigEntries<'s> {
 
     /// Whether a service has requested this name in an earlier check.
     pub(crate) fn is_requested_by_service(&self, name: &str) -> bool {
-        let requests = || round_setup::read_saved_state(self.settings).saved_state.services.requests(0);
-        self.settings.discovery.is_some() && requests().keys().any(|requested| requested.as_str() == name)
+        if self.settings.discovery.is_none() {
+            return false;
+        }
+
+        let requests = round_setup::read_saved_state(self.settings).saved_state.services.requests(0);
+        requests.keys().any(|requested| requested.as_str() == name)
     }
 }
 
@@ -123,7 +126,8 @@ impl ConfigEntry<'_> {
 /// Parses the types of address records.
 pub fn parse_address_types(text: &str) -> Result<Vec<RecordType>, String> {
     // In the options of a record, a plus stands for a space.
-    match text.to_lowercase().split(['+', ' ']).filter(|part| !part.is_empty()).sorted().join("+").as_str() {
+    let normalized = text.to_lowercase().split(['+', ' ']).filter(|part| !part.is_empty()).sorted().join("+");
+    match normalized.as_str() {
         "a" | "ipv4" => Ok(vec![RecordType::A]),
         "aaaa" | "ipv6" => Ok(vec![RecordType::Aaaa]),
         "a+aaaa" | "both" | "ipv4+ipv6" => Ok(vec![RecordType::A, RecordType::Aaaa]),

@@ -21,11 +21,12 @@ impl fmt::Display for EntryHead {
             Self::Name { account: None, name } => write!(formatter, "{name}"),
             Self::Name { account: Some(account), name } => write!(formatter, "{account}:{name}"),
             Self::Complete { account, zone, types, name } => {
-                let (zone, name) = match zone {
-                    None => ("auto", name.as_str()),
-                    Some(zone) if zone == name => (zone.as_str(), "@"),
-                    Some(zone) => (zone.as_str(), name.relative_to(zone).unwrap_or(name.as_str())),
+                let name = match zone {
+                    None => name.as_str(),
+                    Some(zone) if zone == name => "@",
+                    Some(zone) => name.relative_to(zone).unwrap_or(name.as_str()),
                 };
+                let zone = zone.as_ref().map_or("auto", DomainName::as_str);
                 write!(formatter, "{account}:{zone}:{}:{name}", types.iter().join("+"))
             }
         }
@@ -59,6 +60,7 @@ impl EntryOptions {
         self.0.push((key.to_owned(), value.to_string()));
     }
 
+    /// Whether there are no options.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

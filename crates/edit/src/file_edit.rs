@@ -79,6 +79,7 @@ impl FileEdit {
         if draft.is_for_browser {
             self.check_for_browser()?;
         }
+
         match self {
             Self::AddEntry(head, options) => {
                 draft.file.add_record(&with_options(&head.to_string(), &options.to_string()));
@@ -87,32 +88,26 @@ impl FileEdit {
             Self::RemoveRecords(texts) => draft.file.remove_records(|text| texts.contains(text)),
             Self::NameAccount(account) => name_account(&mut draft.file, account),
             Self::SetAccount { name, provider, values, references } => {
-                let exists = draft.file.get(&["providers", name]).is_some();
-                let info = if exists { provider_of(&draft.file, name) } else { registry::find(provider) };
-                let info = info.filter(|info| info.id == provider && !info.setup_fields().is_empty());
-                let info = info.ok_or_else(|| refusal("this account needs the file"))?;
+                let info = editable_provider(&draft.file, name, provider)?;
                 set_account(draft, name, info, values, references);
             }
-            Self::AddWildcardAccount { name, model } => {
-                let info = wildcard_provider(&draft.file, model)
-                    .ok_or_else(|| refusal("this account needs the file"))?;
-                let previous = draft.file.clone();
-                draft.file.copy_table_to(&previous, &["providers", model], &["providers", name]);
-                draft.file.comment(&["providers", name], "The same account, for wildcards.");
-                draft.file.set(&["providers", name, "type"], info.id);
-            }
+            Self::AddWildcardAccount { name, model } => add_wildcard_account(&mut draft.file, name, model)?,
             Self::RemoveAccount(name) => {
                 let keys = provider_of(&draft.file, name).map(secret_keys).unwrap_or_default();
-                remove_table(draft, ["providers", name], &keys);
+                remove_table(draft, "providers", name, &keys);
             }
             Self::AddNotification { name, kind, table } => {
-                let is_free = draft.file.get(&["notify", name]).is_none();
-                let target = kinds::find(kind).zip(ConfigEditor::parse(table)).filter(|_| is_free);
-                let (kind, table) = target.ok_or_else(|| refusal("the notification target is invalid"))?;
-                add_notification(draft, name, kind, &table);
+                if draft.file.get(&["notify", name]).is_none()
+                    && let Some(kind) = kinds::find(kind)
+                    && let Some(table) = ConfigEditor::parse(table)
+                {
+                    add_notification(draft, name, kind, &table);
+                } else {
+                    return Err(refusal("the notification target is invalid"));
+                }
             }
             Self::RemoveNotification(name) => {
-                remove_table(draft, ["notify", name], &notification_secret_keys());
+                remove_table(draft, "notify", name, &notification_secret_keys());
             }
         }
         Ok(())
@@ -120,12 +115,6 @@ impl FileEdit {
 
     /// Fails if the browser may not make this change.
     fn check_for_browser(&self) -> Result<(), EditError> {
-        let check_value = |key: &str, value: &str| {
-            if key.ends_with("_file") || is_reference(value) {
-                return Err(refusal(&format!("enter the value of `{key}` itself, not a file or a program")));
-            }
-            Ok(())
-        };
         match self {
             Self::AddEntry(head, options) => check_entry(Some(head), options),
             Self::ChangeEntries(edits) => {
@@ -143,22 +132,38 @@ impl FileEdit {
             Self::SetAccount { values, .. } => {
                 values.iter().try_for_each(|(key, value)| check_value(key, value))
             }
-            Self::AddNotification { kind, table, .. } => {
-                let kind =
-                    kinds::find(kind).filter(|kind| !matches!(kind.transport, ChannelTransport::Program));
-                let target = kind.zip(ConfigEditor::parse(table));
-                let (kind, table) =
-                    target.ok_or_else(|| refusal("this notification target needs the file"))?;
-                let strings = table.strings();
-                table.keys(&[]).into_iter().try_for_each(|key| check_value(key, ""))?;
-                strings.iter().try_for_each(|value| check_value(kind.name, value))
-            }
+            Self::AddNotification { kind, table, .. } => check_notification(kind, table),
         }
     }
 }
 
 fn refusal(cause: &str) -> EditError {
     EditError::usage("cannot make this change here", cause, None)
+}
+
+/// Fails if a setting names a file, a variable or a program.
+fn check_value(key: &str, value: &str) -> Result<(), EditError> {
+    if key.ends_with("_file") || is_reference(value) {
+        return Err(refusal(&format!("enter the value of `{key}` itself, not a file or a program")));
+    }
+    Ok(())
+}
+
+fn check_notification(kind: &str, table: &str) -> Result<(), EditError> {
+    let needs_file = || refusal("this notification target needs the file");
+    let kind = kinds::find(kind).ok_or_else(needs_file)?;
+    let table = ConfigEditor::parse(table).ok_or_else(needs_file)?;
+    if matches!(kind.transport, ChannelTransport::Program) {
+        return Err(needs_file());
+    }
+
+    for key in table.keys(&[]) {
+        check_value(key, "")?;
+    }
+    for value in table.strings() {
+        check_value(kind.name, &value)?;
+    }
+    Ok(())
 }
 
 /// Checks the text that the file gets, because a part could contain separators.
@@ -192,7 +197,7 @@ fn change_entries(file: &mut ConfigEditor, edits: &BTreeMap<String, EntryEdit>) 
     file.set_record_options(|text| options.get(text).map(String::as_str));
 }
 
-fn remove_table(draft: &mut ConfigDraft, [section, name]: [&str; 2], secret_keys: &[&str]) {
+fn remove_table(draft: &mut ConfigDraft, section: &str, name: &str, secret_keys: &[&str]) {
     for key in secret_keys {
         draft.keep_secrets_at(&[section, name, key]);
     }
@@ -210,7 +215,9 @@ fn name_account(file: &mut ConfigEditor, account: &str) {
 pub fn copy_connection_settings(file: &mut ConfigEditor, first: &str, further: &str) {
     for key in ["base_url", "proxy"] {
         let value = file.get(&["providers", first, key]).and_then(Item::as_str).map(str::to_owned);
-        if let Some(value) = value.filter(|_| file.get(&["providers", further, key]).is_none()) {
+        if let Some(value) = value
+            && file.get(&["providers", further, key]).is_none()
+        {
             file.set(&["providers", further, key], value);
         }
     }
@@ -230,6 +237,20 @@ pub(super) fn notification_secret_keys() -> Vec<&'static str> {
     fields.filter(|field| field.kind.visibility() == FieldVisibility::Secret).map(|field| field.key).collect()
 }
 
+/// The provider of an account whose credentials can be entered. An existing account cannot get another provider.
+fn editable_provider(
+    file: &ConfigEditor,
+    account: &str,
+    provider: &str,
+) -> Result<&'static ProviderInfo, EditError> {
+    let exists = file.get(&["providers", account]).is_some();
+    let info = if exists { provider_of(file, account) } else { registry::find(provider) };
+    match info {
+        Some(info) if info.id == provider && !info.setup_fields().is_empty() => Ok(info),
+        _ => Err(refusal("this account needs the file")),
+    }
+}
+
 fn set_account(
     draft: &mut ConfigDraft,
     name: &str,
@@ -237,32 +258,15 @@ fn set_account(
     values: &BTreeMap<String, String>,
     references: &BTreeMap<String, String>,
 ) {
-    let table = ["providers", name];
-    let is_new = draft.file.get(&table).is_none();
+    let is_new = draft.file.get(&["providers", name]).is_none();
     if is_new {
-        draft.file.add_table(&table);
-        let comment =
-            format!("An account at {}. All its settings: dynflare providers {}", info.name, info.id);
-        draft.file.comment(&table, &comment);
-        if name != info.id {
-            draft.file.set(&["providers", name, "type"], info.id);
-        }
-        copy_connection_settings(&mut draft.file, info.id, name);
+        add_account_table(&mut draft.file, name, info);
     }
-
-    let is_set =
-        |key: &str| values.contains_key(key) && info.setup_fields().iter().any(|field| field.key == key);
-    for key in secret_keys(info).into_iter().filter(|key| !is_set(key)) {
-        draft.keep_secrets_at(&["providers", name, key]);
-        draft.file.remove(&["providers", name, key]);
-    }
-    // These are only valid together with a secret that was removed.
-    for key in account_keys(info).iter().map(|key| key.name).filter(|key| PARTS_OF_SECRETS.contains(key)) {
-        draft.file.remove(&["providers", name, key]);
-    }
+    remove_other_secrets(draft, name, info, values);
 
     for field in info.setup_fields() {
-        let (key, Some(value)) = (["providers", name, field.key], values.get(field.key)) else { continue };
+        let Some(value) = values.get(field.key) else { continue };
+        let key = ["providers", name, field.key];
         match (field.visibility, references.get(field.key)) {
             (FieldVisibility::Secret, Some(reference)) => {
                 draft.keep_secrets_at(&key);
@@ -279,28 +283,78 @@ fn set_account(
     }
 }
 
+fn add_account_table(file: &mut ConfigEditor, name: &str, info: &ProviderInfo) {
+    let table = ["providers", name];
+    let comment = format!("An account at {}. All its settings: dynflare providers {}", info.name, info.id);
+    file.add_table(&table);
+    file.comment(&table, &comment);
+
+    if name != info.id {
+        file.set(&["providers", name, "type"], info.id);
+    }
+    copy_connection_settings(file, info.id, name);
+}
+
+/// Removes the secrets of an account that `values` do not replace.
+fn remove_other_secrets(
+    draft: &mut ConfigDraft,
+    name: &str,
+    info: &ProviderInfo,
+    values: &BTreeMap<String, String>,
+) {
+    for key in secret_keys(info) {
+        let is_replaced =
+            values.contains_key(key) && info.setup_fields().iter().any(|field| field.key == key);
+        if !is_replaced {
+            draft.keep_secrets_at(&["providers", name, key]);
+            draft.file.remove(&["providers", name, key]);
+        }
+    }
+
+    // These are only valid together with a secret that was removed.
+    for key in account_keys(info) {
+        if PARTS_OF_SECRETS.contains(&key.name) {
+            draft.file.remove(&["providers", name, key.name]);
+        }
+    }
+}
+
+fn add_wildcard_account(file: &mut ConfigEditor, name: &str, model: &str) -> Result<(), EditError> {
+    let info = wildcard_provider(file, model).ok_or_else(|| refusal("this account needs the file"))?;
+
+    let previous = file.clone();
+    file.copy_table_to(&previous, &["providers", model], &["providers", name]);
+    file.comment(&["providers", name], "The same account, for wildcards.");
+    file.set(&["providers", name, "type"], info.id);
+    Ok(())
+}
+
 fn add_notification(draft: &mut ConfigDraft, name: &str, kind: &ChannelKind, table: &ConfigEditor) {
     draft.file.add_table(&["notify", name]);
     draft.file.comment(&["notify", name], "To test this target: dynflare notify test");
     if name != kind.name {
         draft.file.set(&["notify", name, "type"], kind.name);
     }
+
     for field in kind.fields {
-        let (key, Some(item)) = (["notify", name, field.key], table.get(&[field.key])) else { continue };
+        let Some(item) = table.get(&[field.key]) else { continue };
+        let key = ["notify", name, field.key];
         let file_name = format!("notify-{name}-{}", field.key);
-        match (field.kind.visibility(), item.as_str(), item.as_value()) {
-            (FieldVisibility::Secret, Some(text), _) => {
-                draft.set_secret(&key, &file_name, &Secret::new(text));
-            }
+
+        match (field.kind.visibility(), item.as_str()) {
+            (FieldVisibility::Secret, Some(text)) => draft.set_secret(&key, &file_name, &Secret::new(text)),
             // A table of headers.
-            (FieldVisibility::Secret, None, _) => {
+            (FieldVisibility::Secret, None) => {
                 for header in table.keys(&[field.key]) {
                     let text = table.get(&[field.key, header]).and_then(Item::as_str).unwrap_or_default();
                     draft.set_secret(&["notify", name, field.key, header], &file_name, &Secret::new(text));
                 }
             }
-            (FieldVisibility::Plain, _, Some(value)) => draft.file.set(&key, value.clone()),
-            (FieldVisibility::Plain, _, None) => {}
+            (FieldVisibility::Plain, _) => {
+                if let Some(value) = item.as_value() {
+                    draft.file.set(&key, value.clone());
+                }
+            }
         }
     }
 }

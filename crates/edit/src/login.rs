@@ -5,7 +5,7 @@ use super::draft::ConfigDraft;
 use super::file_edit::FileEdit;
 use super::prepared::{PreparedEdit, TaskKind};
 use super::{EditError, lookup};
-use dynflare_config::{Environment, SecretsToRead, Settings};
+use dynflare_config::{Environment, Settings};
 use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use dynflare_report::hint::{Hint, HintAction};
@@ -26,20 +26,10 @@ pub async fn replace(
     let mut edit = PreparedEdit::new(draft);
     let environment = edit.draft.environment.clone();
 
-    let secrets = info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Secret);
-    for key in secrets
-        .map(|field| field.key)
-        .filter(|key| values.contains_key(*key) && !references.contains_key(*key))
-    {
-        if let Some(origin) = edit.draft.fixed_origin(&["providers", account, key]) {
-            edit.consequences.push(format!(
-                "`{key}` comes from {origin}, and the new one would be saved in a file instead"
-            ));
-        }
-        for other in accounts::with_same_secret(&edit.draft, account, key) {
-            let note = Hint::from(format!("the account `{other}` keeps the previous `{key}`"));
-            let command = format!("to replace that too, run `dynflare login {other}`");
-            edit.note(note.and_command(command, HintAction::LogIn(other)));
+    for field in info.setup_fields() {
+        let is_saved = values.contains_key(field.key) && !references.contains_key(field.key);
+        if field.visibility == FieldVisibility::Secret && is_saved {
+            note_replaced_secret(&mut edit, account, field.key);
         }
     }
     for (key, reference) in &references {
@@ -48,11 +38,10 @@ pub async fn replace(
     }
 
     // The new credentials are tested alone, and not together with those in variables.
-    let is_referenced =
-        |name: &String| references.values().any(|reference| *reference == format!("env:{name}"));
-    for name in accounts::variables(info).iter().filter(|name| account == info.id && !is_referenced(name)) {
-        edit.draft.environment = edit.draft.environment.without(name).without(&format!("{name}_FILE"));
+    if account == info.id {
+        ignore_variables(&mut edit.draft, info, &references);
     }
+
     edit.apply(&FileEdit::SetAccount {
         name: account.to_owned(),
         provider: info.id.to_owned(),
@@ -61,6 +50,35 @@ pub async fn replace(
     })?;
     check_variables(&mut edit, account, &environment)?;
     with_new_credentials(edit, account).await
+}
+
+/// Notes where the previous secret comes from, and which other accounts keep it.
+fn note_replaced_secret(edit: &mut PreparedEdit, account: &str, key: &str) {
+    if let Some(origin) = edit.draft.fixed_origin(&["providers", account, key]) {
+        edit.consequences
+            .push(format!("`{key}` comes from {origin}, and the new one would be saved in a file instead"));
+    }
+
+    for other in accounts::with_same_secret(&edit.draft, account, key) {
+        let note = Hint::from(format!("the account `{other}` keeps the previous `{key}`"));
+        let command = format!("to replace that too, run `dynflare login {other}`");
+        edit.note(note.and_command(command, HintAction::LogIn(other)));
+    }
+}
+
+/// Removes the variables of a provider from the draft, except for those that `references` name.
+fn ignore_variables(draft: &mut ConfigDraft, info: &ProviderInfo, references: &BTreeMap<String, String>) {
+    for name in accounts::variables(info) {
+        let is_referenced = references.values().any(|reference| *reference == format!("env:{name}"));
+        if !is_referenced {
+            draft.environment = draft.environment.clone().without(&name).without(&format!("{name}_FILE"));
+        }
+    }
+}
+
+fn secrets_of(account: &str, settings: &Settings) -> Vec<String> {
+    let secrets = settings.accounts.get(account).into_iter().flat_map(AccountSettings::secrets);
+    secrets.map(|secret| secret.expose().to_owned()).collect()
 }
 
 /// Fails if variables would override the new credentials with other ones.
@@ -78,11 +96,8 @@ fn check_variables(
     let (_, overridden) = lookup::open(&with_variables, account)?;
     let Some(variable) = overridden.credential_overrides.get(account) else { return Ok(()) };
 
-    let secrets = |settings: &Settings| {
-        let secrets = settings.accounts.get(account).into_iter().flat_map(AccountSettings::secrets);
-        secrets.map(|secret| secret.expose().to_owned()).collect::<Vec<_>>()
-    };
-    if secrets(&overridden) != secrets(&lookup::open(&edit.draft, account)?.1) || edit.draft.is_new() {
+    let (_, saved) = lookup::open(&edit.draft, account)?;
+    if secrets_of(account, &overridden) != secrets_of(account, &saved) || edit.draft.is_new() {
         let head = format!("cannot replace the credentials of `{account}`");
         let hint = "give this variable the new value, or remove it and try again";
         return Err(EditError::failed(&head, &format!("{variable} overrides them"), Some(hint)));
@@ -108,6 +123,6 @@ pub async fn with_new_credentials(mut edit: PreparedEdit, account: &str) -> Resu
     let untested = if listed.is_some() { "writing was" } else { "the credentials were" };
     edit.note(format!("{untested} not tested, because no name uses the account now"));
 
-    edit.draft.settings(SecretsToRead::None)?;
+    edit.draft.check_valid()?;
     Ok(edit)
 }

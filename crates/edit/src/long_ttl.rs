@@ -10,6 +10,7 @@ pub struct LongTtl {
     pub selector: RecordSelector,
     /// `None` if the record inherits the TTL of its zone.
     pub(crate) current: Option<u32>,
+    /// The TTL that a new record would get.
     pub recommended: u32,
 }
 

@@ -13,7 +13,7 @@ use dynflare_provider::registry::{self, ProviderInfo};
 use dynflare_provider::{Adapter, ProviderZone, RecordFilter, name_servers};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -94,13 +94,14 @@ pub fn open(draft: &ConfigDraft, account: &str) -> Result<(Option<Adapter>, Arc<
     let mut draft = draft.clone();
     let has_records =
         draft.settings(SecretsToRead::None)?.all_records().any(|record| record.account == account);
-    if let Some(info) = provider_of(&draft.file, account).filter(|_| !has_records) {
+    if !has_records && let Some(info) = provider_of(&draft.file, account) {
         // Only the accounts of records are read.
         draft.file.add_record(&info.example_record().replacen(info.id, account, 1));
     }
 
     let settings = draft.settings_for(|other| other == account)?;
-    Ok((draft.adapters.get(&settings, account, None, &round_setup::network(&settings)), settings))
+    let adapter = draft.adapters.get(&settings, account, None, &round_setup::network(&settings));
+    Ok((adapter, settings))
 }
 
 /// The zones of an account, sorted. `None` if the provider cannot list them.
@@ -132,57 +133,72 @@ pub async fn zone(
 pub(crate) async fn records(places: &[RecordPlace]) -> Vec<LookupResult> {
     let mut results = find_zones(places).await;
 
-    let found = results
-        .iter()
-        .enumerate()
-        .filter_map(|(index, result)| Some((index, result.as_ref().ok()?.as_ref()?)));
-    let by_zone = found.into_group_map_by(|(index, found)| (&places[*index].key.account, found.zone.clone()));
-    let by_zone = by_zone.into_iter().map(|((_, zone), group)| {
-        (group[0].1.adapter.clone(), zone, group.iter().map(|(index, _)| *index).collect_vec())
-    });
+    let mut by_zone: HashMap<_, Vec<&mut LookupResult>> = HashMap::new();
+    for result in &mut results {
+        if let Ok(Some(found)) = result {
+            by_zone.entry((found.account.clone(), found.zone.clone())).or_default().push(result);
+        }
+    }
 
-    for (adapter, zone, indices) in by_zone.collect_vec() {
-        let keys = indices.iter().map(|index| places[*index].key.key.clone()).collect_vec();
-        let listed = list(&adapter, &zone, &keys).await;
-        let listed = listed.map(|records| records.into_iter().into_group_map_by(|record| record.key.clone()));
+    for in_zone in by_zone.into_values() {
+        fill_in_records(in_zone).await;
+    }
+    results
+}
 
-        for index in indices {
-            match (&listed, &mut results[index]) {
-                (Ok(listed), Ok(Some(found))) => {
-                    found.records = listed.get(&found.key).cloned().unwrap_or_default();
-                }
-                (Err(fault), result) => *result = Err(fault.clone()),
-                (Ok(_), _) => {}
+/// Lists the records for the results of one zone. If that fails, each result becomes the fault.
+async fn fill_in_records(mut results: Vec<&mut LookupResult>) {
+    let mut sets = Vec::new();
+    for result in &mut results {
+        if let Ok(Some(found)) = result {
+            sets.push(found);
+        }
+    }
+    let keys = sets.iter().map(|set| set.key.clone()).collect_vec();
+
+    match list(&sets[0].adapter, &sets[0].zone, &keys).await {
+        Ok(records) => {
+            let by_key = records.into_iter().into_group_map_by(|record| record.key.clone());
+            for set in sets {
+                set.records = by_key.get(&set.key).cloned().unwrap_or_default();
+            }
+        }
+        Err(fault) => {
+            for result in results {
+                *result = Err(fault.clone());
             }
         }
     }
-    results
 }
 
 /// The results without their records. An account that fails is not asked again.
 async fn find_zones(places: &[RecordPlace]) -> Vec<LookupResult> {
     let mut failures: BTreeMap<&str, Fault> = BTreeMap::new();
     let mut results = Vec::new();
-    for RecordPlace { key: AccountRrSetKey { account, key }, zone: name, zone_id, adapter } in places {
-        let result = match (adapter, failures.get(account.as_str())) {
-            (_, Some(fault)) => Err(fault.clone()),
-            (None, None) => Ok(None),
-            (Some(adapter), None) => zone(adapter, (name.as_ref(), zone_id.as_deref()), &key.name).await,
+    for place in places {
+        let account = place.key.account.as_str();
+        let result = match failures.get(account) {
+            Some(fault) => Err(fault.clone()),
+            None => find_zone_of(place).await,
         };
-        if let Some(fault) = result.as_ref().err().filter(|fault| fault.class != FaultClass::NoSuchZone) {
+
+        if let Err(fault) = &result
+            && fault.class != FaultClass::NoSuchZone
+        {
             failures.insert(account, fault.clone());
         }
-
-        let empty = |(adapter, zone)| FoundRecords {
-            account: account.clone(),
-            adapter,
-            zone,
-            key: key.clone(),
-            records: Vec::new(),
-        };
-        results.push(result.map(|zone| adapter.clone().zip(zone).map(empty)));
+        results.push(result);
     }
     results
+}
+
+async fn find_zone_of(place: &RecordPlace) -> LookupResult {
+    let Some(adapter) = &place.adapter else { return Ok(None) };
+    let AccountRrSetKey { account, key } = place.key.clone();
+
+    let configured = (place.zone.as_ref(), place.zone_id.as_deref());
+    let Some(zone) = zone(adapter, configured, &key.name).await? else { return Ok(None) };
+    Ok(Some(FoundRecords { account, adapter: adapter.clone(), zone, key, records: Vec::new() }))
 }
 
 async fn list(adapter: &Adapter, zone: &ProviderZone, keys: &[RrSetKey]) -> Result<Vec<Record>, Fault> {
@@ -233,27 +249,29 @@ type PublicZone = (DomainName, Option<&'static ProviderInfo>);
 /// The zone of a name according to DNS.
 pub async fn public_zone(settings: &Settings, name: &DomainName) -> Option<PublicZone> {
     let confirmer = Confirmer::new(round_setup::network(settings), ConfirmationSettings::default());
-    let closest = find_zone(&confirmer, search_start(name)).await?;
+    let (closest, closest_operator) = find_public_zone(&confirmer, search_start(name)).await?;
 
     // The name can be a zone itself, such as `example.co.uk`.
     let key = &RrSetKey { name: name.clone(), rtype: RecordType::A };
     let question =
         DnsQuestion { zone: None, key, expected: &[], deadline: Instant::now() + REFERRAL_TIMEOUT };
-    let (zone, operator) = match confirmer.ask_zone(&closest.0, question).await {
-        ZoneResponse::Referral(zone) => {
-            let found = find_zone(&confirmer, zone.clone()).await;
-            found.filter(|(found, _)| *found == zone).unwrap_or((zone, None))
-        }
+    let (zone, operator) = match confirmer.ask_zone(&closest, question).await {
+        ZoneResponse::Referral(zone) => match find_public_zone(&confirmer, zone.clone()).await {
+            Some((found, operator)) if found == zone => (found, operator),
+            _ => (zone, None),
+        },
         // Only the resolvers can tell in a network that blocks other name servers.
-        ZoneResponse::Answers(Err(_)) if closest.1.is_none() => find_zone(&confirmer, name.clone()).await?,
-        ZoneResponse::Answers(_) => closest,
+        ZoneResponse::Answers(Err(_)) if closest_operator.is_none() => {
+            find_public_zone(&confirmer, name.clone()).await?
+        }
+        ZoneResponse::Answers(_) => (closest, closest_operator),
     };
 
     // The servers of a top-level domain answer for domains that do not exist.
     zone.parent().is_some().then_some((zone, operator))
 }
 
-async fn find_zone(confirmer: &Confirmer, start: DomainName) -> Option<PublicZone> {
+async fn find_public_zone(confirmer: &Confirmer, start: DomainName) -> Option<PublicZone> {
     let (zone, servers) = timeout(SEARCH_TIMEOUT, confirmer.find_zone(start)).await.ok()??;
     Some((zone, servers.iter().find_map(|(_, server)| name_servers::operator(server))))
 }

@@ -47,6 +47,11 @@ impl NameAnswer {
         self.sets.values().all(|set| set.values.is_empty())
     }
 
+    /// Whether the name has records that do not come from a wildcard.
+    pub(super) fn has_own_records(&self) -> bool {
+        !self.is_empty() && self.wildcard.is_none()
+    }
+
     /// One proxied record hides all of them.
     pub(super) fn is_proxied(&self) -> bool {
         self.sets.values().any(|set| set.is_proxied && !set.values.is_empty())
@@ -62,7 +67,10 @@ impl fmt::Display for NameAnswer {
             formatter.write_str("Cloudflare's proxy for ")?;
         }
         formatter.write_str(&join_some(&self.values()))?;
-        self.wildcard.iter().try_for_each(|wildcard| write!(formatter, " (from {wildcard})"))
+        if let Some(wildcard) = &self.wildcard {
+            write!(formatter, " (from {wildcard})")?;
+        }
+        Ok(())
     }
 }
 
@@ -76,7 +84,9 @@ pub(super) fn values_of(records: &[Record]) -> ExistingValues {
 
 /// The record sets that a task has read so far. None of them is requested again, because providers limit requests.
 #[derive(Clone, Default)]
-pub(super) struct KnownRecords(pub(super) BTreeMap<AccountRrSetKey, ExistingValues>);
+pub(super) struct KnownRecords {
+    pub(super) sets: BTreeMap<AccountRrSetKey, ExistingValues>,
+}
 
 impl KnownRecords {
     /// Reads both families of the names of these places.
@@ -93,7 +103,7 @@ impl KnownRecords {
         places.extend(write_only.map(|place| place.with_type(RecordType::Cname)));
         let places = places.into_iter().unique_by(identity).collect_vec();
 
-        self.0.extend(read_from_dns(&places, settings).await);
+        self.sets.extend(read_from_dns(&places, settings).await);
         self.read(places, draft).await
     }
 
@@ -119,19 +129,21 @@ impl KnownRecords {
     async fn read(&mut self, places: Vec<RecordPlace>, draft: &ConfigDraft) -> Result<(), Fault> {
         let mut missing = Vec::new();
         for place in places {
-            if self.0.contains_key(&place.key) || place.is_write_only() {
+            if self.sets.contains_key(&place.key) || place.is_write_only() {
                 continue;
             }
             if is_supported(&place.key, draft) {
                 missing.push(place);
             } else {
-                self.0.insert(place.key, ExistingValues::default());
+                self.sets.insert(place.key, ExistingValues::default());
             }
         }
 
         for (place, result) in missing.iter().zip(lookup::records(&missing).await) {
             match result {
-                Ok(Some(found)) => drop(self.0.insert(place.key.clone(), values_of(&found.records))),
+                Ok(Some(found)) => {
+                    self.sets.insert(place.key.clone(), values_of(&found.records));
+                }
                 Err(fault) if place.may_be_proxied() => return Err(fault),
                 Ok(None) | Err(_) => {}
             }
@@ -143,13 +155,14 @@ impl KnownRecords {
     pub(super) fn own_answer(&self, place: &RecordPlace) -> Option<NameAnswer> {
         let mut answer = NameAnswer::default();
         for rtype in ANSWERING_TYPES {
-            if let Some(set) = self.0.get(&place.with_type(rtype).key) {
+            if let Some(set) = self.sets.get(&place.with_type(rtype).key) {
                 answer.sets.insert(rtype, set.clone());
             }
         }
 
         let is_alias = answer.sets.get(&RecordType::Cname).is_some_and(|set| !set.values.is_empty());
-        (is_alias || ADDRESS_TYPES.iter().all(|rtype| answer.sets.contains_key(rtype))).then_some(answer)
+        let has_both_families = ADDRESS_TYPES.iter().all(|rtype| answer.sets.contains_key(rtype));
+        (is_alias || has_both_families).then_some(answer)
     }
 
     /// The records of the name, or else those of the closest wildcard. `None` if they are unknown.
@@ -161,15 +174,16 @@ impl KnownRecords {
 
         for covering in covering_places(place) {
             let answer = self.own_answer(&covering)?;
-            let name = covering.key.key.name;
-            if !answer.is_empty() {
-                // Another name hides the wildcards above it.
-                return Some(if name.is_wildcard() {
-                    NameAnswer { wildcard: Some(name), ..answer }
-                } else {
-                    own
-                });
+            if answer.is_empty() {
+                continue;
             }
+
+            let name = covering.key.key.name;
+            if name.is_wildcard() {
+                return Some(NameAnswer { wildcard: Some(name), ..answer });
+            }
+            // Another name hides the wildcards above it.
+            break;
         }
         Some(own)
     }
@@ -184,7 +198,7 @@ fn is_supported(AccountRrSetKey { account, key }: &AccountRrSetKey, draft: &Conf
     info.types.contains(&key.rtype) && (info.capabilities.wildcard || !key.name.is_wildcard())
 }
 
-/// The answers of name servers contain the wildcards already.
+/// The record sets above a name. A write-only provider needs none, because answers from DNS include the wildcards.
 fn covering_places(place: &RecordPlace) -> Vec<RecordPlace> {
     match &place.zone {
         Some(zone) if !place.is_write_only() => {
@@ -220,6 +234,7 @@ async fn look_up(confirmer: &Confirmer, key: &RrSetKey, deadline: Instant) -> Op
     if Instant::now() >= deadline {
         return None;
     }
+
     let start = lookup::search_start(&key.name);
     let question = DnsQuestion { zone: Some(&start), key, expected: &[], deadline };
     let values = confirmer.look_up(question).await.ok()?.pop()?.values;

@@ -48,10 +48,12 @@ pub(super) async fn find(
     events: &[RecordEvent],
     deletions: &[RecordDeletion],
 ) -> Result<Vec<AnswerChange>, EditError> {
-    let settings = match &edit.deletion {
-        _ if edit.updates_records() => edit.round_settings()?,
-        Some(request) => request.settings.clone(),
-        None => edit.draft.settings(SecretsToRead::None)?,
+    let settings = if edit.updates_records() {
+        edit.round_settings()?
+    } else if let Some(request) = &edit.deletion {
+        request.settings.clone()
+    } else {
+        edit.draft.settings(SecretsToRead::None)?
     };
     let error = |fault| EditError::of_fault("cannot read what answers for the name", &fault, &settings);
 
@@ -64,20 +66,24 @@ pub(super) async fn find(
 
     before.read_names(&places, &edit.draft, &settings).await.map_err(error)?;
 
+    // Wildcards only matter for a name that has no records, before the task or afterwards.
     let after = with_steps(before.clone(), events, deletions);
     let is_empty =
         |records: &KnownRecords, place| records.own_answer(place).is_some_and(|own| own.is_empty());
-    let uncovered =
+    let without_records =
         places.iter().filter(|place| is_empty(&before, place) || is_empty(&after, place)).collect_vec();
-    before.read_wildcards(&uncovered, &edit.draft).await.map_err(error)?;
+    before.read_wildcards(&without_records, &edit.draft).await.map_err(error)?;
 
     let after = with_steps(before.clone(), events, deletions);
-    let change = |place: RecordPlace| AnswerChange {
-        before: edit.moved.get(&place.key.key.name).cloned().unwrap_or_else(|| before.answer(&place)),
-        after: after.answer(&place),
-        place,
-    };
-    Ok(places.into_iter().map(change).collect())
+    let mut changes = Vec::new();
+    for place in places {
+        let previous_answer = match edit.moved.get(&place.key.key.name) {
+            Some(in_previous_account) => in_previous_account.clone(),
+            None => before.answer(&place),
+        };
+        changes.push(AnswerChange { before: previous_answer, after: after.answer(&place), place });
+    }
+    Ok(changes)
 }
 
 fn can_change_answer(edit: &PreparedEdit, key: &AccountRrSetKey) -> bool {
@@ -100,13 +106,13 @@ fn add_planned_reads(
         let Some(event) = events.get(&place.key) else { continue };
         if let (Some(zone), Some(existing)) = (&event.zone, &event.existing) {
             place.zone = Some(zone.clone());
-            known.0.insert(place.key.clone(), existing.clone());
+            known.sets.insert(place.key.clone(), existing.clone());
         }
     }
 
     for RecordDeletion { place, found, .. } in deletions {
         places.push(RecordPlace { zone: Some(found.zone.name.clone()), ..place.clone() });
-        known.0.insert(place.key.clone(), values_of(&found.records));
+        known.sets.insert(place.key.clone(), values_of(&found.records));
     }
     known
 }
@@ -121,7 +127,7 @@ fn with_steps(
         apply_event(&mut records, event);
     }
     for deletion in deletions {
-        records.0.insert(deletion.place.key.clone(), values_of(&deletion.kept));
+        records.sets.insert(deletion.place.key.clone(), values_of(&deletion.kept));
     }
     records
 }
@@ -129,7 +135,7 @@ fn with_steps(
 fn apply_event(records: &mut KnownRecords, event: &RecordEvent) {
     let RecordOutcome::Pending(steps, effect) = &event.outcome else { return };
     let mut key = event.account_rrset_key();
-    let Some(set) = records.0.get_mut(&key) else { return };
+    let Some(set) = records.sets.get_mut(&key) else { return };
 
     if let Steps::Push(step) = steps {
         set.values.clone_from(&step.values);
@@ -151,7 +157,7 @@ fn apply_event(records: &mut KnownRecords, event: &RecordEvent) {
     for note in &event.notes {
         if let PlanNote::Replaces(family) = note {
             key.key.rtype = (*family).into();
-            records.0.insert(key.clone(), values_of(&[]));
+            records.sets.insert(key.clone(), values_of(&[]));
         }
     }
 }

@@ -20,17 +20,24 @@ pub(super) async fn nat_warning(settings: &Settings, events: &[RecordEvent]) -> 
     let event =
         events.iter().find(|event| event.key.rtype == RecordType::A && event.named_source.is_none())?;
     let report = event.detections.first()?;
+
     // Only a service on the Internet sees the address behind all routers.
     let mut servers = report.detection.answers.iter().filter_map(|answer| answer.details.server);
-    servers.find(|server| !is_in_local_network(*server))?;
+    if servers.all(is_in_local_network) {
+        return None;
+    }
+
     let limit = time_limit(settings, ROUTER_TIME);
     let router = match settings.router_events.value {
         RouterEventMode::Off => None,
         _ => query_forwarding(&round_setup::network(settings), None, limit).await.external,
     };
     let nat = detect_nat(slice::from_ref(report.as_ref()), router).await.pop()?;
+
     // The round itself reports a VPN.
-    let is_shared = nat.is_obstructed() && nat.reachability != Reachability::VpnOrProxy;
-    let advice = nat.advice().filter(|_| is_shared)?;
+    if !nat.is_obstructed() || nat.reachability == Reachability::VpnOrProxy {
+        return None;
+    }
+    let advice = nat.advice()?;
     Some(format!("visitors may not reach the name over IPv4: {}; {advice}", nat.description()))
 }

@@ -28,18 +28,25 @@ pub fn add(edit: &mut PreparedEdit, kind: &str, table: String, label: &str) -> R
     });
     extended.apply(&FileEdit::AddNotification { name: name.clone(), kind: kind.to_owned(), table })?;
 
-    let targets = &extended.draft.settings(SecretsToRead::Notifications)?.notify;
-    let new = targets.get(&name).map(|target| (target.kind.name, &target.values));
-    let same = targets
-        .iter()
-        .find(|(other, target)| **other != name && Some((target.kind.name, &target.values)) == new);
-    if let Some((existing, _)) = same {
+    let settings = extended.draft.settings(SecretsToRead::Notifications)?;
+    if let Some(existing) = find_duplicate(&settings, &name) {
         edit.note(format!("the notification target `{existing}` has these settings already"));
         return Ok(existing.clone());
     }
 
     *edit = extended;
     Ok(name)
+}
+
+/// The name of another target with the same kind and values.
+fn find_duplicate<'s>(settings: &'s Settings, name: &str) -> Option<&'s String> {
+    let target = settings.notify.get(name)?;
+    for (other_name, other) in &settings.notify {
+        if other_name != name && other.kind.name == target.kind.name && other.values == target.values {
+            return Some(other_name);
+        }
+    }
+    None
 }
 
 /// Removes targets.
@@ -69,13 +76,13 @@ pub async fn test(settings: &Settings, names: &[String]) -> Result<(), EditError
     let mut targets = settings.notify.clone();
     targets.retain(|name, _| names.contains(name));
 
-    for (name, result) in
-        notify::test(&targets, &round_setup::network(settings), dynflare_engine::now()).await
-    {
-        result.map_err(|fault| {
-            let (kind, cleaner) = (targets[&name].kind.title, Cleaner::new(settings.secrets()));
-            EditError::Failed(vec![notify::failure::problem(&name, kind, &fault, &cleaner)], Exit::Failed)
-        })?;
+    let network = round_setup::network(settings);
+    for (name, result) in notify::test(&targets, &network, dynflare_engine::now()).await {
+        if let Err(fault) = result {
+            let cleaner = Cleaner::new(settings.secrets());
+            let problem = notify::failure::problem(&name, targets[&name].kind.title, &fault, &cleaner);
+            return Err(EditError::Failed(vec![problem], Exit::Failed));
+        }
     }
     Ok(())
 }

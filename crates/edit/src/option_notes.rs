@@ -15,44 +15,61 @@ const ATTRIBUTES: [&str; 4] = ["comment", "proxied", "tags", "ttl"];
 
 /// The notes that only depend on the configuration.
 pub(super) fn before_update(changes: &[EntryChange<'_>], is_for_browser: bool) -> Vec<String> {
-    let names_where = |condition: &dyn Fn(&EntryChange<'_>) -> bool| {
-        changes.iter().filter(|change| condition(change)).map(|(entry, _)| entry.label.clone()).collect_vec()
-    };
     let mut notes = Vec::new();
-
-    let paused = names_where(&|(entry, options)| {
-        options.get("paused").map_or(entry.record.is_paused, |value| !removes_option(("paused", value)))
-    });
-    if let [first, ..] = paused.as_slice() {
-        let hint = format!("; to resume, run `dynflare set {first} paused=false`");
-        let hint = if is_for_browser { "" } else { &hint };
-        notes.push(format!(
-            "the DNS records of {} stay as they are during the pause{hint}",
-            list_names(&paused)
-        ));
-    }
+    notes.extend(pause_note(changes, is_for_browser));
 
     // The confirmation on the page says this already.
-    for key in ATTRIBUTES.into_iter().filter(|_| !is_for_browser) {
-        let names = names_where(&|(_, options)| options.get(key) == Some(""));
-        let hint = if key == "proxied" { "; to turn the proxy off, set `proxied=false`" } else { "" };
-        if !names.is_empty() {
-            let names = list_names(&names);
-            notes
-                .push(format!("without the option, `{key}` of {names} stays as it is at the provider{hint}"));
+    if !is_for_browser {
+        for key in ATTRIBUTES {
+            notes.extend(removed_attribute_note(changes, key));
         }
     }
     notes
 }
 
+fn pause_note(changes: &[EntryChange<'_>], is_for_browser: bool) -> Option<String> {
+    let mut names = Vec::new();
+    for EntryChange { entry, options } in changes {
+        let is_paused = match options.get("paused") {
+            Some(value) => !removes_option(("paused", value)),
+            None => entry.record.is_paused,
+        };
+        if is_paused {
+            names.push(entry.label.clone());
+        }
+    }
+
+    let first = names.first()?;
+    let note = format!("the DNS records of {} stay as they are during the pause", list_names(&names));
+    if is_for_browser {
+        return Some(note);
+    }
+    Some(format!("{note}; to resume, run `dynflare set {first} paused=false`"))
+}
+
+fn removed_attribute_note(changes: &[EntryChange<'_>], key: &str) -> Option<String> {
+    let removals = changes.iter().filter(|change| change.options.get(key) == Some("")).collect_vec();
+    if removals.is_empty() {
+        return None;
+    }
+
+    let names = list_names(removals.iter().map(|change| &change.entry.label));
+    let hint = if key == "proxied" { "; to turn the proxy off, set `proxied=false`" } else { "" };
+    Some(format!("without the option, `{key}` of {names} stays as it is at the provider{hint}"))
+}
+
 /// The notes that depend on the records at the provider.
 pub(super) fn after_update(edit: &PreparedEdit, events: &[RecordEvent]) -> Vec<Hint> {
-    let note = |event: &RecordEvent| {
-        let named = edit.named.get(&event.account_rrset_key())?;
-        Some((explain(event, &named.options, edit.draft.is_for_browser)?, event.key.name.to_string()))
-    };
+    let mut notes = Vec::new();
+    for event in events {
+        if let Some(named) = edit.named.get(&event.account_rrset_key())
+            && let Some(note) = explain(event, &named.options, edit.draft.is_for_browser)
+        {
+            notes.push((note, event.key.name.to_string()));
+        }
+    }
 
-    let names_by_note = dynflare_report::words::group(events.iter().filter_map(note));
+    let names_by_note = dynflare_report::words::group(notes);
     names_by_note.into_iter().map(|(note, names)| format!("{}: {note}", list_names(&names)).into()).collect()
 }
 

@@ -62,33 +62,37 @@ pub fn set(
     let mut edit = PreparedEdit::new(draft);
     let settings = edit.draft.settings(SecretsToRead::None)?;
     let entries = ConfigEntries::new(&settings).require(selector, "change")?;
+
     let (options, types) = take_types(&given)?;
-    change(
-        &mut edit,
-        &[OptionRequest { selector: RecordSelector::parse(selector), options, types }],
-        dropped,
-    )?;
+    let request = OptionRequest { selector: RecordSelector::parse(selector), options, types };
+    change(&mut edit, &[request], dropped)?;
 
     let names = list_names(entries.iter().map(|entry| &entry.label));
-    let shown = given.pairs().map(|(key, value)| match value {
+    edit.summary = summarize(&given, &names).into();
+    if !edit.draft.has_changes() {
+        let note = format!("the configuration already has {} for {names}", list_options(&given));
+        edit.notes.insert(0, note.into());
+    }
+    Ok(edit)
+}
+
+fn summarize(options: &EntryOptions, names: &str) -> String {
+    match options.pairs().collect_vec()[..] {
+        [("paused", "true")] => format!("paused {names}"),
+        [("paused", "false" | "")] => format!("resumed {names}"),
+        _ if options.pairs().all(|(_, value)| value.is_empty()) => {
+            format!("removed {} from {names}", quoted_list(options.pairs().map(|(key, _)| key)))
+        }
+        _ => format!("set {} for {names}", list_options(options)),
+    }
+}
+
+fn list_options(options: &EntryOptions) -> String {
+    let mut texts = options.pairs().map(|(key, value)| match value {
         "" => format!("no `{key}`"),
         _ => format!("{key}={}", from_form(value)),
     });
-    let shown = shown.collect_vec().join(", ");
-    let summary = match given.pairs().collect_vec()[..] {
-        [("paused", "true")] => format!("paused {names}"),
-        [("paused", "false" | "")] => format!("resumed {names}"),
-        _ if given.pairs().all(|(_, value)| value.is_empty()) => {
-            format!("removed {} from {names}", quoted_list(given.pairs().map(|(key, _)| key)))
-        }
-        _ => format!("set {shown} for {names}"),
-    };
-    edit.summary = summary.into();
-
-    if !edit.draft.has_changes() {
-        edit.notes.insert(0, format!("the configuration already has {shown} for {names}").into());
-    }
-    Ok(edit)
+    texts.join(", ")
 }
 
 /// Applies the types and the options of requests.
@@ -118,7 +122,7 @@ pub(super) fn apply(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> Resu
     }
 
     let mut edits = BTreeMap::new();
-    for (entry, options) in &changes {
+    for EntryChange { entry, options } in &changes {
         if !options.is_empty() {
             edits.extend(entry.edits(EntryEdit::of_options(options.clone())));
         }
@@ -129,7 +133,7 @@ pub(super) fn apply(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> Resu
     if !edits.is_empty() {
         edit.apply(&FileEdit::ChangeEntries(edits))?;
     }
-    edit.draft.settings(SecretsToRead::None).map(drop)
+    edit.draft.check_valid()
 }
 
 fn note_named(edit: &mut PreparedEdit, entry: &ConfigEntry<'_>, options: &EntryOptions) {

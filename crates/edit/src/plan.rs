@@ -1,13 +1,13 @@
 //! Asks the providers what a change would do to DNS. Nothing is written.
 
 use super::EditError;
-use super::concerns::{self, ConcernKind, NameConcern};
+use super::concerns::{self, ConcernKind, DeletableRecords, NameConcern};
 use super::deletion::DeletionRequest;
 use super::dns_change::is_among;
 use super::entries::{ConfigEntries, list_names};
 use super::entry_parts::{EntryEdit, EntryOptions};
 use super::file_edit::FileEdit;
-use super::name_answer::ANSWERING_TYPES;
+use super::name_answer::{ANSWERING_TYPES, NameAnswer};
 use super::name_change::{self, AnswerChange};
 use super::prepared::{NamedRecord, PreparedEdit};
 use dynflare_config::{RecordSelector, SecretsToRead};
@@ -28,6 +28,7 @@ pub struct DnsEffect {
     pub replaces_address: bool,
     /// Whether a record is deleted.
     pub deletes_records: bool,
+    /// The effects on whole names that the user may not expect.
     pub concerns: Vec<NameConcern>,
     pub(super) events: Vec<RecordEvent>,
 }
@@ -54,9 +55,10 @@ impl PreparedEdit {
         }
 
         let cleaner = Cleaner::new(self.draft.settings(SecretsToRead::None)?.secrets());
-        effect.lines.extend(
-            changes.iter().filter_map(AnswerChange::line).map(|line| Block::Text(cleaner.clean(&line))),
-        );
+        for line in changes.iter().filter_map(AnswerChange::line) {
+            effect.lines.push(Block::Text(cleaner.clean(&line)));
+        }
+
         effect.concerns = concerns::find(self, &changes, &effect.events, &self.saved_state()?.lock())?;
         Ok(effect)
     }
@@ -116,7 +118,7 @@ impl PreparedEdit {
                 names.push(entry.label.clone());
 
                 // Without an address, the update would fail. The option then applies once there is one.
-                if change.after.as_ref().is_some_and(|after| !after.is_empty() && after.wildcard.is_none()) {
+                if change.after.as_ref().is_some_and(NameAnswer::has_own_records) {
                     let named = self.named.entry(entry.record.account_rrset_key());
                     named.or_insert_with(NamedRecord::existing).options.push("proxied".to_owned());
                 }
@@ -141,7 +143,9 @@ impl PreparedEdit {
 
     /// Also deletes a record of the other family, with exactly the values that the concern names.
     pub fn delete_other_family(&mut self, concern: &NameConcern) -> Result<(), EditError> {
-        let ConcernKind::OtherFamily(Some((place, values))) = &concern.kind else { return Ok(()) };
+        let ConcernKind::OtherFamily(Some(DeletableRecords { place, values })) = &concern.kind else {
+            return Ok(());
+        };
         let settings = self.round_settings()?;
 
         let request = self.deletion.get_or_insert_with(|| DeletionRequest::new(settings));

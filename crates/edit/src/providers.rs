@@ -36,12 +36,16 @@ pub fn find(text: &str) -> Result<&'static ProviderInfo, String> {
 
 /// The providers whose names contain this text, or the one that it may be a misspelling of.
 pub fn similar(text: &str) -> Vec<&'static ProviderInfo> {
-    let (word, all) = (text.trim().to_lowercase(), all());
-    let contains = |info: &&ProviderInfo| {
+    let word = text.trim().to_lowercase();
+    let all = all();
+    let contains_word = |info: &&ProviderInfo| {
         info.id.contains(&word) || info.searchable_name().to_lowercase().contains(&word)
     };
-    let mut found: Vec<_> =
-        all.iter().copied().filter(|_| word.len() > 2).filter(contains).take(MAX_SIMILAR).collect();
+
+    let mut found = Vec::new();
+    if word.len() > 2 {
+        found.extend(all.iter().copied().filter(contains_word).take(MAX_SIMILAR));
+    }
     if found.is_empty() {
         found.extend(nearest(&word, all.iter().map(|info| info.id)).and_then(registry::find));
     }
@@ -58,15 +62,17 @@ pub fn asked_fields(info: &ProviderInfo) -> impl Iterator<Item = &'static Accoun
 
 /// The providers whose required credentials are all in variables. Those with DNS records come first.
 pub fn in_variables(environment: &Environment) -> Vec<&'static ProviderInfo> {
-    let is_complete = |info: &&ProviderInfo| {
-        let is_set = |field: &AccountField| {
-            secret_from_variables(&field.variables(info.id), field.key, environment).is_some()
-        };
-        let mut required =
-            info.setup_fields().iter().filter(|field| field.requirement == FieldRequirement::Required);
-        info.setup_fields().iter().any(is_set) && required.all(is_set)
-    };
-    let mut found: Vec<_> = all().into_iter().filter(is_complete).collect();
+    let mut found = all();
+    found.retain(|info| has_credentials_in(environment, info));
     found.sort_by_key(|info| !info.has_dns_records());
     found
+}
+
+fn has_credentials_in(environment: &Environment, info: &ProviderInfo) -> bool {
+    let is_set = |field: &AccountField| {
+        secret_from_variables(&field.variables(info.id), field.key, environment).is_some()
+    };
+    let mut required =
+        info.setup_fields().iter().filter(|field| field.requirement == FieldRequirement::Required);
+    info.setup_fields().iter().any(is_set) && required.all(is_set)
 }

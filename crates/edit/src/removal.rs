@@ -23,8 +23,21 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Whether the DNS records of a removed name are deleted, too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RemovalKind {
+    /// The values that Dynflare manages are deleted at the provider.
     DeleteRecords,
+    /// The records keep their last address.
     KeepRecords,
+}
+
+/// What the user's words refer to.
+#[derive(Default)]
+struct Selection<'s> {
+    entries: Vec<ConfigEntry<'s>>,
+    /// The records of earlier runs that the file no longer has.
+    leftovers: Vec<AccountRrSetKey>,
+    accounts: Vec<String>,
+    /// The names of the entries and the leftovers in messages.
+    labels: Vec<String>,
 }
 
 /// Removes names and accounts. A name need not be in the file: an earlier run may have left its records.
@@ -32,40 +45,49 @@ pub fn remove(draft: ConfigDraft, words: &[String], kind: RemovalKind) -> Result
     require_names(words, "remove")?;
     let mut edit = PreparedEdit::new(draft);
     let settings = edit.draft.settings(SecretsToRead::None)?;
-    let entries = ConfigEntries::new(&settings);
-    let earlier = LazyCell::new(|| earlier_records(&settings));
+    let selection = select(words, &edit.draft, &settings)?;
 
-    let (mut found, mut leftovers, mut accounts, mut labels) =
-        (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    remove_leftovers(&mut edit, &selection.leftovers, kind)?;
+    remove_entries(&mut edit, &selection.entries, kind)?;
+    keep_shared_records(&mut edit)?;
+
+    if !selection.labels.is_empty() {
+        edit.summary = TaskSummary::of_names("removed", list_names(&selection.labels));
+    }
+    forget_accounts(&mut edit, &selection.accounts)?;
+    Ok(edit)
+}
+
+/// Looks for each word among the entries, the accounts and the records of earlier runs, in this order.
+fn select<'s>(
+    words: &[String],
+    draft: &ConfigDraft,
+    settings: &'s Settings,
+) -> Result<Selection<'s>, EditError> {
+    let entries = ConfigEntries::new(settings);
+    let earlier = LazyCell::new(|| earlier_records(settings));
+
+    let mut selection = Selection::default();
     for word in words {
         let selector = RecordSelector::parse(word);
         let configured = entries.find(&selector);
+
         if !configured.is_empty() {
-            labels.extend(configured.iter().map(label));
-            found.extend(configured);
-        } else if edit.draft.file.get(&["providers", word]).is_some() {
-            accounts.push(word.clone());
+            selection.labels.extend(configured.iter().map(label));
+            selection.entries.extend(configured);
+        } else if draft.file.get(&["providers", word]).is_some() {
+            selection.accounts.push(word.clone());
         } else {
-            let known = earlier.get(&selector.name).into_iter().flatten();
-            let known =
-                known.filter(|key| selector.matches(&RecordIdentity::from(*key))).cloned().collect_vec();
+            let mut known = earlier.get(&selector.name).cloned().unwrap_or_default();
+            known.retain(|key| selector.matches(&RecordIdentity::from(key)));
             if known.is_empty() || entries.is_requested_by_service(&selector.name) {
                 return Err(entries.missing_error(word, "remove"));
             }
-            labels.push(word.clone());
-            leftovers.extend(known);
+            selection.labels.push(word.clone());
+            selection.leftovers.extend(known);
         }
     }
-
-    remove_leftovers(&mut edit, &leftovers, kind)?;
-    remove_entries(&mut edit, &found, kind)?;
-    keep_shared_records(&mut edit)?;
-
-    if !labels.is_empty() {
-        edit.summary = TaskSummary::of_names("removed", list_names(&labels));
-    }
-    forget_accounts(&mut edit, &accounts)?;
-    Ok(edit)
+    Ok(selection)
 }
 
 /// The name in messages, with the type if the entry keeps its other one.
@@ -79,23 +101,31 @@ fn label(entry: &ConfigEntry<'_>) -> String {
 
 /// The records that earlier runs have updated or tried to update, by name.
 fn earlier_records(settings: &Settings) -> BTreeMap<String, BTreeSet<AccountRrSetKey>> {
-    let parse = |RecordIdentity { account, name, rtype }| {
-        Some(AccountRrSetKey {
-            account,
-            key: RrSetKey { name: DomainName::parse(&name).ok()?, rtype: rtype.parse().ok()? },
-        })
-    };
-    let shown =
-        settings.state_dir.value.iter().flat_map(|folder| status::of_last_run(folder, settings).records);
     let state = round_setup::read_saved_state(settings).saved_state;
-    let with_values =
-        state.entries().map(|(key, _)| key.clone()).filter(|key| !state.managed_values(key).is_empty());
+
+    let mut keys = Vec::new();
+    if let Some(folder) = &settings.state_dir.value {
+        for status in status::of_last_run(folder, settings).records {
+            keys.extend(parse_key(status.record));
+        }
+    }
+    for (key, _) in state.entries() {
+        if !state.managed_values(key).is_empty() {
+            keys.push(key.clone());
+        }
+    }
 
     let mut by_name: BTreeMap<String, BTreeSet<AccountRrSetKey>> = BTreeMap::new();
-    for key in shown.filter_map(|status| parse(status.record)).chain(with_values) {
+    for key in keys {
         by_name.entry(key.key.name.to_string()).or_default().insert(key);
     }
     by_name
+}
+
+fn parse_key(record: RecordIdentity) -> Option<AccountRrSetKey> {
+    let name = DomainName::parse(&record.name).ok()?;
+    let rtype = record.rtype.parse().ok()?;
+    Some(AccountRrSetKey { account: record.account, key: RrSetKey { name, rtype } })
 }
 
 fn remove_leftovers(
@@ -114,14 +144,16 @@ fn remove_leftovers(
         let siblings = settings.all_records().filter(|record| record.account == *account);
         let zones = siblings.filter_map(|record| record.zone.clone()).unique().collect_vec();
 
-        let place = |key: &AccountRrSetKey| RecordPlace {
-            key: key.clone(),
-            zone: key.key.name.longest_zone(&zones).cloned(),
-            zone_id: None,
-            adapter: adapter.clone(),
-        };
-        let places = keys.into_iter().map(place).collect_vec();
-        edit.deletion.get_or_insert_with(|| DeletionRequest::new(settings)).places.extend(places);
+        let deletion = edit.deletion.get_or_insert_with(|| DeletionRequest::new(settings));
+        for key in keys {
+            let zone = key.key.name.longest_zone(&zones).cloned();
+            deletion.places.push(RecordPlace {
+                key: key.clone(),
+                zone,
+                zone_id: None,
+                adapter: adapter.clone(),
+            });
+        }
     }
     Ok(())
 }
@@ -138,29 +170,15 @@ pub(super) fn remove_entries(
     let keys: BTreeSet<_> =
         entries.iter().flat_map(|entry| &entry.selected).map(|record| record.account_rrset_key()).collect();
 
-    if kind == RemovalKind::DeleteRecords {
-        let accounts: BTreeSet<&str> = keys.iter().map(|key| key.account.as_str()).collect();
-        let settings = edit.draft.settings_for(|account| accounts.contains(account))?;
-        let records = settings.all_records().filter(|record| keys.contains(&record.account_rrset_key()));
-        let mut places = lookup::places(records, &settings, &edit.draft.adapters);
-        places.extend(edit.deletion.take().into_iter().flat_map(|earlier| earlier.places));
-        edit.deletion = Some(DeletionRequest { places, ..DeletionRequest::new(settings) });
-    } else {
-        note_kept_records(edit, &entries.iter().map(label).collect_vec());
+    match kind {
+        RemovalKind::DeleteRecords => request_deletion(edit, &keys)?,
+        RemovalKind::KeepRecords => note_kept_records(edit, &entries.iter().map(label).collect_vec()),
     }
 
     let mut texts = BTreeSet::new();
     let mut edits = BTreeMap::new();
     for entry in entries {
-        let AccountRrSetKey { account, key } = entry.record.account_rrset_key();
-        let stays = |rtype: &RecordType| {
-            !keys.contains(&AccountRrSetKey {
-                account: account.clone(),
-                key: RrSetKey { rtype: *rtype, ..key.clone() },
-            })
-        };
-        let staying = entry.types.iter().copied().filter(stays).collect_vec();
-
+        let staying = staying_types(entry, &keys);
         if staying.is_empty() {
             texts.extend(entry.texts());
             continue;
@@ -180,7 +198,32 @@ pub(super) fn remove_entries(
     edit.apply(&FileEdit::RemoveRecords(texts))?;
     edit.apply(&FileEdit::ChangeEntries(edits))?;
     edit.removed.extend(keys);
-    edit.draft.settings(SecretsToRead::None).map(drop)
+    edit.draft.check_valid()
+}
+
+/// Adds records to the deletion. The draft must still contain them.
+fn request_deletion(edit: &mut PreparedEdit, keys: &BTreeSet<AccountRrSetKey>) -> Result<(), EditError> {
+    let accounts: BTreeSet<&str> = keys.iter().map(|key| key.account.as_str()).collect();
+    let settings = edit.draft.settings_for(|account| accounts.contains(account))?;
+    let records = settings.all_records().filter(|record| keys.contains(&record.account_rrset_key()));
+
+    let mut places = lookup::places(records, &settings, &edit.draft.adapters);
+    if let Some(earlier) = edit.deletion.take() {
+        places.extend(earlier.places);
+    }
+    edit.deletion = Some(DeletionRequest { places, ..DeletionRequest::new(settings) });
+    Ok(())
+}
+
+fn staying_types(entry: &ConfigEntry<'_>, removed: &BTreeSet<AccountRrSetKey>) -> Vec<RecordType> {
+    let mut staying = Vec::new();
+    for &rtype in &entry.types {
+        let key = RrSetKey { name: entry.record.key().name.clone(), rtype };
+        if !removed.contains(&AccountRrSetKey { account: entry.record.account.clone(), key }) {
+            staying.push(rtype);
+        }
+    }
+    staying
 }
 
 /// Takes the records out of the deletion that a remaining entry may reach through another account.
@@ -197,7 +240,8 @@ pub(super) fn keep_shared_records(edit: &mut PreparedEdit) -> Result<(), EditErr
         deletion.places.extract_if(.., is_shared).map(|place| place.key.key.name.to_string()).collect_vec();
 
     if !shared.is_empty() {
-        edit.note(format!("the DNS records of {} were not deleted, because another account at the same provider updates them", list_names(&shared)));
+        let reason = "another account at the same provider updates them";
+        edit.note(format!("the DNS records of {} were not deleted, because {reason}", list_names(&shared)));
     }
     Ok(())
 }
@@ -222,6 +266,15 @@ pub fn emptied_accounts(edit: &PreparedEdit) -> Result<Vec<String>, EditError> {
     Ok(accounts)
 }
 
+fn used_account_error(account: &str, settings: &Settings) -> EditError {
+    let records = settings.all_records().filter(|record| record.account == account);
+    let names = records.map(|record| record.key().name.to_string()).collect_vec();
+    let users = if names.is_empty() { "`[discovery]` or `[serve]`".to_owned() } else { list_names(&names) };
+
+    let head = format!("cannot remove the account `{account}`");
+    EditError::usage(&head, &format!("it is used for {users}"), Some("remove these names first"))
+}
+
 /// Removes accounts, which must be unused.
 pub fn forget_accounts(edit: &mut PreparedEdit, accounts: &[String]) -> Result<(), EditError> {
     if accounts.is_empty() {
@@ -232,21 +285,12 @@ pub fn forget_accounts(edit: &mut PreparedEdit, accounts: &[String]) -> Result<(
     for account in accounts {
         if !unused.contains(account) {
             let settings = edit.draft.settings(SecretsToRead::None)?;
-            let records = settings.all_records().filter(|record| record.account == *account);
-            let names = records.map(|record| record.key().name.to_string()).collect_vec();
-            let users =
-                if names.is_empty() { "`[discovery]` or `[serve]`".to_owned() } else { list_names(&names) };
-            let head = format!("cannot remove the account `{account}`");
-            return Err(EditError::usage(
-                &head,
-                &format!("it is used for {users}"),
-                Some("remove these names first"),
-            ));
+            return Err(used_account_error(account, &settings));
         }
         edit.apply(&FileEdit::RemoveAccount(account.clone()))?;
     }
 
     let forgotten = format!("removed the account {}", quoted_list(accounts.iter().map(String::as_str)));
     edit.summary.add_step(forgotten);
-    edit.draft.settings(SecretsToRead::None).map(drop)
+    edit.draft.check_valid()
 }

@@ -28,9 +28,11 @@ pub async fn until_set<T>(
     }
 }
 
-/// Returns what SIGINT, SIGTERM and SIGHUP set from now on, instead of ending the process.
+/// Returns a flag that SIGINT, SIGTERM and SIGHUP set from now on, instead of ending the process.
 pub fn watch_signals() -> Interrupt {
-    let (interrupt, signal) = (Interrupt::default(), wait_for_interrupt());
+    let interrupt = Interrupt::default();
+    let signal = wait_for_interrupt();
+
     let result = interrupt.clone();
     tokio::spawn(async move {
         signal.await;

@@ -16,8 +16,9 @@ mod history;
 mod undo;
 
 use super::deletion::{DeletionRequest, RecordDeletion};
-use super::dns_change::{self, DnsChange};
+use super::dns_change::{self, DnsChange, RrSetWrite};
 use super::draft::ConfigDraft;
+use super::lookup::RecordPlace;
 use super::plan::DnsEffect;
 use super::prepared::PreparedEdit;
 use super::signals::ignore_suspension;
@@ -26,6 +27,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::output_file::{StagedFiles, WrittenFiles};
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead, Settings, round_setup};
 use dynflare_core::fault::FaultClass;
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::config_lock::{ConfigLock, LockTimeoutError};
 use dynflare_engine::event::{ApplyProgress, RecordEvent, RecordOutcome};
@@ -34,7 +36,6 @@ use dynflare_engine::state::StateHandle;
 use dynflare_report::block::Block;
 use dynflare_report::hint::Hint;
 use dynflare_report::problem::Problem;
-use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -47,6 +48,7 @@ pub const TIME_AFTER_SIGNAL: Duration = Duration::from_secs(3);
 pub struct TaskResult {
     /// The changes in DNS, without secrets.
     pub lines: Vec<Block>,
+    /// What the user should know.
     pub notes: Vec<Hint>,
     /// Whether it has changed a file, or has removed a name that only the saved state had.
     pub has_changed_config: bool,
@@ -54,6 +56,7 @@ pub struct TaskResult {
 
 /// The parts of a transaction that differ between the terminal and the page.
 pub struct TaskContext<'c> {
+    /// The result of [`lock`]. The transaction releases it at its end.
     pub lock: ConfigLock,
     /// Set by a signal.
     pub interrupt: Interrupt,
@@ -122,9 +125,14 @@ pub async fn run(
     let mut transaction = Transaction::begin(edit, &context)?;
 
     let applied = until_signal(&context.interrupt, Box::pin(transaction.apply(planned))).await;
-    // A signal ends the detection, so the error would blame the sources.
-    let applied = applied.filter(|result| result.is_ok() || !context.interrupt.is_set());
-    let result = match applied.unwrap_or(Err(EditError::Cancelled)) {
+    let applied = match applied {
+        None => Err(EditError::Cancelled),
+        // A signal ends the detection, so the error would blame the sources.
+        Some(Err(_)) if context.interrupt.is_set() => Err(EditError::Cancelled),
+        Some(result) => result,
+    };
+
+    let result = match applied {
         Ok(()) => Ok(transaction.finish()),
         Err(error) => Err(Box::pin(transaction.undo(error)).await),
     };
@@ -139,14 +147,14 @@ pub async fn test_credentials(edit: &PreparedEdit, lock: ConfigLock) -> Result<T
     let context = TaskContext { lock, interrupt: Interrupt::default(), after_saving: &|_| None };
     let mut transaction = Transaction::begin(edit, &context)?;
 
-    let result = transaction.update_records(&DnsEffect::default()).await;
-    if result.is_err() {
+    if let Err(error) = transaction.update_records(&DnsEffect::default()).await {
         transaction.restore_state(&[]);
+        return Err(error);
     }
-    result.map(|()| transaction.result)
+    Ok(transaction.result)
 }
 
-/// Runs `work`, unless a signal has arrived some time ago.
+/// Runs `work`. After a signal, it has [`TIME_AFTER_SIGNAL`] to finish; otherwise, the result is `None`.
 pub async fn until_signal<T>(interrupt: &Interrupt, work: impl Future<Output = T>) -> Option<T> {
     let limit = async {
         interrupt.wait().await;
@@ -167,12 +175,11 @@ impl<'t> Transaction<'t> {
         };
 
         let loaded = round_setup::load_saved_state(&settings);
-        let notes = edit
-            .notes
-            .iter()
-            .cloned()
-            .chain(loaded.warning.map(|warning| warning.to_string().into()))
-            .collect();
+        let mut notes = edit.notes.clone();
+        if let Some(warning) = loaded.warning {
+            notes.push(warning.to_string().into());
+        }
+
         Ok(Self {
             edit,
             context,
@@ -196,8 +203,8 @@ impl<'t> Transaction<'t> {
         self.check_daemon_uses_file().await?;
 
         let deletions = match &self.edit.deletion {
-            Some(request) => Some((request, request.read(&self.state, &draft.adapters).await?)),
-            None => None,
+            Some(request) => request.read(&self.state, &draft.adapters).await?,
+            None => Vec::new(),
         };
         self.update_records(planned).await?;
 
@@ -206,17 +213,19 @@ impl<'t> Transaction<'t> {
         if draft.has_changes() {
             self.save_files()?;
         }
-        let note = self.wait_for_daemon().await?;
-        self.result.notes.extend(note.map(Hint::from));
-
-        match deletions {
-            Some((request, deletions)) => self.delete(request, &deletions).await,
-            None => Ok(()),
+        if let Some(note) = self.wait_for_daemon().await? {
+            self.result.notes.push(note.into());
         }
+
+        if let Some(request) = &self.edit.deletion {
+            self.delete(request, &deletions).await?;
+        }
+        Ok(())
     }
 
     async fn update_records(&mut self, planned: &DnsEffect) -> Result<(), EditError> {
-        let (edit, settings) = (self.edit, Arc::clone(&self.settings));
+        let edit = self.edit;
+        let settings = Arc::clone(&self.settings);
         if !edit.updates_records() {
             return Ok(());
         }
@@ -226,12 +235,7 @@ impl<'t> Transaction<'t> {
         self.events = edit.round(&settings, &self.state, RoundMode::Apply, &self.context.interrupt).await;
         self.dns_changes = self.changes_in(&self.events, planned);
 
-        // The changes are undone after an error, so its message leaves them out.
-        let is_unchanged = |event: &&RecordEvent| !matches!(event.outcome, RecordOutcome::Changed(..));
-        self.result.lines = edit.describe(&self.events, RoundMode::Apply, &settings).map_err(|error| {
-            let failed: Vec<RecordEvent> = self.events.iter().filter(is_unchanged).cloned().collect();
-            edit.describe(&failed, RoundMode::Apply, &settings).err().unwrap_or(error)
-        })?;
+        self.result.lines = self.describe_round()?;
         self.result.notes.extend(option_notes::after_update(edit, &self.events));
 
         if let Some(account) = &edit.new_credentials {
@@ -244,6 +248,22 @@ impl<'t> Transaction<'t> {
         Ok(())
     }
 
+    /// The lines about the round, or its error.
+    fn describe_round(&self) -> Result<Vec<Block>, EditError> {
+        let error = match self.edit.describe(&self.events, RoundMode::Apply, &self.settings) {
+            Ok(lines) => return Ok(lines),
+            Err(error) => error,
+        };
+
+        // The changes are undone after an error, so its message leaves them out.
+        let mut unchanged = self.events.clone();
+        unchanged.retain(|event| !matches!(event.outcome, RecordOutcome::Changed(..)));
+        match self.edit.describe(&unchanged, RoundMode::Apply, &self.settings) {
+            Err(without_changes) => Err(without_changes),
+            Ok(_) => Err(error),
+        }
+    }
+
     /// What these outcomes have written or may have written, as far as an undo concerns it.
     fn changes_in(&self, events: &[RecordEvent], planned: &DnsEffect) -> Vec<DnsChange> {
         let named = self
@@ -252,31 +272,42 @@ impl<'t> Transaction<'t> {
             .iter()
             .filter(|record| self.edit.named.contains_key(&record.account_rrset_key()));
         let places = lookup::places(named, &self.settings, &self.edit.draft.adapters);
-        let outcomes = |events: &'_ [RecordEvent]| -> BTreeMap<_, _> {
-            events
-                .iter()
-                .map(|event| (event.account_rrset_key(), (event.outcome.clone(), event.had_unclear_write)))
-                .collect()
-        };
-        let (outcomes, planned) = (outcomes(events), outcomes(&planned.events));
+        let events = events_by_key(events);
+        let planned = events_by_key(&planned.events);
 
-        let change = |place: lookup::RecordPlace| {
-            let (steps_from, is_unclear) = match outcomes.get(&place.key)? {
-                (outcome @ RecordOutcome::Changed(..), _) => (outcome, false),
-                (RecordOutcome::Pending(..) | RecordOutcome::Unconfirmed(_), _) | (_, true) => {
-                    (&planned.get(&place.key)?.0, true)
-                }
-                (RecordOutcome::Failed(_, ApplyProgress::Partial), _) => (&planned.get(&place.key)?.0, false),
-                _ => return None,
-            };
-            let (RecordOutcome::Changed(steps, effect) | RecordOutcome::Pending(steps, effect)) = steps_from
-            else {
-                return None;
-            };
-            let keeps_values = self.edit.named[&place.key].keeps_values;
-            Some(DnsChange { keeps_values, is_unclear, ..DnsChange::of_steps(place, steps, effect) })
+        let mut changes = Vec::new();
+        for place in places {
+            let Some(event) = events.get(&place.key) else { continue };
+            let planned_event = planned.get(&place.key).copied();
+            changes.extend(self.change_of(place, event, planned_event));
+        }
+        changes
+    }
+
+    /// What one outcome has written. Unless the write has succeeded, only the plan has its steps.
+    fn change_of(
+        &self,
+        place: RecordPlace,
+        event: &RecordEvent,
+        planned: Option<&RecordEvent>,
+    ) -> Option<DnsChange> {
+        let is_unclear = match event.outcome {
+            RecordOutcome::Changed(..) => false,
+            RecordOutcome::Pending(..) | RecordOutcome::Unconfirmed(_) => true,
+            _ => event.had_unclear_write,
         };
-        places.into_iter().filter_map(change).collect()
+        let outcome = match event.outcome {
+            RecordOutcome::Changed(..) => &event.outcome,
+            RecordOutcome::Failed(_, ApplyProgress::Partial) => &planned?.outcome,
+            _ if is_unclear => &planned?.outcome,
+            _ => return None,
+        };
+
+        let (RecordOutcome::Changed(steps, effect) | RecordOutcome::Pending(steps, effect)) = outcome else {
+            return None;
+        };
+        let keeps_values = self.edit.named[&place.key].keeps_values;
+        Some(DnsChange { keeps_values, is_unclear, ..DnsChange::of_steps(place, steps, effect) })
     }
 
     fn save_files(&mut self) -> Result<(), EditError> {
@@ -287,19 +318,17 @@ impl<'t> Transaction<'t> {
         self.files.commit()?;
         let written = self.files.written();
 
-        let notes = &mut self.result.notes;
         for (path, backup) in &written.backups {
-            let what =
+            let content =
                 if *path == self.edit.draft.path { "configuration, with its secrets," } else { "secret" };
-            notes.push(
-                format!(
-                    "the previous {what} is in {}; delete it once you no longer need it",
-                    backup.display()
-                )
-                .into(),
-            );
+            let backup = backup.display();
+            let note = format!("the previous {content} is in {backup}; delete it once you no longer need it");
+            self.result.notes.push(note.into());
         }
-        notes.extend((self.context.after_saving)(&written).map(Hint::from));
+
+        if let Some(note) = (self.context.after_saving)(&written) {
+            self.result.notes.push(note.into());
+        }
         Ok(())
     }
 
@@ -308,17 +337,16 @@ impl<'t> Transaction<'t> {
         request: &DeletionRequest,
         deletions: &[RecordDeletion],
     ) -> Result<(), EditError> {
+        // The changes are noted before the requests, because a signal can cancel those.
         let first = self.dns_changes.len();
-        let pending = deletions.iter().filter(|deletion| !deletion.deleted.is_empty());
-        self.dns_changes.extend(pending.clone().map(|RecordDeletion { place, deleted, .. }| DnsChange {
-            place: place.clone(),
-            earlier: deleted.clone(),
-            added: Vec::new(),
-            keeps_values: false,
-            is_unclear: true,
-        }));
+        let mut writes = Vec::new();
+        for RecordDeletion { place, found, deleted, kept } in deletions {
+            if !deleted.is_empty() {
+                self.dns_changes.push(DnsChange::unconfirmed_deletion(place.clone(), deleted.clone()));
+                writes.push(RrSetWrite { found, wanted: kept.clone() });
+            }
+        }
 
-        let writes = pending.map(|deletion| (&deletion.found, deletion.kept.clone())).collect_vec();
         let results = dns_change::write(&writes).await;
         let changes = &mut self.dns_changes[first..];
         for (change, result) in changes.iter_mut().zip(&results) {
@@ -344,7 +372,13 @@ impl<'t> Transaction<'t> {
         }
 
         self.write_history();
-        self.result.notes.extend(self.state.save_file().map(|warning| warning.to_string().into()));
+        if let Some(warning) = self.state.save_file() {
+            self.result.notes.push(warning.to_string().into());
+        }
         self.result
     }
+}
+
+fn events_by_key(events: &[RecordEvent]) -> BTreeMap<AccountRrSetKey, &RecordEvent> {
+    events.iter().map(|event| (event.account_rrset_key(), event)).collect()
 }

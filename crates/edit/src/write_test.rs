@@ -1,13 +1,13 @@
 //! Finds out whether new credentials can write. Updating records that are already correct only reads them.
 
 use super::EditError;
-use super::lookup::{self, FoundRecords};
+use super::lookup::{self, FoundRecords, LookupResult};
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{Settings, round_setup};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
-use dynflare_core::record::RecordAttributes;
+use dynflare_core::record::{AccountRrSetKey, RecordAttributes};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_provider::Adapter;
 use dynflare_provider::permissions::ZonePermissions;
@@ -29,67 +29,15 @@ pub(super) async fn run(
     let events = events.iter().filter(|event| event.account == account).collect_vec();
     let adapter = adapters.get(settings, account, None, &round_setup::network(settings));
     let zones = zone_permissions(adapter.as_ref()).await;
-    let permissions: BTreeMap<_, _> =
-        zones.iter().filter_map(|zone| Some((&zone.name, zone.can_write?))).collect();
+    let mut untested = untested_names(&events, &zones, settings)?;
 
-    // A provider that reports permissions has one for the whole zone. Others can limit credentials to names.
-    let is_written = |event: &&&RecordEvent| matches!(event.outcome, RecordOutcome::Changed(..));
-    let written_zones: BTreeSet<_> =
-        events.iter().filter(is_written).filter_map(|event| event.zone.as_ref()).collect();
-    let permission = |event: &RecordEvent| {
-        let zone = event.zone.as_ref()?;
-        permissions.get(zone).map(|can_write| *can_write || written_zones.contains(zone))
-    };
-    let mut untested: BTreeSet<&DomainName> =
-        events.iter().filter(|event| permission(event) != Some(true)).map(|event| &event.key.name).collect();
-    for event in events.iter().filter(is_written) {
-        untested.remove(&event.key.name);
-    }
-
-    // The first update tests these names.
-    for event in events.iter().filter(|event| matches!(event.outcome, RecordOutcome::Pending(..))) {
-        if permission(event) == Some(false) {
-            let fault =
-                Fault::new(FaultClass::Denied, "the provider reports that they may only read its zone");
-            return Err(read_only_error(
-                &event.key.name,
-                &fault.with_hint("allow them to edit DNS records"),
-                settings,
-            ));
-        }
-        untested.remove(&event.key.name);
-    }
-
-    let has_values = |event: &&RecordEvent| match &event.outcome {
-        RecordOutcome::Unchanged(values) => !values.is_empty(),
-        _ => false,
-    };
-    let candidates =
-        events.iter().copied().filter(has_values).filter(|event| untested.contains(&event.key.name));
-    let first_of_zones = candidates.clone().unique_by(|event| &event.zone);
-    let sample = first_of_zones.chain(candidates).unique_by(|event| &event.key.name).take(MAX_WRITES);
-    let sample: BTreeSet<_> = sample.map(RecordEvent::account_rrset_key).collect();
-
+    let sample = choose_sample(&events, &untested);
     let records = settings.records.iter().filter(|record| sample.contains(&record.account_rrset_key()));
     let places = lookup::places(records, settings, adapters);
     for (place, found) in places.iter().zip(lookup::records(&places).await) {
         let name = &place.key.key.name;
-        let result = match found {
-            Ok(Some(found)) => rewrite(&found).await,
-            unreadable => unreadable.map(|_| false),
-        };
-
-        match &result {
-            Ok(true) => drop(untested.remove(name)),
-            Err(fault) if fault.class == FaultClass::Denied => {
-                return Err(read_only_error(name, fault, settings));
-            }
-            Err(fault) if fault.class.policy().is_temporary() || fault.class == FaultClass::Unconfirmed => {
-                let head = format!("could not confirm that the new credentials can change {name}");
-                return Err(EditError::of_fault(&head, fault, settings));
-            }
-            // The provider has no such write, or does not accept one that changes nothing.
-            Ok(false) | Err(_) => {}
+        if test_name(name, found, settings).await? {
+            untested.remove(name);
         }
     }
 
@@ -101,6 +49,89 @@ pub(super) async fn run(
         ));
     }
     Ok(notes)
+}
+
+/// The names that neither the permissions nor an update can confirm. Fails if an update is planned in a read-only zone.
+fn untested_names<'e>(
+    events: &[&'e RecordEvent],
+    zones: &[ZonePermissions],
+    settings: &Settings,
+) -> Result<BTreeSet<&'e DomainName>, EditError> {
+    let permissions = write_permissions(zones, events);
+
+    let mut without_permission = BTreeSet::new();
+    let mut updated = BTreeSet::new();
+    for event in events {
+        let name = &event.key.name;
+        let can_write = event.zone.as_ref().and_then(|zone| permissions.get(zone)).copied();
+        if can_write != Some(true) {
+            without_permission.insert(name);
+        }
+
+        match event.outcome {
+            RecordOutcome::Pending(..) if can_write == Some(false) => {
+                let cause = "the provider reports that they may only read its zone";
+                let fault = Fault::new(FaultClass::Denied, cause).with_hint("allow them to edit DNS records");
+                return Err(read_only_error(name, &fault, settings));
+            }
+            // A pending name is tested by its first update.
+            RecordOutcome::Changed(..) | RecordOutcome::Pending(..) => {
+                updated.insert(name);
+            }
+            _ => {}
+        }
+    }
+    Ok(&without_permission - &updated)
+}
+
+/// Whether each zone can be written, as far as the provider reports permissions. Such a provider has one for the whole
+/// zone, so one successful write proves it. Other providers can limit credentials to names.
+fn write_permissions<'z>(
+    zones: &'z [ZonePermissions],
+    events: &[&RecordEvent],
+) -> BTreeMap<&'z DomainName, bool> {
+    let written = events.iter().filter(|event| matches!(event.outcome, RecordOutcome::Changed(..)));
+    let written_zones: BTreeSet<_> = written.filter_map(|event| event.zone.as_ref()).collect();
+
+    let mut permissions = BTreeMap::new();
+    for zone in zones {
+        if let Some(can_write) = zone.can_write {
+            permissions.insert(&zone.name, can_write || written_zones.contains(&zone.name));
+        }
+    }
+    permissions
+}
+
+/// The records to write for the test: at most one per name, and in as many zones as possible.
+fn choose_sample(events: &[&RecordEvent], untested: &BTreeSet<&DomainName>) -> BTreeSet<AccountRrSetKey> {
+    let candidates = events.iter().copied().filter(|event| {
+        let has_values = matches!(&event.outcome, RecordOutcome::Unchanged(values) if !values.is_empty());
+        has_values && untested.contains(&event.key.name)
+    });
+
+    let first_of_zones = candidates.clone().unique_by(|event| &event.zone);
+    let sample = first_of_zones.chain(candidates).unique_by(|event| &event.key.name).take(MAX_WRITES);
+    sample.map(RecordEvent::account_rrset_key).collect()
+}
+
+/// Returns `true` if a write to this name has succeeded, and `false` if it cannot be tested.
+async fn test_name(name: &DomainName, found: LookupResult, settings: &Settings) -> Result<bool, EditError> {
+    let result = match found {
+        Ok(Some(found)) => rewrite(&found).await,
+        Ok(None) => Ok(false),
+        Err(fault) => Err(fault),
+    };
+
+    match &result {
+        Ok(is_written) => Ok(*is_written),
+        Err(fault) if fault.class == FaultClass::Denied => Err(read_only_error(name, fault, settings)),
+        Err(fault) if fault.class.policy().is_temporary() || fault.class == FaultClass::Unconfirmed => {
+            let head = format!("could not confirm that the new credentials can change {name}");
+            Err(EditError::of_fault(&head, fault, settings))
+        }
+        // The provider does not accept a write that changes nothing.
+        Err(_) => Ok(false),
+    }
 }
 
 fn read_only_error(name: &DomainName, fault: &Fault, settings: &Settings) -> EditError {
@@ -134,17 +165,22 @@ fn inactive_zone_notes(zones: &[ZonePermissions], events: &[&RecordEvent]) -> Ve
 
 /// Writes a record with the value that it has. Returns `false` if that is not possible.
 async fn rewrite(found: &FoundRecords) -> Result<bool, Fault> {
-    match (&found.adapter, found.records.first()) {
-        (Adapter::Records(adapter), Some(record)) => {
+    let Some(record) = found.records.first() else { return Ok(false) };
+
+    match &found.adapter {
+        Adapter::Records(adapter) => {
             let content = Some(record.content.clone());
             let change = RecordChange::Update {
                 record: record.clone(),
                 content,
                 attributes: RecordAttributes::default(),
             };
-            adapter.apply(&found.zone, &[change]).await.into_iter().collect::<Result<(), _>>().map(|()| true)
+            for result in adapter.apply(&found.zone, &[change]).await {
+                result?;
+            }
+            Ok(true)
         }
-        (Adapter::RrSets(adapter), Some(_)) => adapter.rewrite(&found.zone, &found.rrset()).await,
-        (Adapter::Push(_), _) | (_, None) => Ok(false),
+        Adapter::RrSets(adapter) => adapter.rewrite(&found.zone, &found.rrset()).await,
+        Adapter::Push(_) => Ok(false),
     }
 }

@@ -13,6 +13,7 @@ use dynflare_provider::update_url::{CredentialReach, credential_reach};
 use std::collections::BTreeMap;
 use std::iter::successors;
 
+/// Offers the new entries to one account after another.
 pub(super) struct AccountSearch<'s> {
     pub(super) options: &'s AddOptions,
     pub(super) accounts: &'s BTreeMap<String, &'static ProviderInfo>,
@@ -33,7 +34,7 @@ impl<'s> AccountSearch<'s> {
             && !self.pending.is_empty()
         {
             let account = accounts::add(edit, new, self.options.base_url.as_deref())?;
-            self.try_account(edit, (&account, new.info), TrialKind::New, |_| true).await?;
+            self.try_account(edit, &account, new.info, TrialKind::New, |_| true).await?;
         }
 
         let names = self.pending.iter().map(|entry| entry.name().clone()).collect();
@@ -52,22 +53,23 @@ impl<'s> AccountSearch<'s> {
         let all = self.accounts.iter().map(|(name, info)| (name.as_str(), *info));
         let saved: Vec<_> = all.filter(|(name, _)| self.options.fits(name, &edit.draft)).collect();
 
-        // Another account may still have a copy of the zone that visitors never see.
+        // The account with the closest name comes first: another one may have an unused copy of the zone.
         let by_domain = self.accounts_by_domain();
-        let closest =
+        let closest_account =
             |entry: &NewEntry| with_parents(entry.name()).find_map(|domain| by_domain.get(&domain).copied());
-        for account in &saved {
-            self.try_account(edit, *account, TrialKind::Saved, |entry| closest(entry) == Some(account.0))
-                .await?;
+        for &(account, info) in &saved {
+            let is_closest = |entry: &NewEntry| closest_account(entry) == Some(account);
+            self.try_account(edit, account, info, TrialKind::Saved, is_closest).await?;
         }
-        for account in &saved {
-            self.try_account(edit, *account, TrialKind::Saved, |_| true).await?;
+
+        for &(account, info) in &saved {
+            self.try_account(edit, account, info, TrialKind::Saved, |_| true).await?;
         }
 
         if !self.options.has_credentials {
-            for account in &saved {
-                self.try_same_provider(edit, *account).await?;
-                self.try_wildcard_adapter(edit, account.0).await?;
+            for &(account, info) in &saved {
+                self.try_same_provider(edit, account, info).await?;
+                self.try_wildcard_adapter(edit, account).await?;
             }
         }
         Ok(())
@@ -90,7 +92,8 @@ impl<'s> AccountSearch<'s> {
     async fn try_same_provider(
         &mut self,
         edit: &mut PreparedEdit,
-        (account, info): (&str, &'static ProviderInfo),
+        account: &str,
+        info: &'static ProviderInfo,
     ) -> Result<(), EditError> {
         let Some(first) = self.pending.first() else { return Ok(()) };
         let is_any_server = info.setup_fields().iter().any(|field| field.key == "server");
@@ -110,8 +113,8 @@ impl<'s> AccountSearch<'s> {
             return Ok(());
         }
 
-        let is_there = |entry: &NewEntry| entry.provider.is_some() || entry.name().is_within(&domain);
-        self.try_account(edit, (account, info), TrialKind::Guessed, is_there).await
+        let is_at_provider = |entry: &NewEntry| entry.provider.is_some() || entry.name().is_within(&domain);
+        self.try_account(edit, account, info, TrialKind::Guessed, is_at_provider).await
     }
 
     /// Gives the wildcards that an account has refused to another adapter with the same credentials.
@@ -134,7 +137,7 @@ impl<'s> AccountSearch<'s> {
             .note(format!("the new account `{name}` has the token of `{model}`, and can update wildcards"));
 
         let count = self.pending.len();
-        self.try_account(&mut extended, (&name, info), TrialKind::New, needs_adapter).await?;
+        self.try_account(&mut extended, &name, info, TrialKind::New, needs_adapter).await?;
         if self.pending.len() < count {
             *edit = extended;
         }
@@ -145,7 +148,8 @@ impl<'s> AccountSearch<'s> {
     async fn try_account(
         &mut self,
         edit: &mut PreparedEdit,
-        (account, info): (&str, &'static ProviderInfo),
+        account: &str,
+        info: &'static ProviderInfo,
         kind: TrialKind,
         is_selected: impl Fn(&NewEntry) -> bool,
     ) -> Result<(), EditError> {

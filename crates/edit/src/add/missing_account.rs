@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 
 /// A name that no account can update.
 pub struct MissingAccount {
+    /// The first name without an account.
     pub name: DomainName,
     /// All names without an account, starting with this one.
     pub names: Vec<DomainName>,
@@ -24,7 +25,9 @@ pub struct MissingAccount {
 /// Why an account cannot update a name.
 #[derive(Clone)]
 pub struct AccountRefusal {
+    /// The name of the account.
     pub account: String,
+    /// The error of the provider or the configuration.
     pub error: EditError,
     /// Whether the account works, and only lacks the zone. That is normal for a further domain.
     pub lacks_zone: bool,
@@ -39,10 +42,12 @@ impl MissingAccount {
 
     /// The sentence about the accounts that only lack the zone, if there are any.
     pub fn zone_note(&self) -> Option<String> {
-        let mut refusals = self.refusals.iter().filter(|refusal| refusal.lacks_zone).peekable();
-        refusals.peek()?;
+        let refusals: Vec<_> = self.refusals.iter().filter(|refusal| refusal.lacks_zone).collect();
+        if refusals.is_empty() {
+            return None;
+        }
 
-        let accounts = quoted_alternatives(refusals.map(|refusal| refusal.account.as_str()));
+        let accounts = quoted_alternatives(refusals.iter().map(|refusal| refusal.account.as_str()));
         Some(format!("{} is not in the account {accounts}, so it needs another one.", self.name))
     }
 
@@ -71,7 +76,8 @@ pub async fn suggest_provider(draft: &ConfigDraft, names: &[DomainName]) -> Opti
         return Some(owner);
     }
 
-    let (zone, operator) = lookup::public_zone(&*draft.settings(SecretsToRead::None).ok()?, first).await?;
+    let settings = draft.settings(SecretsToRead::None).ok()?;
+    let (zone, operator) = lookup::public_zone(&settings, first).await?;
     Some(suitable_adapter(operator?, names, &zone))
 }
 

@@ -46,13 +46,8 @@ impl EntryMoves {
         given: &EntryOptions,
         was_proxied: bool,
     ) {
-        let is_unusable = |key: &&str| match *key {
-            "zone_id" => true,
-            "ttl" if record.attributes.ttl.is_some_and(|ttl| !self.accepts_ttl(ttl)) => true,
-            key => !supports_option(self.target, key),
-        };
-        let dropped =
-            record.option_keys().filter(is_unusable).filter(|key| given.get(key).is_none()).collect_vec();
+        let mut dropped = record.option_keys().collect_vec();
+        dropped.retain(|key| !self.can_keep_option(record, key) && given.get(key).is_none());
         let mut options: EntryOptions = dropped.iter().map(|key| (*key, "")).chain(given.pairs()).collect();
 
         let can_be_proxied =
@@ -66,14 +61,23 @@ impl EntryMoves {
             self.proxied.push(record.key().name.to_string());
         }
 
-        // If the target is a new account, each name without an account has got its previous one.
-        let texts = std::iter::once(&record.text).chain(&record.duplicate_texts);
-        for text in texts.flat_map(|text| [text.clone(), format!("{}:{}", record.account, text.trim())]) {
-            self.edits.insert(text, EntryEdit { head: Some(head.clone()), options: options.clone() });
+        let entry_edit = EntryEdit { head: Some(head.clone()), options };
+        for text in std::iter::once(&record.text).chain(&record.duplicate_texts) {
+            self.edits.insert(text.clone(), entry_edit.clone());
+            // Adding a new account writes the previous one in front of each name that had none.
+            self.edits.insert(format!("{}:{}", record.account, text.trim()), entry_edit.clone());
         }
 
         self.dropped_options.extend(dropped.into_iter().map(str::to_owned));
         self.records.push(record.clone());
+    }
+
+    fn can_keep_option(&self, record: &RecordSettings, key: &str) -> bool {
+        match key {
+            "zone_id" => false,
+            "ttl" if record.attributes.ttl.is_some_and(|ttl| !self.accepts_ttl(ttl)) => false,
+            _ => supports_option(self.target, key),
+        }
     }
 
     fn accepts_ttl(&self, ttl: u32) -> bool {
@@ -84,15 +88,12 @@ impl EntryMoves {
         }
     }
 
+    /// Changes the entries in the draft, and notes what the move leaves behind.
     pub(super) fn apply(self, account: &str, edit: &mut PreparedEdit) -> Result<(), EditError> {
         let Some(first) = self.records.first() else { return Ok(()) };
 
-        let next_step = match self
-            .records
-            .iter()
-            .find(|record| record.is_paused)
-            .map(|record| &record.key().name)
-        {
+        let paused = self.records.iter().find(|record| record.is_paused);
+        let next_step = match paused.map(|record| &record.key().name) {
             Some(name) => format!(
                 "{name} is paused, so it only gets records in the new account after `dynflare set {name} paused=false`"
             ),
@@ -104,9 +105,7 @@ impl EntryMoves {
         };
         let names =
             list_names(&self.records.iter().map(|record| record.key().name.to_string()).collect_vec());
-        if !may_share_records(&edit.draft, &first.account, account)
-            || self.records.iter().any(|record| record.is_paused)
-        {
+        if !may_share_records(&edit.draft, &first.account, account) || paused.is_some() {
             edit.note(format!(
                 "the DNS records of {names} in the previous account keep their last address; {next_step}"
             ));

@@ -33,49 +33,57 @@ pub(super) struct NewEntry {
     pub(super) refusals: Vec<AccountRefusal>,
 }
 
-/// Returns the new entries, and the requests for the options of existing ones.
+/// The user's records, sorted by whether the configuration has them.
+pub(super) struct SortedRequests {
+    pub(super) new: Vec<NewEntry>,
+    /// The options and types for entries that exist.
+    pub(super) existing: Vec<OptionRequest>,
+}
+
+/// Parses the user's records, and looks for each in the configuration. An entry that moves counts as new.
 pub(super) fn sort_requests(
     edit: &mut PreparedEdit,
     options: &AddOptions,
     accounts: &BTreeMap<String, &'static ProviderInfo>,
-) -> Result<(Vec<NewEntry>, Vec<OptionRequest>), EditError> {
+) -> Result<SortedRequests, EditError> {
     let settings = edit.draft.settings(SecretsToRead::None)?;
     let entries = ConfigEntries::new(&settings);
 
-    let (mut new, mut existing, mut known_names) = (Vec::new(), Vec::new(), Vec::new());
+    let mut new = Vec::new();
+    let mut existing = Vec::new();
+    let mut known_names = Vec::new();
     for text in &options.records {
         let entry = NewEntry::parse(text, options, accounts, &settings).map_err(|error| match error {
-            // A location would speak of the command line.
+            // A location would refer to the command line.
             EditError::Invalid(errors) if edit.draft.is_for_browser => EditError::in_draft(errors),
             error => error,
         })?;
-        let (name, rtype) = (entry.record.key().name.to_string(), entry.record.key().rtype);
-        let types = match rtype.family() {
-            _ if options.moves_names => RecordSelector::parse(text).types,
-            Some(_) => vec![RecordType::A, RecordType::Aaaa],
-            None => vec![rtype],
-        };
 
-        let found = entries.find(&RecordSelector { account: None, name, types });
+        let mut found = entries.find(&entry.selector(text, options));
         if options.moves_names {
-            new.extend(entry.for_moving(&found).ok_or_else(|| moving_error(text, &found, &entries))?);
+            let Some(moved) = entry.for_moving(&found) else {
+                return Err(moving_error(text, &found, &entries));
+            };
+            new.extend(moved);
             continue;
         }
 
         // A complete record for the other type is a further entry, because it can have other options.
-        let is_complete =
-            RecordNotation::parse(text).is_some_and(|notation| notation.zone_and_types.is_some());
-        let has_types = |found: &&ConfigEntry<'_>| {
-            !is_complete || entry.types.iter().flatten().any(|rtype| found.types.contains(rtype))
-        };
-        let is_meant = |found: &&ConfigEntry<'_>| {
-            entry.accepts(&found.record.account, accounts.get(&found.record.account).copied())
-                && options.fits(&found.record.account, &edit.draft)
-        };
-        let meant = found.iter().filter(has_types).filter(is_meant).collect_vec();
-        known_names.extend(meant.iter().map(|found| found.label.clone()));
-        existing.extend(entry.request_for(&meant, is_complete));
-        new.extend(meant.is_empty().then_some(entry));
+        let is_complete = is_complete_record(text);
+        if is_complete {
+            found.retain(|other| entry.shares_type_with(other));
+        }
+        found.retain(|other| {
+            let account = &other.record.account;
+            entry.accepts(account, accounts.get(account).copied()) && options.fits(account, &edit.draft)
+        });
+
+        if found.is_empty() {
+            new.push(entry);
+        } else {
+            known_names.extend(found.iter().map(|other| other.label.clone()));
+            existing.extend(entry.request_for(&found, is_complete));
+        }
     }
 
     if !known_names.is_empty() {
@@ -85,7 +93,41 @@ pub(super) fn sort_requests(
 
     let identity =
         |entry: &NewEntry| (entry.record.account.clone(), entry.record.key().clone(), entry.options.clone());
-    Ok((new.into_iter().unique_by(identity).collect(), existing))
+    Ok(SortedRequests { new: new.into_iter().unique_by(identity).collect(), existing })
+}
+
+/// Whether a text has the fields for the zone and the types.
+fn is_complete_record(text: &str) -> bool {
+    RecordNotation::parse(text).is_some_and(|notation| notation.zone_and_types.is_some())
+}
+
+/// The provider of a record, whose `prefix` is an account, a provider or empty. `chosen` applies to all records.
+fn choose_provider(
+    text: &str,
+    prefix: &str,
+    chosen: Option<&'static ProviderInfo>,
+    accounts: &BTreeMap<String, &'static ProviderInfo>,
+) -> Result<Option<&'static ProviderInfo>, EditError> {
+    let head = format!("cannot add {}", split_options(text).0);
+
+    // Before its account exists, a name can start with the provider.
+    let named = accounts.get(prefix).copied().or_else(|| registry::find(prefix));
+    if named.is_none() && !prefix.is_empty() {
+        let known =
+            accounts.keys().map(String::as_str).chain(registry::all().into_iter().map(|info| info.id));
+        let hint = nearest(prefix, known).map(|similar| format!("did you mean `{similar}`?"));
+        let cause = format!("there is no account or provider `{prefix}`");
+        return Err(EditError::usage(&head, &cause, hint.as_deref()));
+    }
+
+    if let Some(named) = named
+        && let Some(chosen) = chosen
+        && named.id != chosen.id
+    {
+        let cause = format!("it names {}, but the provider is {}", named.name, chosen.name);
+        return Err(EditError::usage(&head, &cause, None));
+    }
+    Ok(named.or(chosen))
 }
 
 impl NewEntry {
@@ -96,46 +138,38 @@ impl NewEntry {
         settings: &Settings,
     ) -> Result<Self, EditError> {
         options::check_notation(text)?;
-        let (given, types) = options::take_types(&EntryOptions::parse(split_options(text).1))?;
+        let (given, option_types) = options::take_types(&EntryOptions::parse(split_options(text).1))?;
+        // The empty value removes `type`, which is not an option in the file.
         let text = with_options(text, "type=");
         let records = parse_typed(&text, &settings.owner.value).map_err(EditError::Invalid)?;
-        let is_complete =
-            RecordNotation::parse(&text).is_some_and(|notation| notation.zone_and_types.is_some());
-        let written_types = is_complete.then(|| records.iter().map(|record| record.key().rtype).collect());
 
-        // Before its account exists, a name can start with the provider.
-        let (record, head) = (records[0].clone(), format!("cannot add {}", split_options(&text).0));
-        let account = Some(record.account.clone()).filter(|account| accounts.contains_key(account));
-        let provider = accounts.get(&record.account).copied().or_else(|| registry::find(&record.account));
-        if provider.is_none() && !record.account.is_empty() {
-            let known =
-                accounts.keys().map(String::as_str).chain(registry::all().into_iter().map(|info| info.id));
-            let hint = nearest(&record.account, known).map(|similar| format!("did you mean `{similar}`?"));
-            return Err(EditError::usage(
-                &head,
-                &format!("there is no account or provider `{}`", record.account),
-                hint.as_deref(),
-            ));
-        }
-        if let Some((named, chosen)) =
-            provider.zip(options.provider).filter(|(named, chosen)| named.id != chosen.id)
-        {
-            return Err(EditError::usage(
-                &head,
-                &format!("it names {}, but the provider is {}", named.name, chosen.name),
-                None,
-            ));
-        }
+        let types = if is_complete_record(&text) {
+            Some(records.iter().map(|record| record.key().rtype).collect())
+        } else {
+            option_types.or_else(|| options.types.clone())
+        };
 
-        Ok(Self {
-            options: given,
-            types: written_types.or(types).or_else(|| options.types.clone()),
-            account,
-            provider: provider.or(options.provider),
-            record,
-            moved: Vec::new(),
-            refusals: Vec::new(),
-        })
+        let record = records[0].clone();
+        let account = accounts.contains_key(&record.account).then(|| record.account.clone());
+        let provider = choose_provider(&text, &record.account, options.provider, accounts)?;
+        Ok(Self { record, options: given, types, account, provider, moved: Vec::new(), refusals: Vec::new() })
+    }
+
+    /// Selects the configured records that the user may mean with this entry, in all accounts.
+    fn selector(&self, text: &str, options: &AddOptions) -> RecordSelector {
+        let rtype = self.record.key().rtype;
+        let types = if options.moves_names {
+            RecordSelector::parse(text).types
+        } else if rtype.family().is_some() {
+            vec![RecordType::A, RecordType::Aaaa]
+        } else {
+            vec![rtype]
+        };
+        RecordSelector { account: None, name: self.name().to_string(), types }
+    }
+
+    fn shares_type_with(&self, other: &ConfigEntry<'_>) -> bool {
+        self.types.iter().flatten().any(|rtype| other.types.contains(rtype))
     }
 
     pub(super) fn name(&self) -> &DomainName {
@@ -153,7 +187,7 @@ impl NewEntry {
     }
 
     /// The request that gives the options and types to the entries that the configuration has already.
-    fn request_for(&self, entries: &[&ConfigEntry<'_>], is_complete: bool) -> Option<OptionRequest> {
+    fn request_for(&self, entries: &[ConfigEntry<'_>], is_complete: bool) -> Option<OptionRequest> {
         let record = entries.first()?.record;
         let has_one_account = entries.iter().map(|entry| &entry.record.account).all_equal();
         let selector = RecordSelector {
@@ -170,31 +204,34 @@ impl NewEntry {
     /// A new entry for each of the found ones. `None` unless they are in exactly one other account.
     fn for_moving(&self, found: &[ConfigEntry<'_>]) -> Option<Vec<Self>> {
         let source = found.iter().map(|entry| &entry.record.account).all_equal_value().ok()?;
+        if self.account.as_ref() == Some(source) || found.iter().any(ConfigEntry::is_partly_selected) {
+            return None;
+        }
+
         let moved = |entry: &ConfigEntry<'_>| Self {
             record: RecordSettings::clone(entry.record),
             types: Some(entry.types.clone()),
             moved: entry.selected.iter().copied().cloned().collect(),
             ..self.clone()
         };
-        let is_possible =
-            self.account.as_ref() != Some(source) && !found.iter().any(ConfigEntry::is_partly_selected);
-        is_possible.then(|| found.iter().map(moved).collect())
+        Some(found.iter().map(moved).collect())
     }
 }
 
 fn moving_error(text: &str, found: &[ConfigEntry<'_>], entries: &ConfigEntries<'_>) -> EditError {
     let name = RecordSelector::parse(text).name;
     let labels = found.iter().map(|entry| entry.label.as_str()).unique().collect_vec();
-    let (cause, hint) = match labels[..] {
-        [] => return entries.missing_error(&name, "move"),
-        [_] if found.iter().any(ConfigEntry::is_partly_selected) => {
-            ("its A and AAAA records belong together", "leave out the type".to_owned())
+    let error = |cause: &str, hint: &str| EditError::usage(&format!("cannot move {name}"), cause, Some(hint));
+
+    match labels.len() {
+        0 => entries.missing_error(&name, "move"),
+        1 if found.iter().any(ConfigEntry::is_partly_selected) => {
+            error("its A and AAAA records belong together", "leave out the type")
         }
-        [_] => ("it is in this account already", "name the account or the provider that gets it".to_owned()),
-        _ => (
-            "it is in several accounts",
-            format!("add it without `--move`, and remove one of {}", quoted_list(labels)),
-        ),
-    };
-    EditError::usage(&format!("cannot move {name}"), cause, Some(&hint))
+        1 => error("it is in this account already", "name the account or the provider that gets it"),
+        _ => {
+            let hint = format!("add it without `--move`, and remove one of {}", quoted_list(labels));
+            error("it is in several accounts", &hint)
+        }
+    }
 }

@@ -1,6 +1,6 @@
 //! Asks one account whether it has the zones of new names, and writes the entries for those that it has.
 
-use super::account_search::with_parents;
+use super::candidates::EntryCandidate;
 use super::moves::EntryMoves;
 use super::{AccountRefusal, AddOptions, NewEntry};
 use crate::EditError;
@@ -8,20 +8,19 @@ use crate::entries::list_names;
 use crate::entry_parts::EntryHead;
 use crate::file_edit::FileEdit;
 use crate::long_ttl::LongTtl;
-use crate::lookup::{self, LookupResult, RecordPlace};
+use crate::lookup::{self, FoundRecords, LookupResult, RecordPlace};
 use crate::name_answer::NameAnswer;
 use crate::prepared::{NamedRecord, PreparedEdit};
 use dynflare_command::exit::Exit;
 use dynflare_config::{AUTOMATIC_TTL, RecordSelector, RecordSettings, Settings};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
-use dynflare_provider::{NEW_RECORD_TTL, rest};
+use dynflare_provider::{Adapter, NEW_RECORD_TTL, rest};
 use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
-use std::collections::BTreeSet;
 
 /// What the automatic TTL of Cloudflare means, in seconds.
 const AUTOMATIC_SECONDS: u32 = 300;
@@ -49,16 +48,6 @@ pub(super) struct AccountTrial<'t> {
     pub(super) needs_prefix: bool,
 }
 
-/// A new entry with the zone and the types that it would have in this account.
-struct Candidate {
-    entry: NewEntry,
-    /// The zone, if the entry must contain it.
-    zone: Option<DomainName>,
-    /// Whether neither the user, the provider nor DNS has named this zone.
-    is_zone_assumed: bool,
-    types: Vec<RecordType>,
-}
-
 impl AccountTrial<'_> {
     /// Adds the entries that the account can update, and returns the others. An error ends the search for an account.
     pub(super) async fn run(
@@ -66,7 +55,8 @@ impl AccountTrial<'_> {
         edit: &mut PreparedEdit,
         entries: Vec<NewEntry>,
     ) -> Result<Vec<NewEntry>, EditError> {
-        let (candidates, mut rest) = self.candidates(entries).await;
+        let (plausible, mut rest) = self.partition_plausible(entries);
+        let candidates = self.candidates(plausible).await;
         if candidates.is_empty() {
             return Ok(rest);
         }
@@ -76,53 +66,68 @@ impl AccountTrial<'_> {
             // The user would be asked for credentials that the configuration has.
             Err(error) if self.has_all_records() && self.records().next().is_some() => return Err(error),
             Err(error) => {
-                rest.extend(
-                    candidates
-                        .into_iter()
-                        .map(|candidate| self.refuse(candidate.entry, error.clone(), false)),
-                );
+                for EntryCandidate { mut entry, .. } in candidates {
+                    entry.refusals.push(self.refusal(error.clone()));
+                    rest.push(entry);
+                }
                 return Ok(rest);
             }
         };
+        let mut results = lookup::records(&self.places(&candidates, adapter.as_ref())).await.into_iter();
 
-        let places = candidates.iter().flat_map(|Candidate { entry, zone, types, .. }| {
-            let zone_id = entry.record.zone_id.clone().filter(|_| entry.moved.is_empty());
-            let place = |rtype: &RecordType| RecordPlace {
-                key: self.key(entry, *rtype),
-                zone: zone.clone(),
-                zone_id: zone_id.clone(),
-                adapter: adapter.clone(),
-            };
-            types.iter().map(place).collect_vec()
-        });
-        let mut results = lookup::records(&places.collect_vec()).await.into_iter();
-
-        let (mut untested, mut ipv4_only, mut moves) = (Vec::new(), Vec::new(), EntryMoves::to(self.info));
-        for candidate in candidates {
-            let name = candidate.entry.record.key().name.to_string();
+        let mut untested = Vec::new();
+        let mut ipv4_only = Vec::new();
+        let mut moves = EntryMoves::to(self.info);
+        for mut candidate in candidates {
             let found = results.by_ref().take(candidate.types.len()).collect_vec();
-
-            if let Some(refusal) = self.refusal(edit, &candidate, &found, &settings)? {
-                rest.push(self.refuse(candidate.entry, refusal.0, refusal.1));
+            if let Some(refusal) = self.find_refusal(edit, &candidate, &found, &settings)? {
+                candidate.entry.refusals.push(refusal);
+                rest.push(candidate.entry);
                 continue;
             }
+
             if found.iter().any(Result::is_err) {
-                untested.push(name.clone());
+                untested.push(candidate.entry.name().to_string());
             }
             if candidate.entry.types.is_none() && candidate.types != self.all_types() {
-                ipv4_only.push(name);
+                ipv4_only.push(candidate.entry.name().to_string());
             }
             self.accept(edit, &candidate, &found, &mut moves)?;
         }
 
         moves.apply(self.account, edit)?;
+        self.note_untested(edit, &untested);
+        note_ipv4_only(edit, &ipv4_only);
+        Ok(rest)
+    }
+
+    /// One place for each type of each candidate, in their order.
+    fn places(&self, candidates: &[EntryCandidate], adapter: Option<&Adapter>) -> Vec<RecordPlace> {
+        let mut places = Vec::new();
+        for EntryCandidate { entry, zone, types, .. } in candidates {
+            // The zone ID of a moved entry belongs to its previous account.
+            let zone_id = if entry.moved.is_empty() { entry.record.zone_id.as_ref() } else { None };
+            for rtype in types {
+                places.push(RecordPlace {
+                    key: self.key(entry, *rtype),
+                    zone: zone.clone(),
+                    zone_id: zone_id.cloned(),
+                    adapter: adapter.cloned(),
+                });
+            }
+        }
+        places
+    }
+
+    fn note_untested(&self, edit: &mut PreparedEdit, untested: &[String]) {
         if !untested.is_empty() {
             edit.note(format!(
                 "{} could not be tested, because {} does not answer",
-                list_names(&untested),
+                list_names(untested),
                 self.info.name
             ));
         }
+
         if self.kind == TrialKind::New
             && self.options.accepts_untested
             && self.info.adapter == AdapterKind::Push
@@ -132,21 +137,14 @@ impl AccountTrial<'_> {
                 "the credentials were not tested, because {provider} only checks them in an update"
             ));
         }
-        if let [first, ..] = ipv4_only.as_slice() {
-            let note =
-                format!("only IPv4 is published for {}, as for your other names", list_names(&ipv4_only));
-            let command = format!("to add IPv6, run `dynflare set {first} type=A+AAAA`");
-            edit.note(Hint::from(note).and_command(command, HintAction::set(first, "type", "A+AAAA")));
-        }
-        Ok(rest)
     }
 
     /// The records that the account has already.
-    fn records(&self) -> impl Iterator<Item = &RecordSettings> {
+    pub(super) fn records(&self) -> impl Iterator<Item = &RecordSettings> {
         self.before.all_records().filter(|record| record.account == self.account)
     }
 
-    fn has_all_records(&self) -> bool {
+    pub(super) fn has_all_records(&self) -> bool {
         self.before.all_records().all(|record| record.account == self.account)
     }
 
@@ -157,164 +155,58 @@ impl AccountTrial<'_> {
         }
     }
 
-    fn refuse(&self, mut entry: NewEntry, error: EditError, lacks_zone: bool) -> NewEntry {
-        entry.refusals.push(AccountRefusal { account: self.account.to_owned(), error, lacks_zone });
-        entry
+    fn refusal(&self, error: EditError) -> AccountRefusal {
+        AccountRefusal { account: self.account.to_owned(), error, lacks_zone: false }
     }
 
-    /// The entries for which the account is worth trying, and the others.
-    async fn candidates(&self, entries: Vec<NewEntry>) -> (Vec<Candidate>, Vec<NewEntry>) {
-        let parents: BTreeSet<_> = self.records().map(|record| record.key().name.parent()).collect();
-        let names = self.records().map(|record| &record.key().name);
-        let domains: BTreeSet<_> =
-            self.records().filter_map(|record| record.zone.as_ref()).chain(names).collect();
-        let is_related = |name: &DomainName| {
-            parents.contains(&name.parent())
-                || parents.contains(&Some(name.clone()))
-                || with_parents(name).any(|domain| domains.contains(&domain))
-        };
-        let is_only_account = self.has_all_records();
-
-        let mut zones = self
-            .records()
-            .filter_map(|record| record.zone.clone())
-            .chain(self.info.own_zones())
-            .unique()
-            .collect_vec();
-        let default_types = self.default_types();
-
-        let (mut candidates, mut rest) = (Vec::new(), Vec::new());
-        for entry in entries {
-            // A resolver in the own network accepts every name, so it only gets names that are like its others.
-            let has_related_name =
-                is_related(entry.name()) && (self.info.has_public_zones() || is_only_account);
-            if self.is_plausible(&entry, has_related_name) {
-                let mut zone = self.zone(&entry, &mut zones).await;
-
-                // Scripts also set up machines that are not connected yet.
-                let is_zone_assumed =
-                    zone.is_none() && !self.info.capabilities.zone_lookup && self.info.may_need_zone();
-                if is_zone_assumed {
-                    zone = Some(lookup::likely_domain(entry.name()));
-                    zones.extend(zone.clone());
-                }
-                candidates.push(Candidate {
-                    types: entry.types.clone().unwrap_or_else(|| default_types.clone()),
-                    entry,
-                    zone,
-                    is_zone_assumed,
-                });
-            } else {
-                rest.push(entry);
-            }
-        }
-        (candidates, rest)
+    fn missing_zone_refusal(&self, error: EditError) -> AccountRefusal {
+        AccountRefusal { lacks_zone: true, ..self.refusal(error) }
     }
 
-    fn is_plausible(&self, entry: &NewEntry, has_related_name: bool) -> bool {
-        if self.kind == TrialKind::New {
-            return entry.provider.is_none_or(|provider| provider.id == self.info.id);
-        }
-        let is_source = entry.moved.first().is_some_and(|record| record.account == self.account);
-        if is_source || !entry.accepts(self.account, Some(self.info)) {
-            return false;
-        }
-
-        let (name, own_zones) = (&entry.record.key().name, self.info.own_zones());
-        let is_chosen = entry.account.is_some()
-            || self.kind == TrialKind::Guessed
-            || self.options.accepts_untested
-            || entry.provider.is_some() && !self.info.has_public_zones();
-        let belongs_to_other = entry.provider.is_none()
-            && lookup::domain_owner(name).is_some_and(|owner| owner.id != self.info.id);
-        let can_be_asked =
-            self.info.adapter != AdapterKind::Push && self.info.has_public_zones() && !belongs_to_other;
-        can_be_asked
-            || name.longest_zone(&own_zones).is_some()
-            || is_chosen && own_zones.is_empty()
-            || has_related_name
-    }
-
-    /// The zone, if the entry must contain it. It is added to the `known` ones.
-    async fn zone(&self, entry: &NewEntry, known: &mut Vec<DomainName>) -> Option<DomainName> {
-        let given = entry.record.zone.as_ref().or(self.options.zone.as_ref());
-        if given.is_some() || self.info.capabilities.zone_lookup {
-            return given.cloned();
-        }
-
-        let name = &entry.record.key().name;
-        if name.longest_zone(&*known).is_none() && self.info.may_need_zone() {
-            known.extend(lookup::public_zone(self.before, name).await.map(|(zone, _)| zone));
-        }
-        name.longest_zone(&*known).cloned()
-    }
-
-    /// The address types that one entry can have at this provider.
-    fn all_types(&self) -> Vec<RecordType> {
-        let count = if self.info.needs_account_per_record() { 1 } else { usize::MAX };
-        self.info.families().map(RecordType::from).take(count).collect()
-    }
-
-    /// All types, unless the user has left out IPv6 for all other names.
-    fn default_types(&self) -> Vec<RecordType> {
-        let has_type = |rtype| self.before.all_records().any(|record| record.key().rtype == rtype);
-        let mut types = self.all_types();
-        if types.len() > 1 && has_type(RecordType::A) && !has_type(RecordType::Aaaa) {
-            types.truncate(1);
-        }
-        types
-    }
-
-    /// Why the account cannot update a name, and whether it only lacks the zone.
-    fn refusal(
+    /// Why the account cannot update a name. `None` if it gets the name.
+    fn find_refusal(
         &self,
         edit: &PreparedEdit,
-        candidate: &Candidate,
+        candidate: &EntryCandidate,
         found: &[LookupResult],
         settings: &Settings,
-    ) -> Result<Option<(EditError, bool)>, EditError> {
-        let (name, own_zones) = (&candidate.entry.record.key().name, self.info.own_zones());
+    ) -> Result<Option<AccountRefusal>, EditError> {
+        let name = candidate.entry.name();
+        let own_zones = self.info.own_zones();
         if !own_zones.is_empty() && name.longest_zone(&own_zones).is_none() {
             let cause = format!("{} only has names below {}", self.info.name, join_and(&own_zones));
-            return Ok(Some((EditError::usage(&format!("cannot add {name}"), &cause, None), true)));
+            let error = EditError::usage(&format!("cannot add {name}"), &cause, None);
+            return Ok(Some(self.missing_zone_refusal(error)));
         }
 
         // Only the configuration shows whether such an account can have a further name.
         if self.info.adapter == AdapterKind::Push {
             let mut draft = edit.draft.clone();
             draft.file.add_record(&self.head(candidate, None).to_string());
-            return Ok(draft
-                .settings_for(|account| account == self.account)
-                .err()
-                .map(|error| (error, false)));
+            return match draft.settings_for(|account| account == self.account) {
+                Ok(_) => Ok(None),
+                Err(error) => Ok(Some(self.refusal(error))),
+            };
         }
 
         let Some(fault) = found.iter().find_map(|result| result.as_ref().err()) else { return Ok(None) };
-        let error = |fault: &Fault| {
-            EditError::of_fault(
-                &format!("cannot add {name} with the account `{}`", self.account),
-                fault,
-                settings,
-            )
-        };
+        let head = format!("cannot add {name} with the account `{}`", self.account);
+        let error = EditError::of_fault(&head, fault, settings);
         match fault.class {
             FaultClass::NoSuchZone => {
-                Ok(Some((EditError::Failed(error(fault).problems(), Exit::Usage), true)))
+                Ok(Some(self.missing_zone_refusal(EditError::Failed(error.problems(), Exit::Usage))))
             }
-            FaultClass::Denied => Ok(Some((error(fault), false))),
+            FaultClass::Denied => Ok(Some(self.refusal(error))),
             _ if self.options.accepts_untested => Ok(None),
-            _ => Err(error(fault)),
+            _ => Err(error),
         }
     }
 
     /// The part before the options. A name is enough if it has all types and the provider finds its zone.
-    fn head(
-        &self,
-        Candidate { entry, zone, types, .. }: &Candidate,
-        found_zone: Option<&DomainName>,
-    ) -> EntryHead {
+    fn head(&self, candidate: &EntryCandidate, found_zone: Option<&DomainName>) -> EntryHead {
+        let EntryCandidate { entry, zone, types, .. } = candidate;
         let info = self.info;
-        let is_zone_found = !info.may_need_zone() || info.capabilities.zone_lookup && zone.is_none();
+        let is_zone_found = !info.may_need_zone() || (info.capabilities.zone_lookup && zone.is_none());
         let has_all_types = !info.needs_account_per_record() && *types == self.all_types();
 
         let account = self.account.to_owned();
@@ -332,15 +224,16 @@ impl AccountTrial<'_> {
         }
     }
 
+    /// Adds a new entry to the draft, or an existing one to `moves`.
     fn accept(
         &self,
         edit: &mut PreparedEdit,
-        candidate: &Candidate,
+        candidate: &EntryCandidate,
         found: &[LookupResult],
         moves: &mut EntryMoves,
     ) -> Result<(), EditError> {
-        let Candidate { entry, types, .. } = candidate;
-        let found = found.iter().flatten().flatten().collect_vec();
+        let EntryCandidate { entry, types, .. } = candidate;
+        let found: Vec<&FoundRecords> = found.iter().flatten().flatten().collect();
         let head = self.head(candidate, found.first().map(|found| &found.zone.name));
 
         // Other providers have confirmed the zone by now.
@@ -357,6 +250,7 @@ impl AccountTrial<'_> {
         let mut named =
             NamedRecord { is_account_guessed: self.kind == TrialKind::Guessed, ..NamedRecord::default() };
         named.note_options(&entry.options);
+
         if let Some(moved) = entry.moved.first() {
             let was_proxied = edit.moved.get(entry.name()).into_iter().flatten().any(NameAnswer::is_proxied);
             named.options.extend(moved.option_keys().map(str::to_owned));
@@ -385,25 +279,45 @@ impl AccountTrial<'_> {
         }
 
         let recommended = rest::nearest_ttl(self.info.id, NEW_RECORD_TTL.max(self.info.min_ttl));
-        let direct = existing
-            .iter()
-            .filter(|record| record.attributes.proxied != Some(true) && record.key.rtype.family().is_some());
-        let seconds = |ttl| match ttl {
-            AUTOMATIC_TTL => self.info.supports(AttributeKind::Proxied).then_some(AUTOMATIC_SECONDS),
-            ttl => Some(ttl),
-        };
-        let ttls = direct.filter_map(|record| record.attributes.ttl).map(seconds);
-        if let Some(current) = ttls.filter(|ttl| ttl.is_none_or(|ttl| ttl > recommended)).max() {
-            let selector = RecordSelector::for_addresses(
-                self.needs_prefix.then_some(self.account),
-                entry.name().as_str(),
-            );
-            edit.long_ttls.push(LongTtl { selector, current, recommended });
-        }
+        edit.long_ttls.extend(self.find_long_ttl(entry, existing, recommended));
 
         // If the minimum depends on the zone, the adapter chooses it.
         let is_shortest = recommended == NEW_RECORD_TTL || !self.info.has_variable_min_ttl();
-        (existing.is_empty() && is_shortest && self.info.check_ttl(recommended).is_ok())
-            .then_some(recommended)
+        let applies = existing.is_empty() && is_shortest && self.info.check_ttl(recommended).is_ok();
+        applies.then_some(recommended)
     }
+
+    /// The longest TTL of the address records without a proxy, if it may exceed the recommended one.
+    fn find_long_ttl(&self, entry: &NewEntry, existing: &[&Record], recommended: u32) -> Option<LongTtl> {
+        let mut long_ttls = Vec::new();
+        for record in existing {
+            if record.attributes.proxied == Some(true) || record.key.rtype.family().is_none() {
+                continue;
+            }
+
+            let seconds = match record.attributes.ttl {
+                None => continue,
+                Some(AUTOMATIC_TTL) if self.info.supports(AttributeKind::Proxied) => Some(AUTOMATIC_SECONDS),
+                // The record inherits the TTL of its zone, which is unknown.
+                Some(AUTOMATIC_TTL) => None,
+                Some(ttl) => Some(ttl),
+            };
+            if seconds.is_none_or(|seconds| seconds > recommended) {
+                long_ttls.push(seconds);
+            }
+        }
+
+        let current = long_ttls.into_iter().max()?;
+        let account = self.needs_prefix.then_some(self.account);
+        let selector = RecordSelector::for_addresses(account, entry.name().as_str());
+        Some(LongTtl { selector, current, recommended })
+    }
+}
+
+fn note_ipv4_only(edit: &mut PreparedEdit, names: &[String]) {
+    let Some(first) = names.first() else { return };
+
+    let note = format!("only IPv4 is published for {}, as for your other names", list_names(names));
+    let command = format!("to add IPv6, run `dynflare set {first} type=A+AAAA`");
+    edit.note(Hint::from(note).and_command(command, HintAction::set(first, "type", "A+AAAA")));
 }

@@ -18,11 +18,9 @@ impl ConfigDraft {
         let mut old = self.previous_file();
 
         if let Some(name) = self.records_variable {
-            let _ = writeln!(
-                text,
-                "    {name}={}",
-                new.records().iter().map(|record| without_commas(record)).join(",")
-            );
+            let records = new.records().iter().map(|record| without_commas(record)).join(",");
+            let _ = writeln!(text, "    {name}={records}");
+
             new.remove(&["records"]);
             old.remove(&["records"]);
             if self.is_new() && new.keys(&[]) == ["version"] {
@@ -55,27 +53,35 @@ impl ConfigDraft {
             (saved.contains(text) || is_removed_setting(text)).then(|| "(saved)".to_owned())
         });
         new.replace_strings(|text| {
-            let is_new = self.inline_secrets.iter().any(|secret| secret.expose() == text);
-            (is_new || saved.contains(text)).then(|| if is_new { "***" } else { "(saved)" }.to_owned())
+            if self.inline_secrets.iter().any(|secret| secret.expose() == text) {
+                Some("***".to_owned())
+            } else if saved.contains(text) {
+                Some("(saved)".to_owned())
+            } else {
+                None
+            }
         });
     }
 }
 
 /// The secrets of accounts and notification targets that are in the text itself.
 fn literal_secrets(file: &ConfigEditor) -> BTreeSet<String> {
-    let of_accounts = file.keys(&["providers"]).into_iter().flat_map(|name| {
-        let keys = provider_of(file, name).map(secret_keys).unwrap_or_default();
-        keys.into_iter().chain(["proxy"]).map(move |key| ["providers", name, key])
-    });
-    let target_keys = notification_secret_keys();
-    let of_targets = file
-        .keys(&["notify"])
-        .into_iter()
-        .cartesian_product(target_keys)
-        .map(|(name, key)| ["notify", name, key]);
+    let mut paths = Vec::new();
+    for name in file.keys(&["providers"]) {
+        for key in provider_of(file, name).map(secret_keys).unwrap_or_default() {
+            paths.push(["providers", name, key]);
+        }
+        paths.push(["providers", name, "proxy"]);
+    }
+    for name in file.keys(&["notify"]) {
+        for key in notification_secret_keys() {
+            paths.push(["notify", name, key]);
+        }
+    }
 
+    // A value can be a table or a list. In a document of their own, `strings` finds the texts of all of them.
     let mut secrets = ConfigEditor::default();
-    for (number, path) in of_accounts.chain(of_targets).enumerate() {
+    for (number, path) in paths.into_iter().enumerate() {
         if let Some(Ok(value)) = file.get(&path).cloned().map(Item::into_value) {
             secrets.set(&[&number.to_string()], value);
         }
@@ -99,12 +105,19 @@ fn without_commas(record: &str) -> String {
 
 /// The removed lines, as `shorten` returns them, and the added ones.
 fn line_differences(old: &str, new: &str, shorten: fn(&str) -> &str) -> String {
-    let only_in = |text: &str, other: &str, mark: char, shorten: fn(&str) -> &str| {
-        let others: BTreeSet<&str> = other.lines().collect();
-        let lines = text.lines().filter(|line| !others.contains(line) && !line.trim().is_empty());
-        lines.map(|line| format!("  {mark} {}\n", shorten(line))).join("")
-    };
-    only_in(old, new, '-', shorten) + &only_in(new, old, '+', |line| line)
+    let mut text = String::new();
+    for line in lines_only_in(old, new) {
+        let _ = writeln!(text, "  - {}", shorten(line));
+    }
+    for line in lines_only_in(new, old) {
+        let _ = writeln!(text, "  + {line}");
+    }
+    text
+}
+
+fn lines_only_in<'t>(text: &'t str, other: &str) -> Vec<&'t str> {
+    let others: BTreeSet<&str> = other.lines().collect();
+    text.lines().filter(|line| !others.contains(line) && !line.trim().is_empty()).collect()
 }
 
 /// The key of a setting, whose value can be a secret. A record stays complete.

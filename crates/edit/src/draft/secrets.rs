@@ -39,8 +39,12 @@ impl ConfigDraft {
         if !matches!(kind, "file" | "credential") {
             return None;
         }
-        let in_home = target.trim().strip_prefix("~/").zip(self.environment.get("HOME"));
-        let target = in_home.map_or_else(|| target.trim().into(), |(path, home)| Path::new(home).join(path));
+
+        let target = target.trim();
+        let target = match (target.strip_prefix("~/"), self.environment.get("HOME")) {
+            (Some(in_home), Some(home)) => Path::new(home).join(in_home),
+            _ => PathBuf::from(target),
+        };
 
         let config = std::path::absolute(&self.path).ok()?;
         let path = config.with_file_name(target);
@@ -57,9 +61,11 @@ impl ConfigDraft {
             return;
         }
 
-        let own = current.filter(|_| self.fixed_origin(key).is_none());
-        let own = own.and_then(|reference| self.secret_file_name(reference));
-        if let Some(name) = own.filter(|name| self.count_references(&self.file, name) == 1) {
+        if let Some(reference) = current
+            && self.fixed_origin(key).is_none()
+            && let Some(name) = self.secret_file_name(reference)
+            && self.count_references(&self.file, name.as_str()) == 1
+        {
             self.secrets.retain(|(other, _)| *other != name);
             self.secrets.push((name, secret.clone()));
         } else {
@@ -99,19 +105,27 @@ impl ConfigDraft {
         let default_name = default_name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
         let default_name = self.new_files_dir().join(default_name).to_string_lossy().into_owned();
         let previous = self.previous_file();
-        let is_free = |name: &str| {
-            let path = self.path.with_file_name(name);
-            let is_same = || std::fs::read_to_string(&path).is_ok_and(|text| text.trim() == secret.expose());
-            // A file that only the replaced configuration needs can be used again.
-            (path.symlink_metadata().is_err()
-                || is_same() && !self.is_for_browser
-                || self.count_references(&previous, name) > 0)
-                && self.count_references(&self.file, name) == 0
-                && self.secrets.iter().all(|(other, _)| other != name)
-        };
-        let name = unused_name(&default_name, is_free);
+
+        let name = unused_name(&default_name, |name| {
+            self.may_write_secret(name, secret, &previous) && !self.uses_secret_file(name)
+        });
         self.secrets.push((name.clone(), secret.clone()));
         name
+    }
+
+    /// Whether a file is missing, has this secret already, or belongs to the configuration that is replaced.
+    fn may_write_secret(&self, name: &str, secret: &Secret, previous: &ConfigEditor) -> bool {
+        let path = self.path.with_file_name(name);
+        if path.symlink_metadata().is_err() {
+            return true;
+        }
+
+        let has_same_secret = std::fs::read_to_string(&path).is_ok_and(|text| text.trim() == secret.expose());
+        (has_same_secret && !self.is_for_browser) || self.count_references(previous, name) > 0
+    }
+
+    fn uses_secret_file(&self, name: &str) -> bool {
+        self.count_references(&self.file, name) > 0 || self.secrets.iter().any(|(other, _)| other == name)
     }
 
     /// The files for the new secrets. The same users can read a new one as an existing one, because the daemon may be

@@ -13,15 +13,17 @@ use itertools::Itertools as _;
 
 /// Reads words such as `ttl=60`, whose values are meant literally.
 pub fn encode(words: &[String]) -> Result<EntryOptions, EditError> {
-    let encode = |word: &String| {
-        let hint = Some("write it like `proxied=true`");
-        let (key, value) = word
-            .split_once('=')
-            .ok_or_else(|| EditError::usage(&format!("cannot set `{word}`"), "it has no value", hint))?;
+    let mut options = EntryOptions::default();
+    for word in words {
+        let Some((key, value)) = word.split_once('=') else {
+            let hint = "write it like `proxied=true`";
+            return Err(EditError::usage(&format!("cannot set `{word}`"), "it has no value", Some(hint)));
+        };
+
         check_key(key)?;
-        Ok((key.to_owned(), value.replace('%', "%25").replace('&', "%26").replace('+', "%2B")))
-    };
-    words.iter().map(encode).collect()
+        options.push(key, value.replace('%', "%25").replace('&', "%26").replace('+', "%2B"));
+    }
+    Ok(options)
 }
 
 /// Fails unless the options behind a name are known, and have values.

@@ -14,7 +14,10 @@ use dynflare_net::suggest::quoted_list;
 use itertools::Itertools as _;
 
 /// An entry with the options that it gets.
-pub(crate) type EntryChange<'c> = (ConfigEntry<'c>, EntryOptions);
+pub(crate) struct EntryChange<'c> {
+    pub(crate) entry: ConfigEntry<'c>,
+    pub(crate) options: EntryOptions,
+}
 
 /// Gives each option to the entries that can have it. Entries that get none of them are left out.
 pub(super) fn distribute<'c>(
@@ -24,22 +27,26 @@ pub(super) fn distribute<'c>(
 ) -> Result<Vec<EntryChange<'c>>, EditError> {
     let mut own_options = vec![EntryOptions::default(); entries.len()];
     for (key, value) in options.pairs() {
-        for index in receivers(draft, &entries, (key, value))? {
+        for index in receivers(draft, &entries, key, value)? {
             own_options[index].push(key, value);
         }
     }
-    Ok(entries
-        .into_iter()
-        .zip(own_options)
-        .filter(|(_, own)| !own.is_empty() || options.is_empty())
-        .collect())
+
+    let mut changes = Vec::new();
+    for (entry, own) in entries.into_iter().zip(own_options) {
+        if !own.is_empty() || options.is_empty() {
+            changes.push(EntryChange { entry, options: own });
+        }
+    }
+    Ok(changes)
 }
 
 /// The indices of the entries that get an option.
 fn receivers(
     draft: &ConfigDraft,
     entries: &[ConfigEntry<'_>],
-    (key, value): (&str, &str),
+    key: &str,
+    value: &str,
 ) -> Result<Vec<usize>, EditError> {
     let head = format!("cannot set `{key}` for {}", list_names(entries.iter().map(|entry| &entry.label)));
     let obstacle = |entry| if removes_option((key, value)) { None } else { obstacle(draft, entry, key) };
@@ -52,15 +59,19 @@ fn receivers(
     if key == "content" && indices.iter().any(|index| !entries[*index].has_addresses()) {
         indices.retain(|index| !entries[*index].has_addresses());
     }
+
     let chosen = indices.iter().map(|index| &entries[*index]).collect_vec();
     if VALUE_OPTIONS.contains(&key) {
         require_one_account(&chosen, key)?;
     }
 
-    if let ("content", [first, _, ..]) = (key, chosen.as_slice()) {
+    if key == "content"
+        && let [first, _, ..] = chosen.as_slice()
+    {
         let hint = format!("name the type, as in `{}:{}`", first.label, first.record.key().rtype);
         return Err(EditError::usage(&head, "it has records of several types", Some(&hint)));
     }
+
     let concerns_both_types = !matches!(key, "host_id" | "prefix_len");
     if chosen.iter().any(|entry| entry.is_partly_selected()) && concerns_both_types {
         let hint = "leave out the type, or give each type its own entry in the file";
@@ -71,8 +82,8 @@ fn receivers(
 
 /// Why an entry cannot have an option.
 fn obstacle(draft: &ConfigDraft, entry: &ConfigEntry<'_>, key: &str) -> Option<String> {
-    if let Some(info) =
-        provider_of(&draft.file, &entry.record.account).filter(|info| !supports_option(info, key))
+    if let Some(info) = provider_of(&draft.file, &entry.record.account)
+        && !supports_option(info, key)
     {
         return Some(format!("{} does not support `{key}`", info.name));
     }
@@ -94,7 +105,7 @@ fn obstacle(draft: &ConfigDraft, entry: &ConfigEntry<'_>, key: &str) -> Option<S
 /// Fails if entries are in several accounts. An address for one of them, such as a private one, can be wrong for another.
 pub(super) fn require_one_account(entries: &[&ConfigEntry<'_>], key: &str) -> Result<(), EditError> {
     let labels = entries.iter().map(|entry| entry.label.as_str()).unique().collect_vec();
-    if let [_, _, ..] = labels[..] {
+    if labels.len() > 1 {
         let head = format!("cannot set `{key}` for {}", entries[0].record.key().name);
         let hint = format!("name one of {}", quoted_list(labels));
         return Err(EditError::usage(&head, "the name is in several accounts", Some(&hint)));

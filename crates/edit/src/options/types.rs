@@ -28,6 +28,7 @@ fn address_entries<'s>(
     Ok(found)
 }
 
+/// Gives an entry both types if its name lacks a requested one.
 pub(super) fn add_types(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> Result<(), EditError> {
     let settings = edit.draft.settings(SecretsToRead::None)?;
     let entries = ConfigEntries::new(&settings);
@@ -36,24 +37,22 @@ pub(super) fn add_types(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> 
     for request in requests {
         let Some(types) = &request.types else { continue };
         let found = address_entries(&entries, request)?;
-        let Some(rtype) = types.iter().find(|rtype| found.iter().all(|entry| !entry.types.contains(rtype)))
-        else {
-            continue;
-        };
+        let is_missing = |rtype: &RecordType| found.iter().all(|entry| !entry.types.contains(rtype));
+        let Some(rtype) = types.iter().copied().find(is_missing) else { continue };
 
         let entry = &found[0];
-        heads.extend(
-            entry.edits(EntryEdit::of_head(entry.head_with_types(&[RecordType::A, RecordType::Aaaa]))),
-        );
+        let head = entry.head_with_types(&[RecordType::A, RecordType::Aaaa]);
+        heads.extend(entry.edits(EntryEdit::of_head(head)));
 
         let record = entry.record;
-        let key = RrSetKey { name: record.key().name.clone(), rtype: *rtype };
+        let key = RrSetKey { name: record.key().name.clone(), rtype };
         let named = NamedRecord { options: vec![TYPE.to_owned()], ..NamedRecord::default() };
         edit.named.insert(AccountRrSetKey { account: record.account.clone(), key }, named);
     }
     if heads.is_empty() { Ok(()) } else { edit.apply(&FileEdit::ChangeEntries(heads)) }
 }
 
+/// Removes the address types that the requests leave out. A write-only provider keeps their records.
 pub(super) fn remove_types(
     edit: &mut PreparedEdit,
     requests: &[OptionRequest],
@@ -67,7 +66,9 @@ pub(super) fn remove_types(
         let Some(types) = &request.types else { continue };
         for mut entry in address_entries(&entries, request)? {
             entry.selected.retain(|record| !types.contains(&record.key().rtype));
-            dropped.extend((!entry.selected.is_empty()).then_some(entry));
+            if !entry.selected.is_empty() {
+                dropped.push(entry);
+            }
         }
     }
 

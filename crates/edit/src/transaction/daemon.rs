@@ -27,18 +27,20 @@ impl Transaction<'_> {
     }
 
     fn check_overrides(&self, config: &DaemonConfig) -> Result<(), EditError> {
-        let (DaemonConfig::Active(status), edit) = (config, self.edit) else { return Ok(()) };
+        let DaemonConfig::Active(status) = config else { return Ok(()) };
+        let edit = self.edit;
         let changes_records = edit.draft.has_changes() && !(edit.named.is_empty() && edit.removed.is_empty());
 
-        let names =
-            status.records_override.as_ref().filter(|_| changes_records).map(|origin| ("its names", origin));
-        let credentials =
-            edit.new_credentials.as_ref().and_then(|account| status.credential_overrides.get(account));
-        let Some((what, origin)) = names.or(credentials.map(|origin| ("these credentials", origin))) else {
+        let cause = if changes_records && let Some(origin) = &status.records_override {
+            format!("it takes its names from {origin}")
+        } else if let Some(account) = &edit.new_credentials
+            && let Some(origin) = status.credential_overrides.get(account)
+        {
+            format!("it takes these credentials from {origin}")
+        } else {
             return Ok(());
         };
 
-        let cause = format!("it takes {what} from {origin}");
         let hint = "make the change there, or start the daemon without it";
         Err(EditError::failed("the running daemon would ignore this change", &cause, Some(hint)))
     }

@@ -9,46 +9,56 @@ use dynflare_report::history::History;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
 use std::collections::BTreeMap;
 
+/// The records of one name that a task concerns.
+#[derive(Default)]
+struct NameRecords {
+    kept: Vec<RecordIdentity>,
+    removed: Vec<RecordIdentity>,
+}
+
 impl Transaction<'_> {
     pub(super) fn write_history(&mut self) {
-        let (edit, now) = (self.edit, dynflare_engine::now());
+        let now = dynflare_engine::now();
         let cleaner = Cleaner::new(self.settings.secrets());
         let mut events = self.evaluate_round(now, &cleaner);
 
-        let deleted = self.dns_changes.iter().filter(|change| edit.gives_up(&change.place.key));
-        events.extend(deleted.map(|change| {
-            let from = Some(change.earlier.iter().map(|record| cleaner.clean(&record.content)).collect());
-            HistoryEvent::new(
-                now,
-                RecordIdentity::from(&change.place.key),
-                HistoryEventDetails::Changed { from, to: Vec::new() },
-            )
-        }));
-
-        if self.result.has_changed_config {
-            events.extend(
-                self.task_events(&cleaner).into_iter().map(|details| HistoryEvent::new(now, None, details)),
-            );
+        for change in &self.dns_changes {
+            if self.edit.gives_up(&change.place.key) {
+                let deleted = change.earlier.iter().map(|record| cleaner.clean(&record.content)).collect();
+                let details = HistoryEventDetails::Changed { from: Some(deleted), to: Vec::new() };
+                events.push(HistoryEvent::new(now, RecordIdentity::from(&change.place.key), details));
+            }
         }
 
-        let warning =
-            self.settings.state_dir.value.as_deref().and_then(|folder| History::open(folder).extend(&events));
-        self.result.notes.extend(warning.map(|warning| warning.to_string().into()));
+        if self.result.has_changed_config {
+            for details in self.task_events(&cleaner) {
+                events.push(HistoryEvent::new(now, None, details));
+            }
+        }
+
+        let Some(folder) = self.settings.state_dir.value.as_deref() else { return };
+        if let Some(warning) = History::open(folder).extend(&events) {
+            self.result.notes.push(warning.to_string().into());
+        }
     }
 
     /// One event for each name, because the summary only lists the first ones.
     fn task_events(&self, cleaner: &Cleaner) -> Vec<HistoryEventDetails> {
         let edit = self.edit;
-        let mut by_name: BTreeMap<&str, [Vec<RecordIdentity>; 2]> = BTreeMap::new();
+        let mut by_name: BTreeMap<&str, NameRecords> = BTreeMap::new();
         for key in edit.named.keys().chain(&edit.removed) {
-            let [kept, removed] = by_name.entry(key.key.name.as_str()).or_default();
-            if edit.removed.contains(key) { removed } else { kept }.push(RecordIdentity::from(key));
+            let records = by_name.entry(key.key.name.as_str()).or_default();
+            if edit.removed.contains(key) {
+                records.removed.push(RecordIdentity::from(key));
+            } else {
+                records.kept.push(RecordIdentity::from(key));
+            }
         }
 
-        let event = |summary: &str, [records, removed]: [_; 2]| HistoryEventDetails::Task {
+        let event = |summary: &str, records: NameRecords| HistoryEventDetails::Task {
             summary: cleaner.clean(summary),
-            records,
-            removed,
+            records: records.kept,
+            removed: records.removed,
         };
         if by_name.len() <= 1 {
             return vec![event(&edit.summary.to_string(), by_name.into_values().next().unwrap_or_default())];

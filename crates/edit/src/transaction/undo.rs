@@ -39,28 +39,23 @@ impl Transaction<'_> {
 
     /// The error says why the files keep their new content.
     fn restore_files(&mut self) -> Result<(), String> {
-        match self.progress {
-            SavingProgress::NotSaved => Ok(()),
-            SavingProgress::Saved
-                if self.edit.kind == TaskKind::PagePassword && self.files.is_committed() =>
-            {
-                Err("the previous password must not become valid again".to_owned())
-            }
-            // Otherwise, neither of two lost secrets could be replaced.
-            SavingProgress::Saved
-                if self.was_rejected && self.edit.kind == TaskKind::Login && self.files.is_committed() =>
-            {
-                Err("the daemon had already rejected the previous configuration".to_owned())
-            }
-            SavingProgress::Saved => {
-                let restored = self.files.restore();
-                restored.map_err(|failure| {
-                    format!("{} cannot be restored ({})", failure.path.display(), failure.error)
-                })?;
-                (self.context.after_saving)(&WrittenFiles::default());
-                Ok(())
-            }
+        if self.progress == SavingProgress::NotSaved {
+            return Ok(());
         }
+
+        if self.edit.kind == TaskKind::PagePassword && self.files.is_committed() {
+            return Err("the previous password must not become valid again".to_owned());
+        }
+        // If two secrets are lost, the daemon rejects the configuration until both are replaced, one after the other.
+        if self.was_rejected && self.edit.kind == TaskKind::Login && self.files.is_committed() {
+            return Err("the daemon had already rejected the previous configuration".to_owned());
+        }
+
+        if let Err(failure) = self.files.restore() {
+            return Err(format!("{} cannot be restored ({})", failure.path.display(), failure.error));
+        }
+        (self.context.after_saving)(&WrittenFiles::default());
+        Ok(())
     }
 
     /// Returns a line for each record set that may not be as before.
@@ -70,7 +65,8 @@ impl Transaction<'_> {
             .unwrap_or_default();
 
         let cleaner = Cleaner::new(self.settings.secrets());
-        let mut remains = Vec::new();
+        let mut remaining = Vec::new();
+        let mut lines = Vec::new();
         for (index, change) in self.dns_changes.iter().enumerate() {
             let reason = match results.get(index) {
                 Some(Ok(())) if change.is_unclear => {
@@ -80,23 +76,24 @@ impl Transaction<'_> {
                 Some(Err(fault)) => fault_cause(fault, &cleaner),
                 None => "the command was interrupted".to_owned(),
             };
-            remains.push((
-                change,
-                format!("  {}: {} ({reason})", change.place.key.key, cleaner.clean(&describe(change))),
+            remaining.push(change);
+            lines.push(format!(
+                "  {}: {} ({reason})",
+                change.place.key.key,
+                cleaner.clean(&describe(change))
             ));
         }
 
-        self.restore_state(&remains.iter().map(|(change, _)| *change).collect_vec());
-        remains.into_iter().map(|(_, line)| line).collect()
+        self.restore_state(&remaining);
+        lines
     }
 
     /// Returns to the state from before the task, except for the values that DNS still has. Checks can then replace
     /// them, and `remove` can delete them.
     pub(super) fn restore_state(&self, remaining: &[&DnsChange]) {
         let mut staying = self.written_with_new_credentials();
-        for change in
-            self.dns_changes.iter().filter(|change| change.keeps_values).chain(remaining.iter().copied())
-        {
+        let with_kept_values = self.dns_changes.iter().filter(|change| change.keeps_values);
+        for change in with_kept_values.chain(remaining.iter().copied()) {
             staying.insert(change.place.key.clone());
         }
 

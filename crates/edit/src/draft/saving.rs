@@ -1,0 +1,161 @@
+//! Saves a draft, or explains why it cannot be saved.
+
+use super::{BackupPolicy, ConfigDraft};
+use crate::EditError;
+use dynflare_command::exit::Exit;
+use dynflare_command::output_file::{self, FileError, FileToWrite, StagedFiles};
+use dynflare_config::{self as config, Installation};
+use dynflare_engine::config_lock::ConfigLock;
+use dynflare_net::error::os_error_text;
+use dynflare_report::problem::Problem;
+use std::io::ErrorKind;
+use std::path::Path;
+
+/// Why the configuration is read-only.
+#[derive(Clone, Copy)]
+enum Obstacle<'p> {
+    /// The records are in a variable.
+    Variables,
+    /// This file or directory cannot be written.
+    File { path: &'p Path, kind: ErrorKind },
+}
+
+impl ConfigDraft {
+    /// The secrets and the configuration, in this order, so that the configuration never refers to missing files.
+    pub fn files(&self) -> Vec<FileToWrite> {
+        let mut files = self.secret_files();
+        if self.has_changed_text() {
+            let needs_backup = self.backups == BackupPolicy::SecretsAndConfig;
+            files.push(FileToWrite {
+                needs_backup,
+                ..FileToWrite::usual(self.path.clone(), self.file.to_bytes())
+            });
+        }
+
+        let backup_dir = self.new_files_dir();
+        if backup_dir != Path::new("") {
+            for file in &mut files {
+                file.backup_dir = Some(self.path.with_file_name(backup_dir));
+            }
+        }
+        files
+    }
+
+    /// Fails if only root can change the file, and the user is another one.
+    pub fn check_user(&self) -> Result<(), EditError> {
+        let is_denied = output_file::check_writable(&self.path)
+            .is_err_and(|error| error.kind() == ErrorKind::PermissionDenied);
+        if !is_denied || !self.is_of_service() || self.records_variable.is_some() {
+            return Ok(());
+        }
+
+        if self.environment.is_for_service() {
+            let cause = "the service's user may not write it";
+            let hint = "allow that with `sudo chmod u+w`, or edit the file";
+            return Err(EditError::failed(&self.cannot_change(), cause, Some(hint)));
+        }
+
+        let cause = "it is the configuration of the service, which only root can change";
+        Err(EditError::failed(&self.cannot_change(), cause, Some("run the command with `sudo`")))
+    }
+
+    /// Fails if the file was changed since it was read.
+    pub fn check_unchanged(&self) -> Result<(), EditError> {
+        if config::read_config_bytes(&self.path).ok() == self.previous {
+            return Ok(());
+        }
+        Err(EditError::failed(&self.cannot_change(), "it was edited in the meantime", Some("try again")))
+    }
+
+    /// Fails if the text has changed and cannot be saved. The message says what the user must change instead.
+    pub fn check_writable(&self) -> Result<(), EditError> {
+        if self.has_changed_text() { self.check_can_change() } else { Ok(()) }
+    }
+
+    /// Fails if a new secret could not be saved, which also needs a new file or a backup. Call this before asking for one.
+    pub fn check_can_save_secret(&self) -> Result<(), EditError> {
+        self.check_can_change()?;
+        self.check_path(&Path::new(".").join(&self.path).with_file_name(self.new_files_dir()))
+    }
+
+    /// Fails if no change of the text could be saved.
+    pub fn check_can_change(&self) -> Result<(), EditError> {
+        if let Some(name) = self.records_variable {
+            return Err(
+                self.read_only_error(&format!("it is in variables, such as {name}"), Obstacle::Variables)
+            );
+        }
+
+        self.check_path(&self.path)
+    }
+
+    fn check_path(&self, path: &Path) -> Result<(), EditError> {
+        let Err(error) = output_file::check_writable(path) else { return Ok(()) };
+
+        let cause = format!("{}: {}", path.display(), os_error_text(&error));
+        Err(self.read_only_error(&cause, Obstacle::File { path, kind: error.kind() }))
+    }
+
+    fn read_only_error(&self, cause: &str, obstacle: Obstacle<'_>) -> EditError {
+        let remedy = self.remedy(obstacle);
+
+        // The differences of a new file would be its whole text.
+        let is_remedy_enough = remedy.is_some() && matches!(obstacle, Obstacle::File { .. }) && self.is_new();
+        let shows_differences = self.has_changed_text() && !is_remedy_enough;
+        let differences = if shows_differences { self.differences() } else { String::new() };
+
+        let by_hand = "make this change where the configuration comes from";
+        let hint = match remedy {
+            Some(remedy) if shows_differences => format!("{remedy}; or {by_hand}:"),
+            Some(remedy) => remedy,
+            None if shows_differences => format!("{by_hand}:"),
+            None => by_hand.to_owned(),
+        };
+
+        let problem = Problem::error("cannot change the configuration").with_cause(cause).with_hint(hint);
+        EditError::Failed(vec![problem.with_listing(differences)], Exit::Failed)
+    }
+
+    /// How the user can make the configuration writable.
+    fn remedy(&self, obstacle: Obstacle<'_>) -> Option<String> {
+        let remedy = match (Installation::current().container(), obstacle) {
+            (Some(container), Obstacle::File { path, kind: ErrorKind::PermissionDenied }) => {
+                return Some(container.file_hint(path));
+            }
+            (Some(_), Obstacle::File { .. }) => {
+                "mount a volume or a folder there: no single file, and without `:ro`"
+            }
+            (Some(_), Obstacle::Variables) => {
+                "to make changes with commands or in a browser, start the container with DYNFLARE_PAGE_PASSWORD in place of RECORDS"
+            }
+            (None, _) if self.is_for_browser && self.is_of_service() => {
+                "let the service save changes with `sudo dynflare service install`"
+            }
+            (None, _) => return None,
+        };
+        Some(remedy.to_owned())
+    }
+
+    /// Writes the files under temporary names.
+    pub(crate) fn stage(&self) -> Result<StagedFiles, EditError> {
+        StagedFiles::prepare(&self.files()).map_err(|failure| self.staging_error(failure))
+    }
+
+    fn staging_error(&self, failure: FileError) -> EditError {
+        let kind = failure.error.kind();
+        if !matches!(kind, ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem) {
+            return failure.into();
+        }
+
+        let cause = format!("{} or its directory: {}", failure.path.display(), os_error_text(&failure.error));
+        let directory = failure.path.parent().unwrap_or(&failure.path);
+        self.read_only_error(&cause, Obstacle::File { path: directory, kind })
+    }
+
+    /// Writes the files, or none of them. This does not involve DNS, and does not wait for the daemon.
+    pub fn save(&self, _lock: &ConfigLock) -> Result<StagedFiles, EditError> {
+        self.check_unchanged()?;
+        self.check_writable()?;
+        Ok(output_file::write(&self.files())?)
+    }
+}

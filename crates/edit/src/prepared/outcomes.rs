@@ -1,0 +1,157 @@
+//! Decides whether the round of a change has succeeded, and describes its outcomes.
+
+use super::PreparedEdit;
+use crate::EditError;
+use crate::entries::record_labels;
+use dynflare_command::exit::Exit;
+use dynflare_config::Settings;
+use dynflare_core::fault::FaultClass;
+use dynflare_core::name::DomainName;
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_engine::round::RoundMode;
+use dynflare_report::block::{Block, plain_text};
+use dynflare_report::clean::Cleaner;
+use dynflare_report::human::DetailLevel;
+use dynflare_report::outcome_text::step_lines;
+use dynflare_report::problem::{Problem, ProblemLevel};
+use dynflare_report::round_text::{self, RoundResults};
+use std::collections::BTreeSet;
+
+impl PreparedEdit {
+    /// The lines about the outcomes of a round. If it has failed, they are the error.
+    pub(crate) fn describe(
+        &self,
+        events: &[RecordEvent],
+        mode: RoundMode,
+        settings: &Settings,
+    ) -> Result<Vec<Block>, EditError> {
+        let lines = lines(events, mode, &Cleaner::new(settings.secrets()));
+
+        let exit = Exit::for_round(&self.relevant_events(events)?);
+        if exit == Exit::Success {
+            return Ok(lines);
+        }
+
+        let problems = task_errors(&lines);
+        if events.iter().any(|event| self.rejects_new_credentials(event)) {
+            Err(EditError::Denied(problems))
+        } else if events.iter().any(|event| self.rejects_new_name(event)) {
+            Err(EditError::NameNotAllowed(problems))
+        } else {
+            Err(EditError::Failed(problems, exit))
+        }
+    }
+
+    /// The events that decide whether the task succeeds.
+    fn relevant_events(&self, events: &[RecordEvent]) -> Result<Vec<RecordEvent>, EditError> {
+        let state = self.saved_state()?;
+        let mut relevant = events.to_vec();
+
+        // An unknown address of one family says nothing about this change, if the other one works.
+        let tested = names_with_address(events);
+        relevant.retain(|event| {
+            !matches!(event.outcome, RecordOutcome::NotAgreed(_)) || !tested.contains(&event.key.name)
+        });
+
+        // One mistyped name or one alias must not keep all others from getting working credentials.
+        if self.new_credentials.is_some() && events.iter().any(has_reached_provider) {
+            relevant.retain(|event| !fails_with_any_credentials(event, &state.lock()));
+        }
+        Ok(relevant)
+    }
+
+    fn rejects_new_credentials(&self, event: &RecordEvent) -> bool {
+        fault_class(event) == Some(FaultClass::Denied) && self.has_new_credentials(&event.account)
+    }
+
+    /// Whether the account may not write a new name, or was guessed and does not have it.
+    fn rejects_new_name(&self, event: &RecordEvent) -> bool {
+        let Some(named) = self.named.get(&event.account_rrset_key()) else { return false };
+        match fault_class(event) {
+            Some(FaultClass::Denied) => !named.keeps_values,
+            Some(FaultClass::NoSuchName) => named.is_account_guessed,
+            _ => false,
+        }
+    }
+}
+
+fn fault_class(event: &RecordEvent) -> Option<FaultClass> {
+    event.outcome.fault().map(|fault| fault.class)
+}
+
+fn names_with_address(events: &[RecordEvent]) -> BTreeSet<&DomainName> {
+    events
+        .iter()
+        .filter(|event| !matches!(event.outcome, RecordOutcome::NotAgreed(_) | RecordOutcome::Absent(_)))
+        .map(|event| &event.key.name)
+        .collect()
+}
+
+fn has_reached_provider(event: &RecordEvent) -> bool {
+    matches!(
+        event.outcome,
+        RecordOutcome::Unchanged(_) | RecordOutcome::Changed(..) | RecordOutcome::Pending(..)
+    )
+}
+
+/// Whether other records or a limit prevent an update, or the provider does not know a name that has never worked.
+fn fails_with_any_credentials(event: &RecordEvent, state: &SavedState) -> bool {
+    match &event.outcome {
+        RecordOutcome::Refused(_) | RecordOutcome::Guarded(_) => true,
+        RecordOutcome::Failed(fault, _) => {
+            matches!(fault.class, FaultClass::NoSuchZone | FaultClass::NoSuchName)
+                && state.managed_values(&event.account_rrset_key()).is_empty()
+        }
+        _ => false,
+    }
+}
+
+/// The errors of a round, or else its warnings. They lose what they say about the record and the next check, because a
+/// task that fails is undone.
+fn task_errors(lines: &[Block]) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for line in lines {
+        if let Block::Problem(problem) = line {
+            problems.push(Problem { lines: Vec::new(), ..problem.clone() });
+        }
+    }
+
+    if problems.iter().any(|problem| problem.level == ProblemLevel::Error) {
+        problems.retain(|problem| problem.level == ProblemLevel::Error);
+    }
+    if problems.is_empty() {
+        problems.push(Problem::error("cannot update the records").with_listing(plain_text(lines)));
+    }
+    problems
+}
+
+fn lines(events: &[RecordEvent], mode: RoundMode, cleaner: &Cleaner) -> Vec<Block> {
+    // A check calls it a correction if only options change, but here the user has asked for it.
+    let mut lines = Vec::new();
+    let mut others = Vec::new();
+    let label = record_labels(events.iter().map(|event| &event.key));
+    for event in events {
+        match &event.outcome {
+            RecordOutcome::Changed(steps, effect) if effect.added.is_empty() && effect.removed.is_empty() => {
+                let changes = step_lines(steps, cleaner).join("; ");
+                let line = format!("{}: {changes}", label(&event.account_rrset_key()));
+                lines.push(Block::Text(cleaner.mask_secrets(&line)));
+            }
+            _ => others.push(event.clone()),
+        }
+    }
+
+    let results = RoundResults { records: &others, detections: &[], recovered: &[], notes: &[], paused: &[] };
+    let blocks = match mode {
+        RoundMode::Plan => round_text::preview_blocks(&results, DetailLevel::Changes, cleaner),
+        RoundMode::Apply => round_text::update_blocks(&results, DetailLevel::Changes, cleaner),
+    };
+    for block in blocks {
+        lines.push(match block {
+            Block::Problem(problem) => Block::Problem(problem.masked(cleaner)),
+            other => Block::Text(cleaner.mask_secrets(&other.plain())),
+        });
+    }
+    lines
+}

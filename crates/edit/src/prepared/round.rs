@@ -1,0 +1,84 @@
+//! The round that plans or updates the records of a change.
+
+use super::{PreparedEdit, TaskKind};
+use dynflare_config::Settings;
+use dynflare_config::round_setup::{self, RoundSetup};
+use dynflare_core::quantity::format_rounded_duration;
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_engine::round::{Interrupt, RoundMode};
+use dynflare_engine::state::StateHandle;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+impl PreparedEdit {
+    /// Runs a round for the records of this change.
+    pub(crate) async fn round(
+        &self,
+        settings: &Settings,
+        state: &StateHandle,
+        mode: RoundMode,
+        interrupt: &Interrupt,
+    ) -> Vec<RecordEvent> {
+        let setup = RoundSetup::with_adapters(round_setup::network(settings), settings, &self.draft.adapters);
+        let records = setup.records.iter().filter(|record| self.is_updated(&record.account_rrset_key()));
+        let mut round = setup.round(settings, records.cloned().collect(), state.clone().for_task(), mode);
+        round.skip_waiting_times();
+        round.interrupt = interrupt.clone();
+
+        self.forget_named_options(settings, &mut state.lock());
+        self.lift_suspensions(&mut state.lock());
+        Arc::make_mut(&mut round.credential_sources).retain(|account, _| !self.has_new_credentials(account));
+
+        let mut events = round.run().await.records;
+        replace_retries_with_hints(&mut events);
+        events
+    }
+
+    /// Lets the provider judge new credentials and added names again. Its waiting times stay.
+    fn lift_suspensions(&self, state: &mut SavedState) {
+        if let Some(account) = &self.new_credentials {
+            state.lift_suspensions_of(account);
+        }
+
+        if self.kind == TaskKind::Add {
+            let added: BTreeSet<_> =
+                self.named.keys().map(|key| (&key.account, Some(&key.key.name))).collect();
+            state.stops.retain(|scope, stop| {
+                stop.until.is_some() || !added.contains(&(&scope.account, scope.name.as_ref()))
+            });
+        }
+    }
+
+    /// Makes the named options look new, so that the round applies them. Other options stay as they are at the provider.
+    fn forget_named_options(&self, settings: &Settings, state: &mut SavedState) {
+        for record in &settings.records {
+            let key = record.account_rrset_key();
+            let Some(named) = self.named.get(&key).filter(|named| !named.options.is_empty()) else {
+                continue;
+            };
+
+            let saved = state.details_mut(&key).options.get_or_insert_with(|| record.attributes.clone());
+            for option in &named.options {
+                match option.as_str() {
+                    "comment" => saved.comment = None,
+                    "proxied" => saved.proxied = None,
+                    "tags" => saved.tags = None,
+                    "ttl" => saved.ttl = None,
+                    _ => {}
+                }
+            }
+        }
+    }
+}
+
+/// A task that fails is not saved, so only the user can try again.
+fn replace_retries_with_hints(events: &mut [RecordEvent]) {
+    for event in events {
+        if let RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) = &mut event.outcome
+            && let Some(wait) = fault.retry_after.take()
+        {
+            fault.hint = Some(format!("try again in {}", format_rounded_duration(wait.as_secs().max(1))));
+        }
+    }
+}
