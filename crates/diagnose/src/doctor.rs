@@ -4,20 +4,20 @@
 mod gather;
 mod render;
 mod scratch_record;
+mod service;
 mod write_test;
 
-use crate::findings::FindingSubject::{OtherClients, Record, Service, Sources};
+use crate::findings::FindingSubject::{Record, Sources};
 use crate::findings::{Finding, FindingLevel, configuration, sorted, worst};
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
+use dynflare_command::progress;
 use dynflare_command::state_dirs::StateDirs;
-use dynflare_command::{progress, status};
 use dynflare_config::{self as config, ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings};
 pub use dynflare_install::machine_report::MachineReport;
 use dynflare_report::clean::Cleaner;
-use dynflare_report::hint::Hint;
 
 /// The options of `dynflare doctor`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -45,19 +45,23 @@ struct LoadedConfig {
 
 impl LoadedConfig {
     fn load(environment: &Environment, arguments: &ConfigArguments) -> Self {
-        let load = |secrets| config::load(environment, arguments, secrets).map(Box::new);
-        let (loaded, errors, has_accounts) = match load(SecretsToRead::All) {
-            Ok(loaded) => (Some(loaded), Vec::new(), true),
-            Err(errors) => (load(SecretsToRead::Sources).ok(), errors, false),
-        };
-
-        let cleaner =
-            loaded.as_deref().map(|(settings, _)| Cleaner::new(settings.secrets())).unwrap_or_default();
-        let findings = match loaded.as_deref().filter(|_| has_accounts) {
-            Some((settings, notices)) => configuration::judge(settings, notices, &cleaner),
-            None => configuration::error_findings(&errors, &cleaner),
-        };
-        Self { loaded, has_accounts, findings, cleaner }
+        match config::load(environment, arguments, SecretsToRead::All).map(Box::new) {
+            Ok(loaded) => {
+                let (settings, notices) = &*loaded;
+                let cleaner = Cleaner::new(settings.secrets());
+                let findings = configuration::judge(settings, notices, &cleaner);
+                Self { loaded: Some(loaded), has_accounts: true, findings, cleaner }
+            }
+            Err(errors) => {
+                let loaded = config::load(environment, arguments, SecretsToRead::Sources).map(Box::new).ok();
+                let cleaner = match loaded.as_deref() {
+                    Some((settings, _)) => Cleaner::new(settings.secrets()),
+                    None => Cleaner::default(),
+                };
+                let findings = configuration::error_findings(&errors, &cleaner);
+                Self { loaded, has_accounts: false, findings, cleaner }
+            }
+        }
     }
 
     fn settings(&self) -> Option<&Settings> {
@@ -102,7 +106,10 @@ pub async fn run(
     // For every command, it is an error if there is nothing to do.
     let is_usable = worst(&config.findings) < FindingLevel::Error;
     if arguments.write {
-        if let Some(settings) = config.settings().filter(|_| config.has_accounts && is_usable) {
+        if let Some(settings) = config.settings()
+            && config.has_accounts
+            && is_usable
+        {
             return Box::pin(write_test::run(settings, arguments.yes, ask, &output)).await;
         }
         render::print_findings(&config.findings, &[], Exit::Usage, &output);
@@ -117,47 +124,14 @@ pub async fn run(
     let mut findings = progress::show_while(message, &output, config.check(arguments)).await;
 
     let folders = StateDirs::find(environment, &invocation.arguments);
-    let daemon = status::of_daemon(&folders).await;
-    if folders.have_installed_service() && daemon.is_none() {
-        findings.push(Finding::error(Service, status::silent_service()).hint(status::STOPPED_SERVICE_HINT));
-    }
-    for problem in daemon.into_iter().flat_map(|status| status.problems) {
-        let level = if problem.is_failure { FindingLevel::Error } else { FindingLevel::Warning };
-        let finding = Finding {
-            hint: problem.hint.clone().map(Hint::from),
-            ..Finding::new(level, Service, problem.sentence())
-        };
-        if findings.iter().all(|known| known.message != finding.message) {
-            findings.push(finding);
-        }
+    service::add_daemon_problems(&mut findings, &folders).await;
+    let daemon_config = DaemonConfig::find(environment, &invocation.arguments).await;
+    findings.extend(service::judge_daemon_config(&daemon_config));
+    findings.extend(service::check_version(machine));
+    if folders.have_installed_service() {
+        service::add_other_instances(&mut findings, machine);
     }
 
-    let daemon_config = DaemonConfig::find(environment, &invocation.arguments).await;
-    if let Some((message, hint)) = daemon_config.problem().filter(|_| !daemon_config.needs_restart()) {
-        let level = match daemon_config {
-            DaemonConfig::Rejected { .. } => FindingLevel::Error,
-            DaemonConfig::Outdated => FindingLevel::Warning,
-            // The user may have chosen this.
-            _ => FindingLevel::Note,
-        };
-        findings.push(Finding::new(level, Service, message).hint(hint));
-    }
-    if machine.runs_replaced_program {
-        let message = "the program was replaced, but the service still runs the previous one";
-        findings.push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
-    }
-    #[cfg(unix)]
-    if dynflare_install::service::obsolete_units().next().is_some() {
-        let message = "the service still has the units of an earlier version";
-        findings.push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
-    }
-    if folders.have_installed_service() {
-        for other in &machine.other_instances {
-            // This contradicts that there is no sign of another client.
-            findings.retain(|finding| (finding.subject, finding.level) != (OtherClients, FindingLevel::Ok));
-            findings.push(Finding::warning(OtherClients, other.message()).hint(other.hint()));
-        }
-    }
     let findings = sorted(findings);
     let exit = exit(&findings, is_usable);
     render::print_findings(&findings, &[], exit, &output);

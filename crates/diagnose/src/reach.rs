@@ -3,6 +3,7 @@
 //! [`gather`] collects the facts for each address family, and [`name_links`] and [`port_links`] judge them. Nothing is
 //! changed, and no provider is asked.
 
+mod facts;
 mod gather;
 pub mod link;
 mod name_links;
@@ -19,13 +20,14 @@ use dynflare_config::Settings;
 use dynflare_core::address::Family;
 use dynflare_report::block::Block;
 use dynflare_report::human::DetailLevel;
-use gather::VisitorFacts;
+use facts::VisitorFacts;
 use link::{LinkOutcome, LinkRelevance, LinkState, VisitorLink};
 use serde_json::{Value, json};
 use strum::VariantArray as _;
 
 /// The way of a visitor over one address family.
 pub struct VisitorPath {
+    /// The address family that the visitor uses.
     pub family: Family,
     /// The outcomes of the links, in their order.
     outcomes: Vec<LinkOutcome>,
@@ -35,18 +37,19 @@ pub struct VisitorPath {
 pub async fn run(target: &ServiceTarget, settings: &Settings, output: &Output) -> Exit {
     let paths =
         progress::show_while("following the way of a visitor", output, follow(target, settings)).await;
-    let is_broken = |path: &&VisitorPath| path.first_broken().is_some();
-    let exit = if paths.iter().any(|path| is_broken(&path)) { Exit::Failed } else { Exit::Success };
+    let broken: Vec<&VisitorPath> = paths.iter().filter(|path| path.first_broken().is_some()).collect();
+    let exit = if broken.is_empty() { Exit::Success } else { Exit::Failed };
+
     match output.format {
         OutputFormat::Json => output.json(&json!({
             "name": target.name.as_str(),
             "port": target.port,
             "protocol": target.protocol.as_str().to_lowercase(),
-            "families": paths.iter().map(VisitorPath::value).collect::<Vec<_>>(),
+            "families": paths.iter().map(VisitorPath::to_json).collect::<Vec<_>>(),
             "exit": exit.code(),
         })),
         OutputFormat::Text if output.detail == DetailLevel::Quiet => {
-            output.blocks(&paths.iter().filter(is_broken).map(VisitorPath::summary).collect::<Vec<_>>());
+            output.blocks(&broken.into_iter().map(VisitorPath::summary).collect::<Vec<_>>());
         }
         OutputFormat::Text => {
             let tables = paths.iter().filter_map(VisitorPath::table);
@@ -68,18 +71,26 @@ impl VisitorPath {
     /// Judges all links. A family that the name does not use is skipped, unless it `is_required`.
     fn judge(target: &ServiceTarget, facts: &VisitorFacts, is_required: bool) -> Self {
         let mut outcomes = Vec::new();
-        let mut skipped = format!("{} has no {} record", facts.key.name, facts.key.rtype);
-        if facts.is_used() || is_required {
+        let skip_reason = if facts.is_used() || is_required {
             outcomes.extend(name_links::judge(target, facts));
-            outcomes.extend(facts.port.iter().flat_map(|port| port_links::judge(target, facts, port)));
-            "it is unknown at which address the service should be".clone_into(&mut skipped);
-        }
-        outcomes.resize(VisitorLink::VARIANTS.len(), LinkOutcome::not_tested(skipped));
+            if let Some(port) = &facts.port {
+                outcomes.extend(port_links::judge(target, facts, port));
+            }
+            "it is unknown at which address the service should be".to_owned()
+        } else {
+            format!("{} has no {} record", facts.key.name, facts.key.rtype)
+        };
+        outcomes.resize(VisitorLink::VARIANTS.len(), LinkOutcome::not_tested(skip_reason));
+
         // Later links often fail because of the first broken one, so their hints would mislead.
-        let first_broken = outcomes.iter().position(|outcome| outcome.state == LinkState::Broken);
-        for (index, outcome) in outcomes.iter_mut().enumerate() {
-            outcome.hint.take_if(|_| first_broken.is_some_and(|first| first != index));
+        if let Some(first_broken) = outcomes.iter().position(|outcome| outcome.state == LinkState::Broken) {
+            for (index, outcome) in outcomes.iter_mut().enumerate() {
+                if index != first_broken {
+                    outcome.hint = None;
+                }
+            }
         }
+
         Self { family: facts.family, outcomes }
     }
 
@@ -93,6 +104,7 @@ impl VisitorPath {
         self.links().filter(|(_, outcome)| outcome.relevance != LinkRelevance::Nobody)
     }
 
+    /// The link at which a visitor is stopped.
     pub fn first_broken(&self) -> Option<(VisitorLink, &LinkOutcome)> {
         self.links().find(|(_, outcome)| outcome.state == LinkState::Broken)
     }
@@ -134,12 +146,21 @@ impl VisitorPath {
         self.is_tested().then(|| Block::Table(headings, self.used_links().map(row).collect()))
     }
 
-    fn value(&self) -> Value {
-        let link = |(name, outcome): (VisitorLink, &LinkOutcome)| json!({ "link": name.to_string(), "state": outcome.state, "what": outcome.message, "hint": outcome.hint });
+    fn to_json(&self) -> Value {
+        let mut links = Vec::new();
+        for (link, outcome) in self.links() {
+            links.push(json!({
+                "link": link.to_string(),
+                "state": outcome.state,
+                "what": outcome.message,
+                "hint": outcome.hint,
+            }));
+        }
+
         json!({
             "family": self.family.as_str(),
             "first_broken": self.first_broken().map(|(link, _)| link.to_string()),
-            "links": self.links().map(link).collect::<Vec<_>>(),
+            "links": links,
         })
     }
 }

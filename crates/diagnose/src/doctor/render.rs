@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 pub(super) fn print_findings(findings: &[Finding], report: &[String], exit: Exit, output: &Output) {
     match output.format {
         OutputFormat::Json => {
-            let values: Vec<Value> = findings.iter().map(value).collect();
+            let values: Vec<Value> = findings.iter().map(to_json).collect();
             let mut all = json!({
                 "findings": values,
                 "worst": worst(findings).to_string(),
@@ -46,7 +46,7 @@ fn count(findings: &[Finding], level: FindingLevel) -> usize {
     findings.iter().filter(|finding| finding.level == level).count()
 }
 
-fn value(finding: &Finding) -> Value {
+fn to_json(finding: &Finding) -> Value {
     json!({
         "level": finding.level.to_string(),
         "subject": finding.subject.to_string(),
@@ -61,6 +61,7 @@ fn blocks(findings: &[Finding], detail: DetailLevel) -> Vec<Block> {
     let min_level = if detail >= DetailLevel::Verbose { FindingLevel::Ok } else { FindingLevel::Warning };
     let mut shown: Vec<&Finding> = findings.iter().filter(|finding| finding.level >= min_level).collect();
     shown.sort_by_key(|finding| std::cmp::Reverse(finding.level));
+
     let shown = shown.into_iter().map(|finding| Block::Text(finding_text(finding)));
     if detail == DetailLevel::Quiet {
         return shown.collect();
@@ -70,12 +71,14 @@ fn blocks(findings: &[Finding], detail: DetailLevel) -> Vec<Block> {
 
 /// The number of problems: `1 error, 2 warnings`.
 fn headline(findings: &[Finding]) -> String {
-    let problems = [(FindingLevel::Error, Style::Bad), (FindingLevel::Warning, Style::Warning)].into_iter();
-    let problems = problems.filter_map(|(level, style)| {
+    let mut problems = Vec::new();
+    for (level, style) in [(FindingLevel::Error, Style::Bad), (FindingLevel::Warning, Style::Warning)] {
         let count = count(findings, level);
-        (count > 0).then(|| style.paint(pluralize(count, &level.to_string())))
-    });
-    let problems: Vec<String> = problems.collect();
+        if count > 0 {
+            problems.push(style.paint(pluralize(count, &level.to_string())));
+        }
+    }
+
     if problems.is_empty() { Style::Good.paint("no problems found") } else { problems.join(", ") }
 }
 

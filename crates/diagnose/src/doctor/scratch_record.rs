@@ -63,16 +63,18 @@ impl<'a> ScratchRecord<'a> {
         settings: &'a Settings,
         setup: &'a RoundSetup,
     ) -> Result<Self, Fault> {
-        let (zone, name) = (configured.zone.as_ref(), &configured.template.key().name);
         let accounts = setup.round(settings, Vec::new(), StateHandle::default(), RoundMode::Plan).accounts;
         let adapter = &accounts[&configured.adapter_key()];
-        let zone = lookup::zone(adapter, (zone, configured.zone_id.as_deref()), name).await?;
+        let configured_zone = (configured.zone.as_ref(), configured.zone_id.as_deref());
+        let zone = lookup::zone(adapter, configured_zone, &configured.template.key().name).await?;
         let zone = zone.expect("invariant: only providers with zones are tested");
+
         let name = DomainName::parse(&format!("{LABEL}.{}", zone.name))
             .map_err(|error| Fault::new(FaultClass::Invalid, format!("the test name is invalid: {error}")))?;
         let key = RrSetKey { name, rtype: RecordType::A };
         let template = RecordTemplate::new(key, configured.template.owner().clone(), Vec::new());
         let template = template.expect("invariant: an address record needs no content");
+
         let record = ManagedRecord {
             zone: Some(zone.name),
             zone_id: Some(zone.id),
@@ -85,6 +87,7 @@ impl<'a> ScratchRecord<'a> {
             },
             ..configured.clone()
         };
+
         Ok(Self {
             settings,
             setup,
@@ -122,6 +125,7 @@ impl<'a> ScratchRecord<'a> {
         let values = ADDRESSES.map(|address| address.to_string()).to_vec();
         let created = KnownValues::new(values.clone(), values);
         self.state.lock().note_known(&self.record.account_rrset_key(), &created, dynflare_engine::now());
+
         match self.write(None).await?.outcome {
             RecordOutcome::Unchanged(_) if self.is_unlisted() => {
                 Err(Fault::new(FaultClass::Invalid, "the provider has never listed it"))
@@ -152,10 +156,17 @@ impl<'a> ScratchRecord<'a> {
             RecordOutcome::Unconfirmed(_) if self.is_unlisted() => {}
             outcome => return Err(fault_of(outcome)),
         }
+
+        self.wait_until_listed(address).await?;
+        Ok(event)
+    }
+
+    /// Reads the record until the provider returns this address, or no record for `None`.
+    async fn wait_until_listed(&self, address: Option<Ipv4Addr>) -> Result<(), Fault> {
         let end = Instant::now() + MAX_WAIT;
         loop {
             let fault = match self.run_round(RoundMode::Plan, address).await.outcome {
-                RecordOutcome::Unchanged(_) => return Ok(event),
+                RecordOutcome::Unchanged(_) => return Ok(()),
                 outcome => fault_of(&outcome),
             };
             if !fault.class.policy().is_temporary() || Instant::now() >= end {
@@ -170,6 +181,7 @@ impl<'a> ScratchRecord<'a> {
             address.map_or(DetectedAddress::NoAddress, |address| DetectedAddress::Address(address.into()));
         let addresses = AddressInput::Given(AgreedAddresses::new(address, DetectedAddress::NoAddress));
         let records = vec![ManagedRecord { addresses, ..self.record.clone() }];
+
         let allow = vec!["192.0.2.0/24".parse().expect("invariant: it is a prefix")];
         let round = Round {
             limits: SafetyLimits { allow, deletions: ADDRESSES.len(), ..SafetyLimits::default() },

@@ -58,21 +58,30 @@ pub(super) async fn run(
             .with_hint("add `--yes`");
         return output.fail(&problem, Exit::Usage);
     }
-    let ((sender, is_interrupted), interrupt) = (watch::channel(false), wait_for_interrupt());
-    tokio::spawn(async move {
-        interrupt.await;
-        sender.send_replace(true);
-    });
+
+    let is_interrupted = watch_for_interrupt();
     let setup = RoundSetup::new(settings, &RequestBudgets::new());
     let tests = WriteTests { settings, setup: &setup, output, is_interrupted };
     let results = tests.run(if is_confirmed { None } else { ask }).await;
     setup.close().await;
+
     let Some(results) = results else { return output.cancelled("nothing was written") };
     let report: Vec<String> = results.iter().map(AccountResults::report).collect();
     let findings: Vec<Finding> = results.into_iter().flat_map(|results| results.findings).collect();
     let exit = super::exit(&findings, true);
     super::render::print_findings(&findings, &report, exit, output);
     exit
+}
+
+/// A flag that is set when the user interrupts the command.
+fn watch_for_interrupt() -> watch::Receiver<bool> {
+    let (sender, is_interrupted) = watch::channel(false);
+    let interrupt = wait_for_interrupt();
+    tokio::spawn(async move {
+        interrupt.await;
+        sender.send_replace(true);
+    });
+    is_interrupted
 }
 
 fn is_testable(provider: &ProviderInfo) -> bool {
@@ -91,6 +100,7 @@ impl<'a> WriteTests<'a> {
             let record = self.unless_interrupted(self.find_record(&mut results)).await?;
             tests.push((record, results));
         }
+
         let names: Vec<String> =
             tests.iter().filter_map(|(record, _)| Some(record.as_ref()?.name())).collect();
         if let Some(ask) = ask
@@ -101,6 +111,7 @@ impl<'a> WriteTests<'a> {
                 return None;
             }
         }
+
         for (record, results) in &mut tests {
             if let Some(record) = record {
                 let message = format!("testing {}", record.name());
@@ -121,28 +132,26 @@ impl<'a> WriteTests<'a> {
 
     /// The scratch record in the zone of the account's first record, if the account can be tested.
     async fn find_record(&self, results: &mut AccountResults<'_>) -> Option<ScratchRecord<'a>> {
-        let (provider, account) = (results.provider, results.account);
-        let (reason, hint) = match self.setup.records.iter().find(|record| record.account == account) {
-            _ if !is_testable(provider) => (
-                "the provider cannot create and delete names",
-                "run `dynflare update`, which shows whether it accepts an update",
-            ),
-            None => ("no configured record uses the account", "add one, so that the zone is known"),
-            Some(configured) => {
-                return match ScratchRecord::next_to(configured, self.settings, self.setup).await {
-                    Ok(record) => Some(record),
-                    failed => results.note("prepare", "cannot find the zone", failed),
-                };
-            }
+        if !is_testable(results.provider) {
+            // The user can do nothing about such a provider, but must not think that a test has passed if none has run.
+            let has_other_test = self.settings.accounts.values().map(provider_of).any(is_testable);
+            let level = if has_other_test { FindingLevel::Note } else { FindingLevel::Warning };
+            let hint = "run `dynflare update`, which shows whether it accepts an update";
+            results.note_untested(level, "the provider cannot create and delete names", hint);
+            return None;
+        }
+
+        let Some(configured) = self.setup.records.iter().find(|record| record.account == results.account)
+        else {
+            let hint = "add one, so that the zone is known";
+            results.note_untested(FindingLevel::Warning, "no configured record uses the account", hint);
+            return None;
         };
-        results.steps.push(format!("not tested, because {reason}"));
-        // The user can do nothing about such a provider, but must not think that a test has passed if none has run.
-        let has_other_test =
-            self.settings.accounts.values().any(|settings| is_testable(provider_of(settings)));
-        let level =
-            if has_other_test && !is_testable(provider) { FindingLevel::Note } else { FindingLevel::Warning };
-        results.add(level, &format!("not tested, because {reason}"), hint);
-        None
+
+        match ScratchRecord::next_to(configured, self.settings, self.setup).await {
+            Ok(record) => Some(record),
+            Err(fault) => results.note("prepare", "cannot find the zone", Err(fault)),
+        }
     }
 
     async fn test(&self, record: &mut ScratchRecord<'_>, results: &mut AccountResults<'_>) {
@@ -151,6 +160,7 @@ impl<'a> WriteTests<'a> {
             results.steps.push("interrupted".to_owned());
             results.add(FindingLevel::Error, "the test was interrupted", "run it again");
         }
+
         if record.may_exist {
             let failure = format!("cannot delete {name}; delete it at the provider, or run this test again");
             match record.delete().await {
@@ -176,22 +186,27 @@ impl<'a> WriteTests<'a> {
         name: &str,
         results: &mut AccountResults<'_>,
     ) -> Option<()> {
-        let proceed = || (!*self.is_interrupted.borrow()).then_some(());
         let [first, second] = ADDRESSES.map(Some);
-        proceed()?;
+        self.stop_if_interrupted()?;
         results.note("prepare", &format!("cannot check whether {name} is free"), record.prepare().await)?;
-        proceed()?;
+        self.stop_if_interrupted()?;
         results.note("create", &format!("cannot create {name}"), record.write(first).await)?;
-        proceed()?;
+        self.stop_if_interrupted()?;
         let change = results.note("change", &format!("cannot change {name}"), record.write(second).await)?;
         self.unless_interrupted(self.ask_name_servers(&change, results)).await
     }
 
+    /// `None` after an interruption.
+    fn stop_if_interrupted(&self) -> Option<()> {
+        if *self.is_interrupted.borrow() { None } else { Some(()) }
+    }
+
     async fn ask_name_servers(&self, change: &RecordEvent, results: &mut AccountResults<'_>) {
-        let request = dynflare_daemon::confirmation_request(self.settings, change);
-        let Some(Ok(request)) = request.filter(|_| results.provider.has_public_zones()) else {
-            return results.steps.push("name servers not asked".to_owned());
+        let request = match dynflare_daemon::confirmation_request(self.settings, change) {
+            Some(Ok(request)) if results.provider.has_public_zones() => request,
+            _ => return results.steps.push("name servers not asked".to_owned()),
         };
+
         let deadline = self.settings.general.confirm_deadline.value;
         let options = ConfirmationSettings { deadline, ..ConfirmationSettings::default() };
         let confirmation =
@@ -205,7 +220,7 @@ impl<'a> WriteTests<'a> {
         let message =
             self.output.cleaner.clean(&format!("{}: {}", change.key.name, confirmation_text(&confirmation)));
 
-        // The names of servers can only stand for one of a company's adapters.
+        // A company can have several adapters, which its name servers do not distinguish.
         let company = |provider: &ProviderInfo| provider.id.split('-').next();
         let operator =
             lookup::public_zone(self.settings, &change.key.name).await.and_then(|(_, operator)| operator);
@@ -224,6 +239,12 @@ impl AccountResults<'_> {
     fn add(&mut self, level: FindingLevel, message: &str, hint: &str) {
         let message = format!("`{}`: {message}", self.account);
         self.findings.push(Finding::new(level, FindingSubject::Record, message).hint(hint));
+    }
+
+    fn note_untested(&mut self, level: FindingLevel, reason: &str, hint: &str) {
+        let message = format!("not tested, because {reason}");
+        self.add(level, &message, hint);
+        self.steps.push(message);
     }
 
     /// Notes the result of a step. `failure` is the start of the message for a fault.

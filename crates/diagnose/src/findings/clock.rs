@@ -20,6 +20,11 @@ const MAX_SKEW: u64 = 300;
 /// The difference from which everything with a limited validity fails, in seconds: a day.
 const MAX_TLS_SKEW: u64 = 86_400;
 
+const SYNC_HINT: &str =
+    "set the clock, and enable time synchronization (NTP), for example with systemd-timesyncd or chrony";
+
+const COMPARE_HINT: &str = "compare this machine's clock with a reliable one";
+
 /// The findings about the clock, which shows `now`, in seconds since 1970. `servers` says how many seconds the clock of
 /// each server is ahead of it. The signatures of the `signed_accounts` include the time.
 pub fn judge(
@@ -28,25 +33,25 @@ pub fn judge(
     signed_accounts: &[&str],
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    let sync_hint =
-        "set the clock, and enable time synchronization (NTP), for example with systemd-timesyncd or chrony";
-    let compare_hint = "compare this machine's clock with a reliable one";
     if now < MIN_TIME {
         let message =
             format!("this machine's clock shows {}, which is wrong", http_date::format_utc_minutes(now));
-        return vec![Finding::error(Clock, message).hint(sync_hint)];
+        return vec![Finding::error(Clock, message).hint(SYNC_HINT)];
     }
-    let mut offsets: Vec<i64> = servers.iter().map(|(_, offsets)| *offsets).collect();
+
+    let mut offsets: Vec<i64> = servers.iter().map(|(_, offset)| *offset).collect();
     offsets.sort_unstable();
     let Some(median) = offsets.get(offsets.len() / 2).copied() else {
-        return vec![Finding::note(Clock, "not checked: no server reported the time").hint(compare_hint)];
+        return vec![Finding::note(Clock, "not checked: no server reported the time").hint(COMPARE_HINT)];
     };
+
     let (agreeing, wrong): (Vec<_>, Vec<_>) =
         servers.iter().partition(|(_, offset)| (offset - median).abs() <= MAX_SPREAD);
     if agreeing.len() <= wrong.len() {
         let message = format!("not checked: the clocks of {} disagree", pluralize(servers.len(), "server"));
-        return vec![Finding::note(Clock, message).hint(compare_hint)];
+        return vec![Finding::note(Clock, message).hint(COMPARE_HINT)];
     }
+
     let mut findings = Vec::new();
     for (server, offset) in wrong {
         let error = format_duration(offset.abs_diff(median));
@@ -54,13 +59,19 @@ pub fn judge(
             Finding::note(Clock, format!("the clock of {} is wrong by {error}", cleaner.excerpt(server)));
         findings.push(finding.hint("no action needed; only the clock of that server is wrong"));
     }
-    let servers = pluralize(agreeing.len(), "server");
-    let skew = median.unsigned_abs();
+    findings.push(judge_offset(median, agreeing.len(), signed_accounts));
+    findings
+}
+
+/// The finding if the clocks of this many servers are `offset` seconds ahead of this machine's.
+fn judge_offset(offset: i64, server_count: usize, signed_accounts: &[&str]) -> Finding {
+    let servers = pluralize(server_count, "server");
+    let skew = offset.unsigned_abs();
     if skew <= MAX_SPREAD.unsigned_abs() {
-        findings.push(Finding::ok(Clock, format!("this machine's clock agrees with that of {servers}")));
-        return findings;
+        return Finding::ok(Clock, format!("this machine's clock agrees with that of {servers}"));
     }
-    let direction = if median > 0 { "behind" } else { "ahead of" };
+
+    let direction = if offset > 0 { "behind" } else { "ahead of" };
     let difference =
         format!("this machine's clock is {} {direction} that of {servers}", format_duration(skew));
     let finding = match skew {
@@ -72,8 +83,7 @@ pub fn judge(
             Finding::error(Clock, format!("{difference}: signed requests to {accounts} will be rejected"))
         }
     };
-    findings.push(finding.hint(sync_hint));
-    findings
+    finding.hint(SYNC_HINT)
 }
 
 #[cfg(test)]

@@ -10,12 +10,13 @@ use itertools::Itertools;
 
 /// The findings about a valid configuration. Notices about permissions belong to the files.
 pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> Vec<Finding> {
-    let note = |notice: &Diagnostic| {
+    let mut findings = Vec::new();
+    for notice in notices.iter().filter(|notice| !notice.exposes_secret) {
         let hint = notice.hint.as_deref().unwrap_or("no action needed; `dynflare check` shows the line");
-        Finding::note(Configuration, cleaner.clean(&notice.sentence())).hint(cleaner.clean(hint))
-    };
-    let mut findings: Vec<Finding> =
-        notices.iter().filter(|notice| !notice.exposes_secret).map(note).collect();
+        findings
+            .push(Finding::note(Configuration, cleaner.clean(&notice.sentence())).hint(cleaner.clean(hint)));
+    }
+
     for account in &settings.unused_accounts {
         let message = format!("the account `{}` ({}) is not used", account.value, account.origin);
         let hint = match account.origin {
@@ -27,10 +28,12 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
         };
         findings.push(Finding::note(Configuration, message).hint(hint));
     }
+
     let has_server = settings.serve_zone_and_account_counts().is_some();
     if settings.is_without_records() && !has_server {
         return [findings, error_findings(&[settings.no_records()], cleaner)].concat();
     }
+
     let names = pluralize(settings.all_records().unique_by(|record| &record.key().name).count(), "name");
     let accounts = pluralize(settings.accounts.len(), "account");
     let server = if has_server { ", and a server" } else { "" };
@@ -40,18 +43,21 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
 
 /// The findings about an invalid configuration. Errors with the same hint are one finding, because it solves them all.
 pub fn error_findings(errors: &[Diagnostic], cleaner: &Cleaner) -> Vec<Finding> {
+    // An error without a hint has its index as the key, so it stays alone.
     let by_hint =
         group(errors.iter().enumerate().map(|(index, error)| (error.hint.as_deref().ok_or(index), error)));
-    let finding = |(hint, errors): (Result<&str, usize>, Vec<&Diagnostic>)| {
+
+    let mut findings = Vec::new();
+    for (hint, errors) in by_hint {
         let others = match errors.len() - 1 {
             0 => String::new(),
             count => format!(", and {count} more like this"),
         };
         let hint = hint.unwrap_or("correct it; `dynflare check` shows the line");
-        Finding::error(Configuration, cleaner.clean(&errors[0].sentence()) + &others)
-            .hint(cleaner.clean(hint))
-    };
-    by_hint.into_iter().map(finding).collect()
+        let message = cleaner.clean(&errors[0].sentence()) + &others;
+        findings.push(Finding::error(Configuration, message).hint(cleaner.clean(hint)));
+    }
+    findings
 }
 
 #[cfg(test)]

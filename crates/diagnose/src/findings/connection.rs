@@ -13,11 +13,13 @@ use dynflare_report::nat::{NatReport, Reachability};
 /// family and a missing agreement.
 pub fn judge_reachability(report: &NatReport, need: Option<FamilyRequirement>) -> Option<Finding> {
     need?;
+
     let finding = |level| Finding::new(level, FindingSubject::Connection, report.to_string());
     let port_hint = Hint::command(
         "to check whether visitors can reach a service, run `dynflare doctor NAME:PORT`",
         HintAction::CheckPort,
     );
+
     match report.reachability {
         // The update works, but the name does not lead to this machine.
         _ if report.is_obstructed() => Some(finding(FindingLevel::Warning).hint(report.advice()?)),

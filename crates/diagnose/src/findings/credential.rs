@@ -61,7 +61,7 @@ pub enum CredentialReport<'a> {
 
 /// The findings about the credential.
 pub fn judge(facts: &CredentialFacts<'_>, cleaner: &Cleaner) -> Vec<Finding> {
-    vec![match facts.report {
+    let finding = match facts.report {
         CredentialReport::Permissions(permissions) => {
             return permission_findings(permissions, facts, cleaner);
         }
@@ -76,7 +76,8 @@ pub fn judge(facts: &CredentialFacts<'_>, cleaner: &Cleaner) -> Vec<Finding> {
         CredentialReport::NoRequest => {
             facts.finding(FindingLevel::Note, "not checked: no request succeeded").hint("see `record`")
         }
-    }]
+    };
+    vec![finding]
 }
 
 fn permission_findings(
@@ -84,41 +85,32 @@ fn permission_findings(
     facts: &CredentialFacts<'_>,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    let CredentialFacts { zones, now, .. } = facts;
-    let (noun, page) = (permissions.noun, &permissions.page_url);
-    let renewal_hint = format!("extend it, or create a new one ({page})");
-    let unusable = |problem: &str, hint| {
-        vec![facts.finding(FindingLevel::Error, format!("the {noun} {problem}")).hint(hint)]
-    };
+    let noun = permissions.noun;
+    let page = permissions.page_url;
+
     let validity = match &permissions.validity {
         Ok(validity) => validity,
         Err(fault) => return vec![facts.fault_finding(fault, cleaner)],
     };
+    if let Some(finding) = invalid_credential(validity, permissions, facts) {
+        return vec![finding];
+    }
+
     let mut findings = Vec::new();
     let mut summary = match validity {
-        CredentialValidity::Disabled => {
-            return unusable("is disabled", format!("enable it, or create a new one ({page})"));
-        }
-        CredentialValidity::Expired => return unusable("has expired", renewal_hint),
-        CredentialValidity::Valid { until: Some(until), .. } if until <= now => {
-            return unusable(&format!("expired on {}", http_date::format_utc_minutes(*until)), renewal_hint);
-        }
-        CredentialValidity::Valid { from: Some(from), .. } if from > now => {
-            let problem = format!("is not valid before {}", http_date::format_utc_minutes(*from));
-            return unusable(&problem, format!("change its start date ({page})"));
-        }
         CredentialValidity::Valid { until: Some(until), .. } => {
-            let remaining = until - now;
+            let remaining = until - facts.now;
             let end = http_date::format_utc_minutes(*until);
             if remaining < EXPIRY_WARNING {
                 let message = format!("the {noun} expires in {}, on {end}", format_duration(remaining));
-                findings.push(facts.finding(FindingLevel::Warning, message).hint(renewal_hint));
+                findings.push(facts.finding(FindingLevel::Warning, message).hint(renewal_hint(page)));
             }
             format!("the {noun} is valid until {end}")
         }
         CredentialValidity::Valid { until: None, .. } => format!("the {noun} is valid and does not expire"),
-        CredentialValidity::Unknown => format!("the {noun} is accepted"),
+        _ => format!("the {noun} is accepted"),
     };
+
     match &permissions.zones {
         Ok(visible) => {
             let names: Vec<&DomainName> = visible.iter().map(|zone| &zone.name).collect();
@@ -135,13 +127,46 @@ fn permission_findings(
             findings.push(facts.finding(FindingLevel::Note, message).caused_by(fault, cleaner));
         }
     }
+
     if permissions.scope == PermissionScope::WholeUser {
         let message = format!("the {noun} gives full access to the user's account, not only to DNS");
-        let hint = format!("create a token with Zone.DNS:Edit for {} instead ({page})", zone_list(zones));
+        let hint =
+            format!("create a token with Zone.DNS:Edit for {} instead ({page})", zone_list(facts.zones));
         findings.push(facts.finding(FindingLevel::Warning, message).hint(hint));
     }
     findings.push(facts.finding(FindingLevel::Ok, summary));
     findings
+}
+
+/// Reports a credential that is disabled, has expired, or is not valid yet.
+fn invalid_credential(
+    validity: &CredentialValidity,
+    permissions: &CredentialPermissions,
+    facts: &CredentialFacts<'_>,
+) -> Option<Finding> {
+    let noun = permissions.noun;
+    let page = permissions.page_url;
+    let error = |problem: &str| facts.finding(FindingLevel::Error, format!("the {noun} {problem}"));
+
+    match validity {
+        CredentialValidity::Disabled => {
+            Some(error("is disabled").hint(format!("enable it, or create a new one ({page})")))
+        }
+        CredentialValidity::Expired => Some(error("has expired").hint(renewal_hint(page))),
+        CredentialValidity::Valid { until: Some(until), .. } if *until <= facts.now => {
+            let problem = format!("expired on {}", http_date::format_utc_minutes(*until));
+            Some(error(&problem).hint(renewal_hint(page)))
+        }
+        CredentialValidity::Valid { from: Some(from), .. } if *from > facts.now => {
+            let problem = format!("is not valid before {}", http_date::format_utc_minutes(*from));
+            Some(error(&problem).hint(format!("change its start date ({page})")))
+        }
+        CredentialValidity::Valid { .. } | CredentialValidity::Unknown => None,
+    }
+}
+
+fn renewal_hint(page: &str) -> String {
+    format!("extend it, or create a new one ({page})")
 }
 
 /// Reports zones of records that the provider does not serve (yet, or any more), because the registrar has
@@ -153,16 +178,23 @@ fn inactive_zones(
 ) -> Vec<Finding> {
     let is_served =
         |name: &DomainName| visible.iter().any(|zone| zone.name == *name && zone.inactive_status.is_none());
-    let finding_of = |zone: &ZonePermissions| {
-        let state = cleaner.excerpt(zone.inactive_status.as_ref().filter(|_| !is_served(&zone.name))?);
+
+    let mut findings = Vec::new();
+    for zone in visible {
+        let Some(status) = &zone.inactive_status else { continue };
+        if !facts.zones.contains(&zone.name) || is_served(&zone.name) {
+            continue;
+        }
+
+        let state = cleaner.excerpt(status);
         let message = format!(
             "the zone {} at {} is `{state}`, so its records are not published",
             zone.name, facts.account
         );
         let hint = "enter the provider's name servers for this zone at your registrar";
-        Some(Finding::warning(FindingSubject::Record, message).hint(hint))
-    };
-    visible.iter().filter(|zone| facts.zones.contains(&zone.name)).filter_map(finding_of).collect()
+        findings.push(Finding::warning(FindingSubject::Record, message).hint(hint));
+    }
+    findings
 }
 
 fn missing_permissions(
@@ -173,7 +205,11 @@ fn missing_permissions(
     let read_only =
         visible.iter().filter(|zone| facts.zones.contains(&zone.name) && zone.can_write == Some(false));
     let read_only: Vec<&DomainName> = read_only.map(|zone| &zone.name).collect();
-    let zones = (!read_only.is_empty()).then(|| join_some(&read_only))?;
+    if read_only.is_empty() {
+        return None;
+    }
+
+    let zones = join_some(&read_only);
     let message = format!("the {} can read {zones}, but not edit DNS records there", permissions.noun);
     let finding = facts.finding(FindingLevel::Warning, message);
     Some(finding.hint(format!("add the permission Zone.DNS:Edit for {zones} ({})", permissions.page_url)))
@@ -188,6 +224,7 @@ fn excessive_permissions(
     let noun = permissions.noun;
     let page = &permissions.page_url;
     let mut findings = Vec::new();
+
     let excess: BTreeSet<&String> = visible.iter().flat_map(|zone| &zone.unneeded).collect();
     if !excess.is_empty() {
         let excess: Vec<String> = excess.into_iter().map(|permission| cleaner.excerpt(permission)).collect();
@@ -195,6 +232,7 @@ fn excessive_permissions(
         let hint = format!("remove all permissions except Zone.DNS:Edit and Zone.Zone:Read ({page})");
         findings.push(facts.finding(FindingLevel::Warning, message).hint(hint));
     }
+
     let names: BTreeSet<&DomainName> = visible.iter().map(|zone| &zone.name).collect();
     let unused = names.iter().filter(|name| !facts.zones.contains(**name)).count();
     if unused > 0 && !facts.zones.is_empty() {

@@ -20,13 +20,20 @@ pub fn judge_permissions(
         let hint = notice.hint.as_deref().unwrap_or("make it readable only for the user that runs Dynflare");
         findings.push(Finding::warning(Files, cleaner.clean(&notice.message)).hint(cleaner.clean(hint)));
     }
-    for (path, _) in files.iter().filter(|(_, mode)| mode.is_some_and(|mode| mode & 0o002 != 0)) {
+
+    for (path, mode) in files {
+        let can_others_write = mode.is_some_and(|mode| mode & 0o002 != 0);
+        if !can_others_write {
+            continue;
+        }
+
         let hint = cleaner.clean(&format!("run {}", chmod_command("o-w", path)));
         let path = cleaner.clean(&path.display().to_string());
         let message =
             format!("every user on this machine can change `{path}`, and so the published addresses");
         findings.push(Finding::warning(Files, message).hint(hint));
     }
+
     if findings.is_empty() && !files.is_empty() && has_all_secrets {
         findings
             .push(Finding::ok(Files, "other users can neither read secrets nor change the configuration"));
@@ -34,14 +41,16 @@ pub fn judge_permissions(
     findings
 }
 
-/// The finding about the state directory, if one is set. Its status is whether it exists, or why it cannot be used.
-pub fn judge_state_dir(directory: Option<(&Path, Result<bool, String>)>, cleaner: &Cleaner) -> Finding {
-    let Some((path, status)) = directory else {
-        let message = "no state directory is set, so every run starts without saved state";
-        return Finding::warning(Files, message).hint("set `state_dir` or the variable HOME");
-    };
+/// The finding if no state directory is set.
+pub fn describe_unset_state_dir() -> Finding {
+    let message = "no state directory is set, so every run starts without saved state";
+    Finding::warning(Files, message).hint("set `state_dir` or the variable HOME")
+}
+
+/// The finding about the state directory. The error in `exists` is why it cannot be used.
+pub fn judge_state_dir(path: &Path, exists: Result<bool, String>, cleaner: &Cleaner) -> Finding {
     let path = cleaner.clean(&path.display().to_string());
-    match status {
+    match exists {
         Ok(true) => Finding::ok(Files, format!("the state is saved in {path}")),
         Ok(false) => Finding::ok(Files, format!("the state will be saved in {path}")),
         Err(reason) => {
@@ -90,8 +99,10 @@ mod tests {
 
     #[test]
     fn warns_about_an_unusable_state_directory() {
-        let judge =
-            |status: Option<_>| judge_state_dir(Some(Path::new("/state")).zip(status), &Cleaner::default());
+        let judge = |status: Option<_>| match status {
+            Some(exists) => judge_state_dir(Path::new("/state"), exists, &Cleaner::default()),
+            None => describe_unset_state_dir(),
+        };
         assert_eq!(judge(Some(Ok(true))).message, "the state is saved in /state");
         for (status, level) in [
             (None, FindingLevel::Warning),

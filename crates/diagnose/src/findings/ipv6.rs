@@ -24,28 +24,38 @@ pub fn judge_temporary_address(report: &DetectionReport) -> Option<Finding> {
 
 /// The finding about the addresses of the interface with the default route, and about the detected address.
 pub fn judge_address_selection(selection: &AddressSelection, agreed: Option<IpAddr>) -> Finding {
+    match agreed {
+        Some(detected) => judge_detected_address(selection, detected),
+        None => judge_interface(selection),
+    }
+}
+
+/// The finding if the sources have not agreed on an address.
+fn judge_interface(selection: &AddressSelection) -> Finding {
     let link = &selection.link;
     let others = other_addresses(selection);
-    let detected = match (agreed, selection.chosen) {
-        (None, Some(chosen)) => {
-            let address = chosen.address;
-            let lifetime = chosen.preferred;
-            return Finding::ok(
-                Ipv6,
-                format!("{address} of {link} is stable (preferred for {lifetime}){others}"),
-            );
-        }
-        (None, None) => {
-            let hint = "check whether the router announces an IPv6 prefix, and whether your Internet provider supports IPv6";
-            return Finding::note(Ipv6, format!("{link} has no public IPv6 address{others}")).hint(hint);
-        }
-        (Some(detected), _) => detected,
+
+    let Some(chosen) = selection.chosen else {
+        let hint = "check whether the router announces an IPv6 prefix, and whether your Internet provider supports IPv6";
+        return Finding::note(Ipv6, format!("{link} has no public IPv6 address{others}")).hint(hint);
     };
+
+    let address = chosen.address;
+    let lifetime = chosen.preferred;
+    Finding::ok(Ipv6, format!("{address} of {link} is stable (preferred for {lifetime}){others}"))
+}
+
+/// Compares the address that the sources see with those of the interface.
+fn judge_detected_address(selection: &AddressSelection, detected: IpAddr) -> Finding {
+    let link = &selection.link;
+    let others = other_addresses(selection);
     let seen = format!("external services see {detected} of {link}");
+
     if let Some(chosen) = selection.chosen.filter(|chosen| chosen.address == detected) {
         let stability = if chosen.flags.is_temporary() { "temporary" } else { "stable" };
         return Finding::ok(Ipv6, format!("{seen}: {stability}, preferred for {}{others}", chosen.preferred));
     }
+
     let chosen = selection.chosen.map(|chosen| chosen.address);
     let Some((_, reason)) = selection.unselected.iter().find(|(other, _)| other.address == detected) else {
         let alternative = chosen.map_or(others, |chosen| format!("; it has {chosen}"));
@@ -54,6 +64,7 @@ pub fn judge_address_selection(selection: &AddressSelection, agreed: Option<IpAd
         return Finding::note(Ipv6, message)
             .hint("no action needed if this is the address of a tunnel or another machine");
     };
+
     let stable = chosen.map(|chosen| format!("; {chosen} is stable")).unwrap_or_default();
     let finding = match reason {
         UnselectedReason::Temporary => {
@@ -65,6 +76,7 @@ pub fn judge_address_selection(selection: &AddressSelection, agreed: Option<IpAd
         ),
         reason => Finding::note(Ipv6, format!("{seen}: {reason}{stable}")),
     };
+
     finding.hint(match chosen {
         Some(_) => format!(
             "to publish the stable address, use the interface as the source: `spec = \"interface:{link}\"` with `quorum = 1` (see the IPv6 guide)"

@@ -12,11 +12,15 @@ use dynflare_report::words::{group, join_some};
 
 /// The findings about the records that still need the change that failed. `now` is in seconds since 1970.
 pub fn judge(events: &[RecordEvent], incidents: &Incidents, now: u64, cleaner: &Cleaner) -> Vec<Finding> {
-    let pending = events.iter().filter(|event| matches!(event.outcome, RecordOutcome::Pending(..)));
-    let failed = pending.filter_map(|event| {
-        let IncidentEntry { cause, last, .. } = incidents.of(&event.account_rrset_key())?;
-        Some(((&event.account, cause, last), &event.key))
-    });
+    let mut failed = Vec::new();
+    for event in events {
+        if matches!(event.outcome, RecordOutcome::Pending(..))
+            && let Some(IncidentEntry { cause, last, .. }) = incidents.of(&event.account_rrset_key())
+        {
+            failed.push(((&event.account, cause, last), &event.key));
+        }
+    }
+
     let mut findings = Vec::new();
     for ((account, cause, last), keys) in group(failed) {
         let records = join_some(&keys);

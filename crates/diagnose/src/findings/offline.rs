@@ -7,13 +7,14 @@ use dynflare_report::detection::DetectionReport;
 /// Whether the detections failed because this machine is offline: no source answered, and there is no route, or
 /// names cannot be resolved.
 pub fn is_offline(reports: &[DetectionReport]) -> bool {
-    let is_disconnected = |report: &DetectionReport| {
-        let mut answers = report.detection.answers.iter().filter_map(|answer| answer.result.as_ref().err());
-        let has_network_error =
-            answers.any(|error| error.no_route || name_server_hint(error.fault.hint.as_deref()).is_some());
-        has_network_error && (report.detection.has_no_route() || report.is_silent())
-    };
     !reports.is_empty() && reports.iter().all(is_disconnected)
+}
+
+fn is_disconnected(report: &DetectionReport) -> bool {
+    let mut errors = report.detection.answers.iter().filter_map(|answer| answer.result.as_ref().err());
+    let has_network_error =
+        errors.any(|error| error.no_route || name_server_hint(error.fault.hint.as_deref()).is_some());
+    has_network_error && (report.detection.has_no_route() || report.is_silent())
 }
 
 /// The name servers in the hint of a failure, if names cannot be resolved.
@@ -30,6 +31,7 @@ pub fn summarize(findings: Vec<Finding>) -> Vec<Finding> {
     };
     let (consequences, mut remaining): (Vec<Finding>, Vec<Finding>) =
         findings.into_iter().partition(is_consequence);
+
     if !consequences.is_empty() {
         let servers = consequences.iter().find_map(|finding| name_server_hint(finding.hint.as_deref()));
         let message = match servers {
@@ -47,13 +49,14 @@ pub fn summarize(findings: Vec<Finding>) -> Vec<Finding> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::quorum::tests::{FakeAnswer, heard};
+    use super::super::quorum::tests::{FakeAnswer, report_of};
     use super::*;
 
     #[test]
     fn a_machine_is_offline_if_no_source_answers_and_there_is_no_route() {
-        let (failed, no_route) = (FakeAnswer::Failure("HTTP 503"), FakeAnswer::NoRoute);
-        let is_offline = |answers: &[(&str, FakeAnswer)]| is_offline(&[heard(answers, 2)]);
+        let failed = FakeAnswer::Failure("HTTP 503");
+        let no_route = FakeAnswer::NoRoute;
+        let is_offline = |answers: &[(&str, FakeAnswer)]| is_offline(&[report_of(answers, 2)]);
         assert!(is_offline(&[("a", no_route), ("b", no_route)]));
         assert!(is_offline(&[("a", no_route), ("b", failed)]));
         assert!(!is_offline(&[("a", failed), ("b", failed)]), "the sources themselves may be down");

@@ -31,6 +31,7 @@ pub fn judge(events: &[RecordEvent], history: &[HistoryEvent], now: u64, cleaner
         findings.extend(changed_by_others(record, &changes, now, cleaner));
         findings.extend(alternating_addresses(record, &changes, now, cleaner));
     }
+
     // Records that could not be read prove nothing.
     let is_unread = |event: &RecordEvent| {
         matches!(event.outcome, RecordOutcome::Failed(..) | RecordOutcome::Unconfirmed(_))
@@ -46,9 +47,10 @@ pub fn judge(events: &[RecordEvent], history: &[HistoryEvent], now: u64, cleaner
 }
 
 /// Reports other records at the same name.
-fn unmanaged_records<'e>(event: &'e RecordEvent, cleaner: &'e Cleaner) -> impl Iterator<Item = Finding> + 'e {
-    event.notes.iter().filter_map(move |note| {
-        let PlanNote::Left(observed, reason) = note else { return None };
+fn unmanaged_records(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for note in &event.notes {
+        let PlanNote::Left(observed, reason) = note else { continue };
         let (description, hint) = match reason {
             UnmanagedReason::OtherOwner => (
                 "belongs to another owner",
@@ -59,11 +61,13 @@ fn unmanaged_records<'e>(event: &'e RecordEvent, cleaner: &'e Cleaner) -> impl I
                 "no action needed if you want both; otherwise, delete it",
             ),
         };
+
         let record = RecordIdentity::of(event);
         let value = cleaner.excerpt(&observed.content);
         let message = format!("{record}: the name also has the value {value}, which {description}");
-        Some(Finding::note(FindingSubject::OtherClients, message).hint(hint))
-    })
+        findings.push(Finding::note(FindingSubject::OtherClients, message).hint(hint));
+    }
+    findings
 }
 
 /// A change that Dynflare has made.
@@ -97,6 +101,7 @@ fn changed_by_others(
         own_values.retain(|value| !change.from.contains(value));
         own_values.extend(change.to);
     }
+
     let last = restored.last()?;
     let action = match last.from {
         [] => "deleted it".to_owned(),
@@ -128,22 +133,22 @@ fn alternating_addresses(
             *pairs.entry(pair).or_default() += 1;
         }
     }
-    let is_alternating = |pair: &[&[String]; 2]| {
-        let changed = |from: usize, to: usize| {
-            changes.iter().any(|change| change.from == pair[from] && change.to == pair[to])
-        };
-        changed(0, 1) && changed(1, 0)
-    };
-    let (pair, times) =
-        pairs.into_iter().filter(|(pair, _)| is_alternating(pair)).max_by_key(|(_, times)| *times)?;
+
+    pairs.retain(|[one, other], _| has_change(changes, one, other) && has_change(changes, other, one));
+    let (pair, times) = pairs.into_iter().max_by_key(|(_, times)| *times)?;
     if times < MIN_ALTERNATIONS {
         return None;
     }
+
     let [one, other] = pair.map(|addresses| values(addresses, cleaner));
     let message =
         format!("{record}: alternates between {one} and {other}, {} in a day", pluralize(times, "time"));
     let hint = "check whether this machine switches between two connections, such as a VPN and your normal one; see the guide about several uplinks";
     Some(Finding::warning(FindingSubject::OtherClients, message).hint(hint))
+}
+
+fn has_change(changes: &[Change<'_>], from: &[String], to: &[String]) -> bool {
+    changes.iter().any(|change| change.from == from && change.to == to)
 }
 
 #[cfg(test)]

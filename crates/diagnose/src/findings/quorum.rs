@@ -19,57 +19,75 @@ pub fn judge(
     need: Option<FamilyRequirement>,
     cleaner: &Cleaner,
 ) -> Option<Finding> {
-    let label = report.label();
     let need = need?;
-    let finding =
-        |level, message: &str| Finding::new(level, FindingSubject::Quorum, format!("{label}: {message}"));
     if report.is_absent() {
-        let message = if report.detection.has_no_route() {
-            format!("no {} route", report.family())
-        } else {
-            format!("this machine has no {} address", report.family())
-        };
-        return Some(match need {
-            FamilyRequirement::IfPresent => {
-                let remedy = match Installation::current().container() {
-                    Some(_) if report.family() == Family::V6 => container::HOST_NETWORK,
-                    _ => "check the router and the connection",
-                };
-                finding(FindingLevel::Note, &format!("{message}, so its records are skipped"))
-                    .hint(format!("no action needed if this is correct; otherwise, {remedy}"))
-            }
-            FamilyRequirement::Required => {
-                let own_hint = report.failures().into_iter().find_map(|(_, fault)| fault.hint.as_deref());
-                let default_hint =
-                    || format!("remove {} from the record, or enable it on this machine", report.family());
-                let hint = own_hint.map_or_else(default_hint, |hint| cleaner.clean(hint));
-                finding(FindingLevel::Error, &format!("{message}, but a record requires it")).hint(hint)
-            }
-        });
+        return Some(judge_absent_family(report, need, cleaner));
     }
-    let (quorum, panel) = (report.verdict().quorum, report.verdict().panel);
-    let agreeing = match report.verdict().outcome.agreed() {
-        Some(Opinion::Address(_)) => report.agreeing_operators().len(),
-        Some(Opinion::NoAddress) | None => {
-            let Some(operators) = report.agreed_networks().iter().map(|(_, operators)| operators.len()).max()
-            else {
-                let finding = finding(FindingLevel::Error, &cleaner.clean(&why_not_agreed(report, cleaner)));
-                return Some(finding.hint(cleaner.clean(&hint(report))));
-            };
-            operators
-        }
+
+    let Some(agreeing) = count_agreeing_operators(report) else {
+        let cause = cleaner.clean(&why_not_agreed(report, cleaner));
+        return Some(finding(report, FindingLevel::Error, &cause).hint(cleaner.clean(&hint(report))));
     };
+    Some(judge_redundancy(report, agreeing))
+}
+
+fn finding(report: &DetectionReport, level: FindingLevel, message: &str) -> Finding {
+    Finding::new(level, FindingSubject::Quorum, format!("{}: {message}", report.label()))
+}
+
+/// The finding if this machine has no address of the family.
+fn judge_absent_family(report: &DetectionReport, need: FamilyRequirement, cleaner: &Cleaner) -> Finding {
+    let message = if report.detection.has_no_route() {
+        format!("no {} route", report.family())
+    } else {
+        format!("this machine has no {} address", report.family())
+    };
+
+    match need {
+        FamilyRequirement::IfPresent => {
+            let remedy = match Installation::current().container() {
+                Some(_) if report.family() == Family::V6 => container::HOST_NETWORK,
+                _ => "check the router and the connection",
+            };
+            finding(report, FindingLevel::Note, &format!("{message}, so its records are skipped"))
+                .hint(format!("no action needed if this is correct; otherwise, {remedy}"))
+        }
+        FamilyRequirement::Required => {
+            let hint = match report.failures().into_iter().find_map(|(_, fault)| fault.hint.as_deref()) {
+                Some(hint) => cleaner.clean(hint),
+                None => format!("remove {} from the record, or enable it on this machine", report.family()),
+            };
+            finding(report, FindingLevel::Error, &format!("{message}, but a record requires it")).hint(hint)
+        }
+    }
+}
+
+/// How many operators agree on the address, or else on its network. `None` without an agreement.
+fn count_agreeing_operators(report: &DetectionReport) -> Option<usize> {
+    match report.verdict().outcome.agreed() {
+        Some(Opinion::Address(_)) => Some(report.agreeing_operators().len()),
+        Some(Opinion::NoAddress) | None => {
+            report.agreed_networks().iter().map(|(_, operators)| operators.len()).max()
+        }
+    }
+}
+
+/// Reports how many of the agreeing operators may fail.
+fn judge_redundancy(report: &DetectionReport, agreeing: usize) -> Finding {
+    let quorum = report.verdict().quorum;
+    if quorum == 1 && report.verdict().panel == 1 {
+        return finding(report, FindingLevel::Note, "a single source decides")
+            .hint("no action needed if you trust it; otherwise, set `panel` and add more sources");
+    }
+
     let summary = format!("{} agree, {quorum} must", pluralize(agreeing, "operator"));
-    Some(match agreeing.saturating_sub(quorum) {
-        _ if quorum == 1 && panel == 1 => finding(FindingLevel::Note, "a single source decides")
-            .hint("no action needed if you trust it; otherwise, set `panel` and add more sources"),
-        0 => finding(
-            FindingLevel::Warning,
-            &format!("{summary}; if another one fails, the address is unknown"),
-        )
-        .hint("add sources of other operators to `pool`"),
-        redundancy => finding(FindingLevel::Ok, &format!("{summary}, so {redundancy} may fail")),
-    })
+    match agreeing.saturating_sub(quorum) {
+        0 => {
+            let message = format!("{summary}; if another one fails, the address is unknown");
+            finding(report, FindingLevel::Warning, &message).hint("add sources of other operators to `pool`")
+        }
+        redundancy => finding(report, FindingLevel::Ok, &format!("{summary}, so {redundancy} may fail")),
+    }
 }
 
 /// The finding for a family that a record would use, but that the pool cannot detect. This is not an error,
@@ -124,12 +142,13 @@ pub(super) mod tests {
 
     /// The result of a detection over IPv4. Each of these sources has its own operator, and `quorum` of them
     /// must agree.
-    pub(in super::super) fn heard(answers: &[(&str, FakeAnswer)], quorum: usize) -> DetectionReport {
+    pub(in super::super) fn report_of(answers: &[(&str, FakeAnswer)], quorum: usize) -> DetectionReport {
         let panel = quorum * 2 - 1;
         let rules = QuorumRules::new(Some(panel), Some(quorum), VotingRule::Majority).expect("rules");
         let service = Source::parse_spec("url:https://ip.example.net").expect("a source");
         let sources: Vec<Source> =
             answers.iter().map(|(id, _)| service.clone().with_id(*id).with_operator(*id)).collect();
+
         let answers: Vec<SourceAnswer> = answers
             .iter()
             .enumerate()
@@ -156,6 +175,7 @@ pub(super) mod tests {
                 }
             })
             .collect();
+
         let ballot = |answer: &SourceAnswer| {
             Some(Ballot {
                 source: answer.source,
@@ -178,6 +198,7 @@ pub(super) mod tests {
             late: Vec::new(),
             dropped: Vec::new(),
         };
+
         let detection =
             Detection { family: Family::V4, verdict, answers, duration: Duration::ZERO, is_overruled: false };
         DetectionReport::new(detection, Arc::from(sources), None)
@@ -187,7 +208,7 @@ pub(super) mod tests {
     fn an_outage_has_the_same_description_in_any_order_of_the_answers() {
         let fails = FakeAnswer::Failure("is broken");
         for names in [["a", "b", "c"], ["c", "b", "a"]] {
-            let report = heard(&names.map(|name| (name, fails)), 3);
+            let report = report_of(&names.map(|name| (name, fails)), 3);
             let cause = "no service reported an IPv4 address; 3 services failed (a: is broken)";
             assert_eq!(why_not_agreed(&report, &Cleaner::default()), cause);
         }
@@ -195,11 +216,9 @@ pub(super) mod tests {
 
     #[test]
     fn counts_how_many_operators_may_fail() {
-        let (own, other, fails) = (
-            FakeAnswer::Address("203.0.113.7"),
-            FakeAnswer::Address("198.51.100.9"),
-            FakeAnswer::Failure("is broken"),
-        );
+        let own = FakeAnswer::Address("203.0.113.7");
+        let other = FakeAnswer::Address("198.51.100.9");
+        let fails = FakeAnswer::Failure("is broken");
         let none = "IPv4: this machine has no IPv4 address";
         for (answers, need, expected) in [
             (vec![own; 5], Some(FamilyRequirement::Required), Some((FindingLevel::Ok, "IPv4: 5 operators agree, 3 must, so 2 may fail".to_owned()))),
@@ -246,7 +265,7 @@ pub(super) mod tests {
         ] {
             let names = ["a", "b", "c", "d", "e"];
             let answers: Vec<(&str, FakeAnswer)> = names.into_iter().zip(answers).collect();
-            let found = judge(&heard(&answers, 3), need, &Cleaner::default());
+            let found = judge(&report_of(&answers, 3), need, &Cleaner::default());
             assert_eq!(level_and_message(found), expected.into_iter().collect::<Vec<_>>(), "{answers:?}");
         }
     }
@@ -254,10 +273,11 @@ pub(super) mod tests {
     #[test]
     fn the_hint_belongs_to_the_reported_failure() {
         let hint = |answers: &[(&str, FakeAnswer)]| {
-            judge(&heard(answers, 3), Some(FamilyRequirement::Required), &Cleaner::default())
+            judge(&report_of(answers, 3), Some(FamilyRequirement::Required), &Cleaner::default())
                 .and_then(|finding| finding.hint)
         };
-        let (a, b) = (("a", FakeAnswer::Unresolved("no a")), ("b", FakeAnswer::Unresolved("no b")));
+        let a = ("a", FakeAnswer::Unresolved("no a"));
+        let b = ("b", FakeAnswer::Unresolved("no b"));
         assert_eq!(hint(&[a, b]).as_deref(), Some("look at the name servers"));
         let blocked = "your network may block a: allow them, or add other services to `pool`";
         assert_eq!(hint(&[a, ("c", FakeAnswer::Address("203.0.113.7"))]).as_deref(), Some(blocked));
@@ -266,7 +286,7 @@ pub(super) mod tests {
     #[test]
     fn only_services_without_an_answer_may_be_blocked() {
         let fails = FakeAnswer::Failure("is broken");
-        let mut report = heard(&[("a", fails), ("b", fails), ("c", fails)], 3);
+        let mut report = report_of(&[("a", fails), ("b", fails), ("c", fails)], 3);
         report.detection.answers[1].details.is_refused = true;
         report.sources = [report.source(0).clone(), report.source(1).clone(), Source::file("c")].into();
         let hint = detection_hint(&report).unwrap_or_default();
@@ -281,7 +301,7 @@ pub(super) mod tests {
         ] {
             let message = format!("IPv4: {problem} IPv4, so its records are skipped");
             assert_eq!(
-                level_and_message([judge_uncovered_family(&heard(&answers, 3))]),
+                level_and_message([judge_uncovered_family(&report_of(&answers, 3))]),
                 [(FindingLevel::Note, message)]
             );
         }
@@ -290,7 +310,7 @@ pub(super) mod tests {
     #[test]
     fn notes_that_a_single_operator_decides() {
         let found = judge(
-            &heard(&[("a", FakeAnswer::Address("203.0.113.7"))], 1),
+            &report_of(&[("a", FakeAnswer::Address("203.0.113.7"))], 1),
             Some(FamilyRequirement::Required),
             &Cleaner::default(),
         );

@@ -23,13 +23,24 @@ const MAX_USUAL_TTL: u32 = 300;
 pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
     let mut findings: Vec<Finding> =
         events.iter().filter_map(|event| outcome_finding(event, cleaner)).collect();
-    // A failure that affects several records is reported once.
-    let failed = events.iter().filter_map(|event| match &event.outcome {
-        RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
-            Some(((&event.account, fault), &event.key))
+    findings.extend(failure_findings(events, cleaner));
+    findings.extend(warning_findings(events, cleaner));
+    findings.extend(events.iter().filter_map(|event| dns_finding(event, cleaner)));
+    findings.extend(events.iter().flat_map(|event| note_findings(event, cleaner)));
+    findings.extend(ttl_findings(events));
+    findings
+}
+
+/// One finding for each failure, even if it affects several records.
+fn failure_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
+    let mut failed = Vec::new();
+    for event in events {
+        if let RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) = &event.outcome {
+            failed.push(((&event.account, fault), &event.key));
         }
-        _ => None,
-    });
+    }
+
+    let mut findings = Vec::new();
     for ((account, fault), keys) in group(failed) {
         let message = format!("cannot read {} at {account}", join_some(&keys));
         // Even a temporary failure is an error here, because the records cannot be read now.
@@ -40,18 +51,23 @@ pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
             Finding::error(Record, message).caused_by(fault, cleaner)
         });
     }
-    let warned = events.iter().flat_map(|event| {
-        explain_warnings(event, cleaner)
-            .into_iter()
-            .map(move |warning| ((&event.account, warning), &event.key))
-    });
-    findings.extend(group(warned).into_iter().map(|((account, warning), keys)| {
+    findings
+}
+
+/// One finding for each warning, even if it affects several records.
+fn warning_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
+    let mut warned = Vec::new();
+    for event in events {
+        for warning in explain_warnings(event, cleaner) {
+            warned.push(((&event.account, warning), &event.key));
+        }
+    }
+
+    let mut findings = Vec::new();
+    for ((account, warning), keys) in group(warned) {
         let message = format!("{} at {account}: {}", join_some(&keys), warning.cause);
-        Finding { hint: warning.hint, ..Finding::warning(Record, message) }
-    }));
-    findings.extend(events.iter().filter_map(|event| dns_finding(event, cleaner)));
-    findings.extend(events.iter().flat_map(|event| note_findings(event, cleaner)));
-    findings.extend(ttl_findings(events));
+        findings.push(Finding { hint: warning.hint, ..Finding::warning(Record, message) });
+    }
     findings
 }
 
@@ -76,11 +92,17 @@ fn dns_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
 
 /// One note for each name whose old address stays in the caches of resolvers for long.
 fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
-    let long_ttls = events.iter().filter_map(|event| {
-        event.key.rtype.family()?;
-        let ttl = event.existing.as_ref().filter(|existing| !existing.is_proxied)?.ttl?;
-        (ttl > MAX_USUAL_TTL).then_some((&event.key.name, ttl))
-    });
+    let mut long_ttls = Vec::new();
+    for event in events.iter().filter(|event| event.key.rtype.family().is_some()) {
+        if let Some(existing) = &event.existing
+            && !existing.is_proxied
+            && let Some(ttl) = existing.ttl
+            && ttl > MAX_USUAL_TTL
+        {
+            long_ttls.push((&event.key.name, ttl));
+        }
+    }
+
     group(long_ttls).into_iter().map(|(name, ttls)| {
         let message = describe_long_ttl(name.as_str(), ttls.into_iter().max().unwrap_or_default());
         let command = format!("if your provider allows a shorter TTL, run `dynflare set {name} ttl=60`");
@@ -92,10 +114,11 @@ fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
 fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
     let record = format!("{} at {}", event.key, event.account);
     let finding = |level, message: String| Finding::new(level, Record, format!("{record}: {message}"));
+
     Some(match &event.outcome {
-        // The warning is the finding.
+        // `warning_findings` reports the difference.
         RecordOutcome::Unchanged(_) if has_difference(event) => return None,
-        // So is what DNS shows.
+        // `dns_finding` reports the other values.
         _ if event.dns.as_ref().is_some_and(|dns| dns.other_values().is_some()) => return None,
         RecordOutcome::Unchanged(_) => {
             let text = outcome_text(event, cleaner)?;
@@ -148,14 +171,16 @@ pub(super) fn is_overwritten(event: &RecordEvent) -> bool {
 fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
     let record = format!("{} at {}", event.key, event.account);
     let value = |observed: &ObservedValue| cleaner.excerpt(&observed.content);
-    let finding_of = |note: &PlanNote| {
+
+    let mut findings = Vec::new();
+    for note in &event.notes {
         let (message, hint) = match note {
-            _ if is_difference(event, note) => return None,
+            _ if is_difference(event, note) => continue,
             PlanNote::Satisfied(_)
             | PlanNote::Adopted(_)
             | PlanNote::Left(..)
             | PlanNote::Overwritten { .. }
-            | PlanNote::Drift { .. } => return None,
+            | PlanNote::Drift { .. } => continue,
             PlanNote::Unmarked(observed) => (
                 format!("the comment of {} does not mark it as managed by Dynflare", value(observed)),
                 "add `dynflare` to the comment (`dynflare:OWNER` if `owner` is set), or later runs will not recognize it",
@@ -178,9 +203,9 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
                 "write the delegated zone and its provider in the record, or delete the NS records of this zone",
             ),
         };
-        Some(Finding::note(Record, format!("{record}: {message}")).hint(hint))
-    };
-    event.notes.iter().filter_map(finding_of).collect()
+        findings.push(Finding::note(Record, format!("{record}: {message}")).hint(hint));
+    }
+    findings
 }
 
 /// The first failure of the account's records that is caused by its credential.

@@ -5,22 +5,30 @@ use super::{Finding, FindingLevel};
 use dynflare_core::address::Family;
 use dynflare_source::interception::InterceptionFinding;
 
-/// The finding. `found` is `None` if this was not checked, because the pool does not contain the necessary
-/// services.
-pub fn judge_interception(found: Option<(Family, &InterceptionFinding)>) -> Finding {
-    let Some((family, found)) = found else {
-        let message = "skipped: this check sends plain DNS queries to OpenDNS and Google, and they are not both in `pool`";
-        return Finding::note(Resolver, message)
-            .hint("no action needed unless you use plain DNS sources (`dns:udp://`)");
-    };
+/// The finding if the pool does not contain the services that the check needs.
+pub fn describe_skipped_check() -> Finding {
+    let message =
+        "skipped: this check sends plain DNS queries to OpenDNS and Google, and they are not both in `pool`";
+    Finding::note(Resolver, message).hint("no action needed unless you use plain DNS sources (`dns:udp://`)")
+}
+
+/// The finding about the queries over this address family.
+pub fn judge_interception(family: Family, found: &InterceptionFinding) -> Finding {
     let message = format!("{family}: {found}");
     match found {
         InterceptionFinding::Clear | InterceptionFinding::Blocked => Finding::ok(Resolver, message),
-        InterceptionFinding::Unknown => Finding::note(Resolver, message).hint("fix the address detection first (see `quorum`)"),
-        InterceptionFinding::Doubtful(_) => Finding::note(Resolver, message).hint("use sources over HTTPS, DoT or DoH"),
-        InterceptionFinding::UnusedAddressAnswered(_) | InterceptionFinding::SameWrongAddress(_) | InterceptionFinding::ImplausibleAnswers => Finding::warning(Resolver, message).hint(
-            "use sources over HTTPS, DoT or DoH instead of plain DNS, and check the DNS settings of the router",
-        ),
+        InterceptionFinding::Unknown => {
+            Finding::note(Resolver, message).hint("fix the address detection first (see `quorum`)")
+        }
+        InterceptionFinding::Doubtful(_) => {
+            Finding::note(Resolver, message).hint("use sources over HTTPS, DoT or DoH")
+        }
+        InterceptionFinding::UnusedAddressAnswered(_)
+        | InterceptionFinding::SameWrongAddress(_)
+        | InterceptionFinding::ImplausibleAnswers => {
+            let hint = "use sources over HTTPS, DoT or DoH instead of plain DNS, and check the DNS settings of the router";
+            Finding::warning(Resolver, message).hint(hint)
+        }
     }
 }
 
@@ -53,10 +61,10 @@ mod tests {
             (InterceptionFinding::SameWrongAddress(address), FindingLevel::Warning),
             (InterceptionFinding::ImplausibleAnswers, FindingLevel::Warning),
         ] {
-            let finding = judge_interception(Some((Family::V4, &found)));
+            let finding = judge_interception(Family::V4, &found);
             assert_eq!(finding.level, level, "{found}");
             assert_eq!(finding.hint.is_none(), level == FindingLevel::Ok, "{found}");
         }
-        assert_eq!(judge_interception(None).level, FindingLevel::Note);
+        assert_eq!(describe_skipped_check().level, FindingLevel::Note);
     }
 }

@@ -1,6 +1,7 @@
 //! Judges the sources: whether each one responds, and whether it agrees with the others.
 
 use super::{Finding, FindingLevel, FindingSubject};
+use dynflare_core::fault::Fault;
 use dynflare_core::quorum::Opinion;
 use dynflare_report::cause::{detection_hint, why_not_agreed};
 use dynflare_report::clean::Cleaner;
@@ -12,11 +13,11 @@ pub fn judge_named_source(report: &DetectionReport, cleaner: &Cleaner) -> Findin
     let finding = |level, text: String| {
         Finding::new(level, FindingSubject::Sources, cleaner.clean(&format!("{}: {text}", report.label())))
     };
-    match report.address().filter(|_| !report.is_held()) {
-        Some(address) => finding(FindingLevel::Ok, address.to_string()),
-        None if report.is_absent() => finding(FindingLevel::Note, why_not_agreed(report, cleaner))
+    match report.address() {
+        Some(address) if !report.is_held() => finding(FindingLevel::Ok, address.to_string()),
+        _ if report.is_absent() => finding(FindingLevel::Note, why_not_agreed(report, cleaner))
             .hint("no action needed if this is correct; otherwise, check the source"),
-        None => {
+        _ => {
             let hint =
                 detection_hint(report).unwrap_or_else(|| "check the source, or name another one".into());
             finding(FindingLevel::Error, why_not_agreed(report, cleaner)).hint(cleaner.clean(&hint))
@@ -34,6 +35,7 @@ pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
     if report.is_absent() || replies.is_empty() {
         return Vec::new();
     }
+
     let agreed = report.verdict().outcome.agreed();
     let mut findings = Vec::new();
     let mut failures: Vec<FailureGroup> = Vec::new();
@@ -49,32 +51,25 @@ pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
                     "its answer is ignored; check whether a VPN or proxy is used to reach it, or remove it from `pool`",
                 ));
             }
-            SourceOutcome::Failed(fault) => {
-                let cause = fault_cause(fault, cleaner);
-                let hint = fault.hint.as_ref().map(|hint| cleaner.clean(hint));
-                let is_similar = |similar: &&mut FailureGroup| {
-                    similar.cause == cause || hint.is_some() && similar.hint == hint
-                };
-                if let Some(similar) = failures.iter_mut().find(is_similar) {
-                    similar.ids.push(id);
-                    similar.same_cause &= similar.cause == cause;
-                } else {
-                    failures.push(FailureGroup { cause, ids: vec![id], hint, same_cause: true });
-                }
-            }
+            SourceOutcome::Failed(fault) => add_failure(&mut failures, id, fault, cleaner),
             SourceOutcome::NotNeeded => {}
         }
     }
+
     for FailureGroup { cause, ids, hint, same_cause } in failures {
         let similar_note = if same_cause { "" } else { " (or similar)" };
         let message = format!("no usable answer from {}: {cause}{similar_note}", join_some(&ids));
         let default_hint = "no action needed; if a source never answers, remove it from `pool`";
         findings.push(finding(FindingLevel::Note, message).hint(hint.as_deref().unwrap_or(default_hint)));
     }
+
+    // `quorum` reports that no source has responded.
+    if answered == 0 {
+        return findings;
+    }
+
     let total = replies.len();
     let message = match (total, agreed) {
-        // `quorum` reports that no source has responded.
-        _ if answered == 0 => return findings,
         _ if answered < total || !findings.is_empty() => {
             format!("{answered} of {} answer", pluralize(total, "service"))
         }
@@ -98,6 +93,20 @@ struct FailureGroup {
     same_cause: bool,
 }
 
+/// Adds the source `id` to the group with a similar failure, or starts a new group.
+fn add_failure(groups: &mut Vec<FailureGroup>, id: String, fault: &Fault, cleaner: &Cleaner) {
+    let cause = fault_cause(fault, cleaner);
+    let hint = fault.hint.as_ref().map(|hint| cleaner.clean(hint));
+
+    match groups.iter_mut().find(|group| group.cause == cause || (hint.is_some() && group.hint == hint)) {
+        Some(similar) => {
+            similar.ids.push(id);
+            similar.same_cause &= similar.cause == cause;
+        }
+        None => groups.push(FailureGroup { cause, ids: vec![id], hint, same_cause: true }),
+    }
+}
+
 fn disagreement(id: &str, opinion: Opinion, agreed: Opinion) -> String {
     let describe = |opinion| match opinion {
         Opinion::Address(address) => address.to_string(),
@@ -108,22 +117,20 @@ fn disagreement(id: &str, opinion: Opinion, agreed: Opinion) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::quorum::tests::{FakeAnswer, heard};
+    use super::super::quorum::tests::{FakeAnswer, report_of};
     use super::super::tests::level_and_message as of_findings;
     use super::*;
 
     fn findings(answers: &[(&str, FakeAnswer)]) -> Vec<(FindingLevel, String)> {
-        let findings = judge(&heard(answers, 3), &Cleaner::default());
+        let findings = judge(&report_of(answers, 3), &Cleaner::default());
         of_findings(findings)
     }
 
     #[test]
     fn a_failed_source_is_a_note_and_a_dissenting_one_a_warning() {
-        let (own, similar, none) = (
-            FakeAnswer::Address("203.0.113.7"),
-            FakeAnswer::Address("198.51.100.9"),
-            FakeAnswer::Failure("is broken"),
-        );
+        let own = FakeAnswer::Address("203.0.113.7");
+        let similar = FakeAnswer::Address("198.51.100.9");
+        let none = FakeAnswer::Failure("is broken");
         for (answers, expected) in [
             (
                 vec![("a", own), ("b", own), ("c", own)],

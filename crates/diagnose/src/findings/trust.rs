@@ -12,6 +12,7 @@ pub fn judge(system: usize, files: usize, fault: Option<&Fault>, cleaner: &Clean
     if let Some(fault) = fault {
         return Finding::error(Trust, "TLS connections are not possible").caused_by(fault, cleaner);
     }
+
     let files_note =
         if files == 0 { String::new() } else { format!(" and {}", pluralize(files, "extra CA file")) };
     match system {

@@ -2,16 +2,16 @@
 //! The questions of each step run concurrently. What has not answered in time stays unknown.
 
 use super::ServiceTarget;
+use super::facts::{PortFacts, VisitorFacts};
 use dynflare_command::detection::detect_nat;
 use dynflare_config::round_setup::time_limit;
 use dynflare_config::{RecordSettings, Settings, round_setup};
 use dynflare_core::address::{Family, check_publishable};
-use dynflare_core::fault::Fault;
 use dynflare_core::record::RrSetKey;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, ResolverAnswer};
 use dynflare_engine::round::ExpectedAddresses;
 use dynflare_net::interfaces::network_snapshot;
-use dynflare_net::local_address::{self, is_in_local_network};
+use dynflare_net::local_address;
 use dynflare_net::port_probe::{PortProtocol, PortState, probe};
 use dynflare_net::suggest::nearest;
 use dynflare_net::{Network, SocketBinding};
@@ -32,102 +32,6 @@ const ADDRESS_TIME: Duration = Duration::from_millis(2500);
 /// The time for both steps.
 const TOTAL_TIME: Duration = Duration::from_millis(4500);
 
-/// What is known about one address family of the name.
-pub(super) struct VisitorFacts {
-    pub(super) family: Family,
-    /// The record with the addresses. If the name is an alias, this is its target.
-    pub(super) key: RrSetKey,
-    /// Its settings, if it is in the configuration.
-    pub(super) record: Option<RecordSettings>,
-    /// Otherwise, the configured name that the user may have meant.
-    pub(super) similar_name: Option<String>,
-    /// The addresses at each name server that has answered.
-    pub(super) published: Vec<Vec<IpAddr>>,
-    /// The answer of the resolver, or its error. `None` if it could not be asked in time.
-    pub(super) resolved: Option<Result<ResolverAnswer, String>>,
-    pub(super) expected: ExpectedAddresses,
-    /// `None` if there is no address to test.
-    pub(super) port: Option<PortFacts>,
-}
-
-/// What is known about the port.
-pub(super) struct PortFacts {
-    /// The address at which visitors should find the service.
-    pub(super) address: IpAddr,
-    /// Whether the user has chosen an address that is not public.
-    pub(super) is_private: bool,
-    /// How the default connection reaches the Internet, if the record uses it.
-    pub(super) nat: Option<NatReport>,
-    /// Where the service should listen, and whether it does.
-    pub(super) device: (SocketAddr, PortState),
-    /// Whether the router has reported that it forwards the port there.
-    pub(super) is_forwarded: bool,
-    /// Another address of this machine at which a program has the port.
-    pub(super) elsewhere: Option<IpAddr>,
-    /// Whether the user's server could connect, or why it has not tried.
-    pub(super) outside: Result<bool, String>,
-    /// The address that devices at home use, and whether the port answers there.
-    pub(super) inside: (IpAddr, PortState),
-    /// The interface with the address of the device, if that is this machine.
-    pub(super) interface: Option<String>,
-}
-
-impl VisitorFacts {
-    /// The addresses that the name servers return, or else those of the resolver.
-    pub(super) fn addresses(&self) -> Vec<IpAddr> {
-        if self.published.is_empty() { self.resolved_addresses().to_vec() } else { self.published.concat() }
-    }
-
-    fn resolved_addresses(&self) -> &[IpAddr] {
-        if let Some(Ok(answer)) = &self.resolved { &answer.addresses } else { &[] }
-    }
-
-    /// The address in the home network that the resolver returns instead of the published one.
-    pub(super) fn home_address(&self) -> Option<IpAddr> {
-        // Without an answer of the name servers, the published addresses are probably the expected ones.
-        let published = match &self.expected.addresses {
-            Some(expected) if self.published.is_empty() => expected.clone(),
-            _ => self.addresses(),
-        };
-        let is_own_entry = |address: &IpAddr| is_in_local_network(*address) && !published.contains(address);
-        self.resolved_addresses().iter().copied().find(is_own_entry)
-    }
-
-    /// Whether the name may have an address of this family, or should have one.
-    pub(super) fn is_used(&self) -> bool {
-        let is_answered = !self.published.is_empty() || matches!(self.resolved, Some(Ok(_)));
-        let is_expected = self.expected.addresses.as_ref().is_some_and(|addresses| !addresses.is_empty());
-        !is_answered
-            || !self.addresses().is_empty()
-            || !self.resolved_addresses().is_empty()
-            || self.record.is_some() && is_expected
-    }
-
-    pub(super) fn is_proxied(&self) -> bool {
-        self.addresses().iter().any(|address| is_proxy(*address))
-    }
-
-    /// The address whose port is tested. If the record is wrong, this is the correct address, which reveals further problems.
-    fn service_address(&self) -> Option<IpAddr> {
-        // The proxy answers for both families, and a name that Dynflare does not update may lead to a tunnel.
-        if !self.is_used() || self.is_proxied() && self.record.is_none() {
-            return None;
-        }
-        let published = self.addresses();
-        match &self.expected.addresses {
-            Some(expected) => {
-                expected.iter().find(|address| published.contains(address)).or(expected.first()).copied()
-            }
-            None => published.into_iter().find(|address| !is_proxy(*address)),
-        }
-    }
-}
-
-/// Whether an address belongs to Cloudflare's proxy.
-pub(super) fn is_proxy(address: IpAddr) -> bool {
-    check_publishable(address).is_err_and(|special| special.purpose == "Cloudflare")
-}
-
 /// What the checks of both families share.
 struct Survey<'s> {
     target: &'s ServiceTarget,
@@ -142,46 +46,55 @@ pub(super) async fn gather(target: &ServiceTarget, settings: &Settings) -> [Visi
     let network = round_setup::network(settings);
     let confirmer = Confirmer::new(network.clone(), ConfirmationSettings::default());
     let survey = Survey { target, settings, network, confirmer, start: Instant::now() };
-    let ipv4 = async {
-        let port = Some((target.port, target.protocol));
-        let router = query_forwarding(&survey.network, port, time_limit(settings, ROUTER_TIME));
-        let (facts, router) = tokio::join!(survey.find_addresses(Family::V4), router);
-        Box::pin(survey.add_port(facts, router)).await
-    };
-    let ipv6 = async {
-        let facts = survey.find_addresses(Family::V6).await;
-        Box::pin(survey.add_port(facts, RouterForwarding::default())).await
-    };
-    tokio::join!(ipv4, ipv6).into()
+
+    let (ipv4, ipv6) = tokio::join!(survey.gather_ipv4(), survey.gather_ipv6());
+    [ipv4, ipv6]
 }
 
 impl Survey<'_> {
+    /// The router is only asked about IPv4, during the first step.
+    async fn gather_ipv4(&self) -> VisitorFacts {
+        let (mut facts, router) = tokio::join!(self.find_addresses(Family::V4), self.ask_router());
+        facts.port = Box::pin(self.check_port(&facts, router)).await;
+        facts
+    }
+
+    async fn gather_ipv6(&self) -> VisitorFacts {
+        let mut facts = self.find_addresses(Family::V6).await;
+        facts.port = Box::pin(self.check_port(&facts, RouterForwarding::default())).await;
+        facts
+    }
+
+    async fn ask_router(&self) -> RouterForwarding {
+        let port = Some((self.target.port, self.target.protocol));
+        query_forwarding(&self.network, port, time_limit(self.settings, ROUTER_TIME)).await
+    }
+
+    /// The first step: which addresses the name has, and which it should have.
     async fn find_addresses(&self, family: Family) -> VisitorFacts {
         let deadline = self.start + time_limit(self.settings, ADDRESS_TIME);
         let mut key = RrSetKey { name: self.target.name.clone(), rtype: family.into() };
-        // Only Unix lists its resolvers in a file, so an error on another system says nothing about the name.
-        let resolved = timeout_at(deadline, self.confirmer.resolve(&key)).await.ok().filter(|_| cfg!(unix));
-        let mut has_addresses = true;
+
+        let resolved = self.resolve(&key, deadline).await;
+        let mut may_have_addresses = true;
         if let Some(Ok(answer)) = &resolved {
-            (key.name, has_addresses) = (answer.name.clone(), !answer.addresses.is_empty());
+            // The resolver has followed aliases.
+            key.name = answer.name.clone();
+            may_have_addresses = !answer.addresses.is_empty();
         }
+
         let record = find_record(self.settings, &key);
-        let detect = async {
-            // The sources do not learn an address that is not in use.
-            if record.is_none() && !has_addresses {
-                return ExpectedAddresses::default();
+        let detection = async {
+            if record.is_some() || may_have_addresses {
+                self.detect_addresses(&key, record, deadline).await
+            } else {
+                // A query would reveal an unused address to the sources.
+                ExpectedAddresses::default()
             }
-            let state = round_setup::read_saved_state(self.settings).saved_state;
-            let setup = round_setup::detection_setup(self.settings, &self.network, &state);
-            let managed = record.map(|record| round_setup::managed_record(self.settings, record));
-            let detection =
-                setup.expected_addresses(&key, managed, round_setup::detection_history(self.settings));
-            timeout_at(deadline, detection).await.unwrap_or_default()
         };
-        let (published, expected) = tokio::join!(self.confirmer.look_up_addresses(&key, deadline), detect);
-        let names = self.settings.all_records().map(|record| record.key().name.as_str());
-        let similar_name =
-            nearest(key.name.as_str(), names).filter(|name| *name != key.name.as_str()).map(str::to_owned);
+        let (published, expected) = tokio::join!(self.confirmer.look_up_addresses(&key, deadline), detection);
+
+        let similar_name = find_similar_name(self.settings, key.name.as_str());
         VisitorFacts {
             family,
             key,
@@ -194,53 +107,97 @@ impl Survey<'_> {
         }
     }
 
-    async fn add_port(&self, facts: VisitorFacts, router: RouterForwarding) -> VisitorFacts {
-        let Some(address) = facts.service_address() else { return facts };
-        let has_source = facts.record.as_ref().is_some_and(|record| record.source.is_some());
-        let is_private = has_source && check_publishable(address).is_err();
+    /// Asks this machine's resolver. `None` if it cannot be asked in time.
+    async fn resolve(&self, key: &RrSetKey, deadline: Instant) -> Option<Result<ResolverAnswer, String>> {
+        let answer = timeout_at(deadline, self.confirmer.resolve(key)).await.ok();
+        // Only Unix lists its resolvers in a file, so an error on another system says nothing about the name.
+        if cfg!(unix) { answer } else { None }
+    }
+
+    /// Asks the sources which addresses the record should have.
+    async fn detect_addresses(
+        &self,
+        key: &RrSetKey,
+        record: Option<&RecordSettings>,
+        deadline: Instant,
+    ) -> ExpectedAddresses {
+        let state = round_setup::read_saved_state(self.settings).saved_state;
+        let setup = round_setup::detection_setup(self.settings, &self.network, &state);
+        let managed = record.map(|record| round_setup::managed_record(self.settings, record));
+        let history = round_setup::detection_history(self.settings);
+
+        timeout_at(deadline, setup.expected_addresses(key, managed, history)).await.unwrap_or_default()
+    }
+
+    /// The second step: where the port answers. `None` if there is no address to test.
+    async fn check_port(&self, facts: &VisitorFacts, router: RouterForwarding) -> Option<PortFacts> {
+        let address = facts.service_address()?;
+        let has_own_source = facts.record.as_ref().is_some_and(|record| record.source.is_some());
+        let is_private = has_own_source && check_publishable(address).is_err();
+
         let nat = detect_nat(&facts.expected.reports, router.external).await.pop();
-        let is_translated = !is_private
-            && (address.is_ipv4()
-                || nat.as_ref().is_some_and(|nat| nat.reachability == Reachability::Translated));
-        let own = local_address::for_internet(facts.family, SocketBinding::default());
-        let forwarded = router.destination.filter(|_| is_translated);
-        let device =
-            forwarded.unwrap_or((own.filter(|_| is_translated).unwrap_or(address), self.target.port).into());
+        let is_behind_nat = !is_private && may_be_translated(address, nat.as_ref());
+        let is_forwarded = is_behind_nat && router.destination.is_some();
+
+        // Behind NAT, the service is where the router forwards the port, or else on this machine.
+        let this_machine =
+            local_address::for_internet(facts.family, SocketBinding::default()).unwrap_or(address);
+        let device = if is_behind_nat {
+            router.destination.unwrap_or(self.with_port(this_machine))
+        } else {
+            self.with_port(address)
+        };
         let inside = facts.home_address().unwrap_or(address);
-        let (at_device, elsewhere, outside, at_inside) = tokio::join!(
+
+        let (device_state, elsewhere, outside, inside_state) = tokio::join!(
             probe(device, self.target.protocol),
-            self.find_listener(device),
+            self.find_other_listener(device),
             self.ask_own_server(address, is_private),
-            probe((inside, self.target.port).into(), self.target.protocol),
+            probe(self.with_port(inside), self.target.protocol),
         );
-        let snapshot = network_snapshot().ok();
-        let interface =
-            snapshot.and_then(|snapshot| Some(snapshot.find_address(device.ip())?.0.name.clone()));
-        let port = PortFacts {
+
+        Some(PortFacts {
             address,
             is_private,
             nat,
-            device: (device, at_device),
-            is_forwarded: forwarded.is_some(),
+            device,
+            device_state,
+            is_forwarded,
             elsewhere,
             outside,
-            inside: (inside, at_inside),
-            interface,
-        };
-        VisitorFacts { port: Some(port), ..facts }
+            inside,
+            inside_state,
+            interface: find_interface(device.ip()),
+        })
+    }
+
+    fn with_port(&self, address: IpAddr) -> SocketAddr {
+        SocketAddr::new(address, self.target.port)
     }
 
     /// Another address of this machine at which a program has the port. Loopback is the last choice.
-    async fn find_listener(&self, device: SocketAddr) -> Option<IpAddr> {
-        let check = async |address: Option<IpAddr>| {
-            let address = address.filter(|address| *address != device.ip())?;
-            let state = probe((address, device.port()).into(), self.target.protocol).await;
-            matches!(state, PortState::Open | PortState::Silent).then_some(address)
-        };
-        let [v4, v6] = local_address::for_both_families();
-        let (loopback_v4, loopback_v6) = (Some(Ipv4Addr::LOCALHOST.into()), Some(Ipv6Addr::LOCALHOST.into()));
-        let found: [_; 4] = tokio::join!(check(v4), check(v6), check(loopback_v4), check(loopback_v6)).into();
-        found.into_iter().flatten().next()
+    async fn find_other_listener(&self, device: SocketAddr) -> Option<IpAddr> {
+        let [own_v4, own_v6] = local_address::for_both_families();
+        let (v4, v6, loopback_v4, loopback_v6) = tokio::join!(
+            self.probe_other_address(own_v4, device),
+            self.probe_other_address(own_v6, device),
+            self.probe_other_address(Some(Ipv4Addr::LOCALHOST.into()), device),
+            self.probe_other_address(Some(Ipv6Addr::LOCALHOST.into()), device),
+        );
+        v4.or(v6).or(loopback_v4).or(loopback_v6)
+    }
+
+    /// Returns the address if it differs from that of `device`, and a program has the same port there.
+    async fn probe_other_address(&self, address: Option<IpAddr>, device: SocketAddr) -> Option<IpAddr> {
+        let address = address?;
+        if address == device.ip() {
+            return None;
+        }
+
+        match probe(SocketAddr::new(address, device.port()), self.target.protocol).await {
+            PortState::Open | PortState::Silent => Some(address),
+            PortState::Closed | PortState::Unknown => None,
+        }
     }
 
     /// Whether the user's echo server can connect to the port. The error says why it has not tried.
@@ -251,31 +208,60 @@ impl Survey<'_> {
         if self.target.protocol == PortProtocol::Udp {
             return Err("a UDP service cannot be confirmed without its own client".to_owned());
         }
+
         let family = Family::of(address);
-        let mut servers = self.settings.all_sources();
-        let (id, server) = servers
-            .find_map(|source| Some((&source.id, source.connect_back_server(family)?)))
-            .ok_or_else(|| {
-                format!("only a server of your own can connect from outside, and none is set up for {family}")
-            })?;
+        let mut sources = self.settings.all_sources();
+        let first_server = sources.find_map(|source| Some((&source.id, source.connect_back_server(family)?)));
+        let Some((id, server)) = first_server else {
+            return Err(format!(
+                "only a server of your own can connect from outside, and none is set up for {family}"
+            ));
+        };
+
         let limit = time_limit(self.settings, TOTAL_TIME);
-        let request = server.ask((address, self.target.port).into(), &self.network, limit);
-        let describe =
-            |fault: Fault| format!("{id}: {}", fault_cause(&fault, &Cleaner::new(self.settings.secrets())));
-        let answer = timeout_at(self.start + limit, request).await;
-        answer.map_err(|_| format!("{id} did not answer in time"))?.map_err(describe)
+        let request = server.ask(self.with_port(address), &self.network, limit);
+        match timeout_at(self.start + limit, request).await {
+            Ok(Ok(has_connected)) => Ok(has_connected),
+            Ok(Err(fault)) => {
+                let cleaner = Cleaner::new(self.settings.secrets());
+                Err(format!("{id}: {}", fault_cause(&fault, &cleaner)))
+            }
+            Err(_elapsed) => Err(format!("{id} did not answer in time")),
+        }
     }
 }
 
-/// The settings of a record, or else those of a wildcard above it.
+/// NAT is assumed for IPv4. For IPv6, it must have been detected.
+fn may_be_translated(address: IpAddr, nat: Option<&NatReport>) -> bool {
+    address.is_ipv4() || nat.is_some_and(|nat| nat.reachability == Reachability::Translated)
+}
+
+/// The name of this machine's interface that has the address.
+fn find_interface(address: IpAddr) -> Option<String> {
+    let snapshot = network_snapshot().ok()?;
+    let (link, _) = snapshot.find_address(address)?;
+    Some(link.name.clone())
+}
+
+/// The configured name that the user may have meant instead of this one.
+fn find_similar_name(settings: &Settings, name: &str) -> Option<String> {
+    let configured = settings.all_records().map(|record| record.key().name.as_str());
+    let similar = nearest(name, configured)?;
+    (similar != name).then(|| similar.to_owned())
+}
+
+/// The settings of a record, or else those of the closest wildcard above it.
 fn find_record<'s>(settings: &'s Settings, key: &RrSetKey) -> Option<&'s RecordSettings> {
-    let of_type = || settings.all_records().filter(|record| record.key().rtype == key.rtype);
-    let covers_name = |record: &&RecordSettings| {
-        let name = &record.key().name;
-        name.is_wildcard()
-            && name.parent().is_some_and(|parent| parent != key.name && key.name.is_within(&parent))
-    };
-    let closest_wildcard =
-        of_type().filter(covers_name).max_by_key(|record| record.key().name.as_str().len());
-    of_type().find(|record| record.key() == key).or(closest_wildcard)
+    if let Some(record) = settings.all_records().find(|record| record.key() == key) {
+        return Some(record);
+    }
+
+    let wildcards = settings.all_records().filter(|record| is_wildcard_for(record.key(), key));
+    wildcards.max_by_key(|record| record.key().name.as_str().len())
+}
+
+fn is_wildcard_for(candidate: &RrSetKey, key: &RrSetKey) -> bool {
+    candidate.rtype == key.rtype
+        && candidate.name.is_wildcard()
+        && candidate.name.parent().is_some_and(|parent| parent != key.name && key.name.is_within(&parent))
 }

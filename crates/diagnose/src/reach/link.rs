@@ -53,8 +53,11 @@ impl VisitorLink {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LinkState {
+    /// The link works.
     Ok,
+    /// The link stops visitors.
     Broken,
+    /// It is unknown whether the link works.
     NotTested,
 }
 
@@ -82,6 +85,7 @@ impl LinkState {
 pub(super) enum LinkRelevance {
     /// Nobody uses the link, so only `--json` lists it.
     Nobody,
+    /// The visitors who use this link.
     OwnVisitors,
     /// The likely cause also stops those who use another link.
     AllVisitors,
@@ -90,7 +94,9 @@ pub(super) enum LinkRelevance {
 /// The result for one link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkOutcome {
+    /// Whether the link works.
     pub state: LinkState,
+    /// What was observed, or why the link was not tested.
     pub message: String,
     /// How to fix the link, or how to test it in another way.
     pub hint: Option<Hint>,

@@ -1,7 +1,7 @@
 //! Judges the links that lead from the name to an address: the record, the resolver and Cloudflare's proxy.
 
 use super::ServiceTarget;
-use super::gather::{VisitorFacts, is_proxy};
+use super::facts::{VisitorFacts, is_proxy};
 use super::link::{LinkOutcome, LinkRelevance};
 use dynflare_core::record::RrSetKey;
 use dynflare_net::port_probe::PortProtocol;
@@ -22,7 +22,9 @@ pub(super) fn judge(target: &ServiceTarget, facts: &VisitorFacts) -> [LinkOutcom
 }
 
 fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
-    let (name, rtype, family) = (&facts.key.name, facts.key.rtype, facts.family);
+    let RrSetKey { name, rtype } = &facts.key;
+    let family = facts.family;
+
     let Some(first) = facts.published.first() else {
         return LinkOutcome::not_tested(format!("no name server of {name} has answered"))
             .with_hint(network_hint());
@@ -46,8 +48,9 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
             format!("the name servers return {}, but this connection's address is unknown", list(first));
         return LinkOutcome::not_tested(message).with_hint(network_hint());
     };
-    match facts.published.iter().find(|addresses| !addresses.iter().all(|address| expected.contains(address)))
-    {
+
+    let is_expected = |address: &IpAddr| expected.contains(address);
+    match facts.published.iter().find(|addresses| !addresses.iter().all(is_expected)) {
         None => LinkOutcome::ok(format!("the name servers return {} for {name}", list(first))),
         Some(wrong) if expected.is_empty() => LinkOutcome::broken(
             format!(
@@ -102,19 +105,25 @@ fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
             "this machine's resolver has its own entry for the home network: {address}"
         ));
     }
+
     let returned = format!("this machine's resolver returns {}", list(&answer.addresses));
-    let current = match (facts.published.is_empty(), &facts.expected.addresses) {
-        (false, _) => facts.addresses(),
-        (true, Some(expected)) if !facts.is_proxied() => expected.clone(),
-        (true, _) => {
-            return LinkOutcome::not_tested(format!("{returned}, but the current address is unknown"));
-        }
+    let current = if !facts.published.is_empty() {
+        facts.addresses()
+    } else if let Some(expected) = &facts.expected.addresses
+        && !facts.is_proxied()
+    {
+        expected.clone()
+    } else {
+        return LinkOutcome::not_tested(format!("{returned}, but the current address is unknown"));
     };
+
     // The proxy has other addresses in each region.
-    let is_current = |address: &IpAddr| current.contains(address) || is_proxy(*address) && facts.is_proxied();
+    let is_current =
+        |address: &IpAddr| current.contains(address) || (is_proxy(*address) && facts.is_proxied());
     if answer.addresses.is_empty() == current.is_empty() && answer.addresses.iter().all(is_current) {
         return LinkOutcome::ok(returned);
     }
+
     let time = format_duration(answer.ttl.into());
     let fix = if answer.addresses.is_empty() {
         format!(

@@ -4,7 +4,7 @@
 //! A connection from outside proves that the earlier links work, even if this machine cannot see how.
 
 use super::ServiceTarget;
-use super::gather::{PortFacts, VisitorFacts};
+use super::facts::{PortFacts, VisitorFacts};
 use super::link::{LinkOutcome, LinkRelevance};
 use dynflare_core::address::Family;
 use dynflare_net::port_probe::PortState;
@@ -27,6 +27,7 @@ fn judge_connection(port: &PortFacts) -> LinkOutcome {
             "{address} is only for your own network or VPN, as configured"
         ));
     }
+
     match port.nat.as_ref().map(|nat| (nat, nat.reachability)) {
         Some((nat, Reachability::Public | Reachability::BehindNat)) => LinkOutcome::ok(nat.description()),
         _ if port.outside == Ok(true) => {
@@ -52,59 +53,65 @@ fn shared_address_test(port: &PortFacts) -> String {
 }
 
 fn judge_listener(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
-    let (device, state) = port.device;
+    let device = port.device;
     let forwarding = if port.is_forwarded { ", where the router forwards the port" } else { "" };
     let place = format!("{device}{forwarding}");
-    let all_addresses = if device.is_ipv4() { "0.0.0.0" } else { "[::]" };
-    let fix = format!("let the program listen on {all_addresses}:{}", device.port());
-    let missing = format!("no program answers at {place}");
-    match (state, port.elsewhere) {
-        (PortState::Open, _) => LinkOutcome::ok(format!("a program answers at {place}")),
+
+    match port.device_state {
+        PortState::Open => LinkOutcome::ok(format!("a program answers at {place}")),
         _ if port.outside == Ok(true) => {
             LinkOutcome::ok("another device, another port or the router itself answers visitors")
         }
-        (PortState::Silent, _) => LinkOutcome::not_tested(format!(
+        PortState::Silent => LinkOutcome::not_tested(format!(
             "{device} is not closed, but a silent UDP service cannot be confirmed"
         )),
-        (PortState::Unknown, _) => LinkOutcome::not_tested(format!("this machine cannot connect to {place}")),
-        (PortState::Closed, None)
-            if !port.is_forwarded && port.outside.is_err() && port.inside.1 == PortState::Open =>
-        {
-            LinkOutcome::not_tested(format!(
-                "{missing}, but another device or the router answers at {}",
-                port.inside.0
-            ))
-        }
-        (PortState::Closed, _) if port.interface.is_none() => {
-            let alternative =
-                if port.is_forwarded { ", or correct the forwarding in the router" } else { "" };
-            LinkOutcome::broken(
-                missing,
-                format!("start the service on that device and allow it in its firewall{alternative}"),
-            )
-        }
-        (PortState::Closed, None) => LinkOutcome::broken(
-            missing,
-            format!(
-                "start the service on {}; if it runs on another device or outside this container, run this command there",
-                target.port_text()
-            ),
-        ),
-        (PortState::Closed, Some(other)) if other.is_loopback() => {
-            LinkOutcome::broken(format!("{missing}; one listens only on loopback ({other})"), fix)
-        }
-        (PortState::Closed, Some(other)) if other.is_ipv4() != device.is_ipv4() => LinkOutcome::broken(
+        PortState::Unknown => LinkOutcome::not_tested(format!("this machine cannot connect to {place}")),
+        PortState::Closed => judge_missing_listener(target, port, &place),
+    }
+}
+
+/// Explains why the port is closed at `place`, where the service should listen.
+fn judge_missing_listener(target: &ServiceTarget, port: &PortFacts, place: &str) -> LinkOutcome {
+    let missing = format!("no program answers at {place}");
+
+    let may_be_other_device = port.elsewhere.is_none() && !port.is_forwarded && port.outside.is_err();
+    if may_be_other_device && port.inside_state == PortState::Open {
+        let message = format!("{missing}, but another device or the router answers at {}", port.inside);
+        return LinkOutcome::not_tested(message);
+    }
+
+    if port.interface.is_none() {
+        let alternative = if port.is_forwarded { ", or correct the forwarding in the router" } else { "" };
+        let fix = format!("start the service on that device and allow it in its firewall{alternative}");
+        return LinkOutcome::broken(missing, fix);
+    }
+
+    let Some(other) = port.elsewhere else {
+        let fix = format!(
+            "start the service on {}; if it runs on another device or outside this container, run this command there",
+            target.port_text()
+        );
+        return LinkOutcome::broken(missing, fix);
+    };
+
+    let all_addresses = if port.device.is_ipv4() { "0.0.0.0" } else { "[::]" };
+    let fix = format!("let the program listen on {all_addresses}:{}", port.device.port());
+    if other.is_loopback() {
+        LinkOutcome::broken(format!("{missing}; one listens only on loopback ({other})"), fix)
+    } else if other.is_ipv4() == port.device.is_ipv4() {
+        LinkOutcome::broken(format!("{missing}; one listens at {other}"), fix)
+    } else {
+        LinkOutcome::broken(
             format!("{missing}; one listens only for {}", Family::of(other)),
             format!("{fix} too, or only publish the {} address", Family::of(other)),
-        ),
-        (PortState::Closed, Some(other)) => {
-            LinkOutcome::broken(format!("{missing}; one listens at {other}"), fix)
-        }
+        )
     }
 }
 
 fn judge_outside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
-    let (address, port_text) = (port.address, target.port_text());
+    let address = port.address;
+    let port_text = target.port_text();
+
     match &port.outside {
         Ok(true) => LinkOutcome::ok(format!("your server has connected to {port_text} of {address}")),
         Ok(false) => {
@@ -130,7 +137,9 @@ fn judge_outside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts)
 
 /// How to open the port for visitors.
 fn opening_fix(target: &ServiceTarget, port: &PortFacts) -> String {
-    let (device, port_text) = (port.device.0.ip(), target.port_text());
+    let device = port.device.ip();
+    let port_text = target.port_text();
+
     if port.is_forwarded {
         format!("the router forwards the port, so allow it in the firewall of {device}")
     } else if device != port.address {
@@ -147,7 +156,7 @@ fn opening_fix(target: &ServiceTarget, port: &PortFacts) -> String {
 }
 
 fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) -> LinkOutcome {
-    let (address, state) = port.inside;
+    let address = port.inside;
     let subject = format!("{} of {address}", target.port_text());
     let has_own_entry = facts.home_address().is_some();
     if facts.is_proxied() && !has_own_entry {
@@ -155,7 +164,7 @@ fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) 
     }
     let closed = format!("{subject} does not answer from inside");
 
-    match state {
+    match port.inside_state {
         PortState::Open => LinkOutcome::ok(format!("{subject} answers from inside")),
         PortState::Silent => LinkOutcome::not_tested("a silent UDP service cannot be confirmed"),
         PortState::Unknown => LinkOutcome::not_tested(format!("this machine cannot connect to {address}")),
@@ -169,25 +178,21 @@ fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) 
             with_home_alternative("turn on NAT loopback in the router, or", target, port),
         ),
         PortState::Closed if may_lack_forwarding(port) => missing_forwarding(target, port),
-        PortState::Closed => LinkOutcome::broken(
-            closed,
-            with_home_alternative(
-                &format!(
-                    "turn off Wi-Fi on your phone, and try it over mobile data. If that fails, {}. If it works, the router \
+        PortState::Closed => {
+            let advice = format!(
+                "turn off Wi-Fi on your phone, and try it over mobile data. If that fails, {}. If it works, the router \
                  does not lead connections from the home network back into it (NAT loopback); then",
-                    opening_fix(target, port)
-                ),
-                target,
-                port,
-            ),
-        ),
+                opening_fix(target, port)
+            );
+            LinkOutcome::broken(closed, with_home_alternative(&advice, target, port))
+        }
     }
 }
 
 /// Ends a sentence with the way in which devices at home can connect without NAT loopback.
 fn with_home_alternative(start: &str, target: &ServiceTarget, port: &PortFacts) -> Hint {
     let Some(interface) = &port.interface else {
-        return format!("{start} connect to {} at home", port.device.0).into();
+        return format!("{start} connect to {} at home", port.device).into();
     };
 
     let name = format!("lan.{}?source=interface:{interface}", target.name.as_str().trim_start_matches("*."));
@@ -197,12 +202,14 @@ fn with_home_alternative(start: &str, target: &ServiceTarget, port: &PortFacts) 
 
 /// Whether the program answers behind a router, and nothing shows that the router forwards the port.
 fn may_lack_forwarding(port: &PortFacts) -> bool {
-    let (device, state) = port.device;
-    state == PortState::Open && device.ip() != port.address && !port.is_forwarded && !port.is_private
+    port.device_state == PortState::Open
+        && port.device.ip() != port.address
+        && !port.is_forwarded
+        && !port.is_private
 }
 
 fn missing_forwarding(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
-    let device = port.device.0;
+    let device = port.device;
     let message = format!("your router probably does not forward {} to {}", target.port_text(), device.ip());
     let fix = format!(
         "add this port forwarding in the router. Then turn off Wi-Fi on your phone, and connect to {}:{} over mobile \

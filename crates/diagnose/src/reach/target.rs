@@ -25,33 +25,37 @@ impl ServiceTarget {
 
     /// Parses a service. The error is a clause, and never contains the password of a URL.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let (address, default_port, protocol) = match text.split_once("://") {
-            Some((scheme, rest)) => {
-                let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
-                let address = authority.rsplit('@').next().unwrap_or_default();
-                match scheme.to_lowercase().as_str() {
-                    "http" => (address, "80", "tcp"),
-                    "https" => (address, "443", "tcp"),
-                    "udp" => (address, "", "udp"),
-                    _ => (address, "", "tcp"),
-                }
-            }
-            None => {
-                text.split_once('/').map_or((text, "", "tcp"), |(address, protocol)| (address, "", protocol))
-            }
+        let Some((scheme, rest)) = text.split_once("://") else {
+            let (address, protocol) = text.split_once('/').unwrap_or((text, "tcp"));
+            return Self::from_parts(address, "", protocol);
         };
+
+        let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
+        let address = authority.rsplit('@').next().unwrap_or_default();
+        match scheme.to_lowercase().as_str() {
+            "http" => Self::from_parts(address, "80", "tcp"),
+            "https" => Self::from_parts(address, "443", "tcp"),
+            "udp" => Self::from_parts(address, "", "udp"),
+            _ => Self::from_parts(address, "", "tcp"),
+        }
+    }
+
+    /// `address` is `NAME:PORT`. It may lack the port unless `default_port` is empty.
+    fn from_parts(address: &str, default_port: &str, protocol: &str) -> Result<Self, String> {
         let (host, port) = address.rsplit_once(':').unwrap_or((address, default_port));
-        let is_name = host.parse::<IpAddr>().is_err() && !address.starts_with('[');
-        let name = idn::to_ascii(host).filter(|_| is_name).and_then(|host| DomainName::parse(&host).ok());
-        Ok(Self {
-            name: name.ok_or("expected a name before the port, such as home.example.org:443")?,
-            port: port.parse().ok().filter(|port| *port > 0).ok_or("expected a port from 1 to 65535")?,
-            protocol: match protocol.to_lowercase().as_str() {
-                "tcp" => PortProtocol::Tcp,
-                "udp" => PortProtocol::Udp,
-                _ => return Err("expected /tcp or /udp after the port".to_owned()),
-            },
-        })
+        let is_ip_address = host.parse::<IpAddr>().is_ok() || address.starts_with('[');
+
+        let name = match idn::to_ascii(host).map(|host| DomainName::parse(&host)) {
+            Some(Ok(name)) if !is_ip_address => name,
+            _ => return Err("expected a name before the port, such as home.example.org:443".to_owned()),
+        };
+        let port = port.parse().ok().filter(|port| *port > 0).ok_or("expected a port from 1 to 65535")?;
+        let protocol = match protocol.to_lowercase().as_str() {
+            "tcp" => PortProtocol::Tcp,
+            "udp" => PortProtocol::Udp,
+            _ => return Err("expected /tcp or /udp after the port".to_owned()),
+        };
+        Ok(Self { name, port, protocol })
     }
 
     /// The port in a sentence: `TCP port 443`.

@@ -16,8 +16,11 @@ pub(super) fn check_files(
 ) -> Vec<Finding> {
     let modes: Vec<_> = settings.files().iter().map(|path| (path.clone(), mode(path))).collect();
     let mut findings = files::judge_permissions(&modes, notices, has_all_secrets, cleaner);
-    let state_dir = settings.state_dir.value.as_deref().map(|path| (path, check_state_dir(path)));
-    findings.push(files::judge_state_dir(state_dir, cleaner));
+
+    findings.push(match &settings.state_dir.value {
+        Some(path) => files::judge_state_dir(path, check_state_dir(path), cleaner),
+        None => files::describe_unset_state_dir(),
+    });
     findings
 }
 
@@ -39,11 +42,11 @@ fn mode(_: &Path) -> Option<u32> {
 fn check_state_dir(path: &Path) -> Result<bool, String> {
     match std::fs::metadata(path) {
         Ok(metadata) if !metadata.is_dir() => Err("it is not a directory".to_owned()),
-        Ok(_) => writable(path).map(|()| true),
+        Ok(_) => check_writable(path).map(|()| true),
         Err(error) if error.kind() == ErrorKind::NotFound => {
             // The daemon creates a missing directory, including missing parents.
             let parent = path.ancestors().skip(1).find(|parent| parent.exists()).unwrap_or(Path::new("."));
-            writable(parent)
+            check_writable(parent)
                 .map_err(|reason| format!("it cannot be created in {}: {reason}", parent.display()))?;
             Ok(false)
         }
@@ -52,13 +55,13 @@ fn check_state_dir(path: &Path) -> Result<bool, String> {
 }
 
 #[cfg(unix)]
-fn writable(folder: &Path) -> Result<(), String> {
+fn check_writable(folder: &Path) -> Result<(), String> {
     use rustix::fs::{Access, access};
     access(folder, Access::WRITE_OK | Access::EXEC_OK).map_err(|error| os_error_text(&error.into()))
 }
 
 #[cfg(not(unix))]
-fn writable(folder: &Path) -> Result<(), String> {
+fn check_writable(folder: &Path) -> Result<(), String> {
     match std::fs::metadata(folder) {
         Ok(metadata) if metadata.permissions().readonly() => Err("it is read-only".to_owned()),
         Ok(_) => Ok(()),

@@ -94,10 +94,13 @@ pub(super) fn query_permissions(
                 Some((name, records.permissions()?.await))
             });
         }
+
         let mut permissions = BTreeMap::new();
         while let Some(result) = tasks.join_next().await {
             // A panic is ignored here. If the account has a problem, reading its records reports it.
-            permissions.extend(result.ok().flatten());
+            if let Ok(Some((name, reported))) = result {
+                permissions.insert(name, reported);
+            }
         }
         permissions
     }
@@ -112,9 +115,10 @@ pub(super) fn check_credentials(
 ) -> Vec<Finding> {
     let mut findings = Vec::new();
     let adapters = round_setup::open_accounts(settings, &round_setup::network(settings));
+
     for account in settings.accounts.keys() {
-        let account_events = || events.iter().filter(|event| event.account == *account);
-        let zones: BTreeSet<DomainName> = account_events().filter_map(|event| event.zone.clone()).collect();
+        let account_events = events.iter().filter(|event| event.account == *account);
+        let zones: BTreeSet<DomainName> = account_events.filter_map(|event| event.zone.clone()).collect();
         let report = match (permissions.get(account), record::credential_fault(events, account)) {
             (Some(permissions), _) => CredentialReport::Permissions(permissions),
             (None, Some(fault)) => CredentialReport::Refused(fault),
@@ -124,13 +128,12 @@ pub(super) fn check_credentials(
             (None, None) if record::has_read_record(events, account) => CredentialReport::Accepted,
             (None, None) => CredentialReport::NoRequest,
         };
+
         let facts = CredentialFacts { account, report, zones: &zones, now: dynflare_engine::now() };
         let source = settings.credential_sources.get(account);
-        findings.extend(
-            credential::judge(&facts, cleaner)
-                .into_iter()
-                .map(|finding| with_source(finding, account, source)),
-        );
+        for finding in credential::judge(&facts, cleaner) {
+            findings.push(with_source(finding, account, source));
+        }
     }
     findings
 }
@@ -149,5 +152,10 @@ pub(super) fn signed_accounts(settings: &Settings) -> Vec<&str> {
     // Only the adapters of the other accounts know whether they sign messages.
     let is_signed =
         |account: &AccountSettings| account.name_server().is_some_and(|server| server.key.is_some());
-    settings.accounts.iter().filter_map(|(name, account)| is_signed(account).then_some(&**name)).collect()
+    settings
+        .accounts
+        .iter()
+        .filter(|(_, account)| is_signed(account))
+        .map(|(name, _)| name.as_str())
+        .collect()
 }

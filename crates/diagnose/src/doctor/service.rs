@@ -1,0 +1,71 @@
+//! Checks of the running daemon and of the installed service.
+
+use crate::findings::FindingSubject::{OtherClients, Service};
+use crate::findings::{Finding, FindingLevel};
+use dynflare_command::daemon_config::DaemonConfig;
+use dynflare_command::state_dirs::StateDirs;
+use dynflare_command::status;
+use dynflare_install::machine_report::MachineReport;
+use dynflare_report::hint::Hint;
+
+/// Adds the daemon's problems that are not among the findings yet, or that the service does not answer.
+pub(super) async fn add_daemon_problems(findings: &mut Vec<Finding>, folders: &StateDirs) {
+    let Some(daemon) = status::of_daemon(folders).await else {
+        if folders.have_installed_service() {
+            findings
+                .push(Finding::error(Service, status::silent_service()).hint(status::STOPPED_SERVICE_HINT));
+        }
+        return;
+    };
+
+    for problem in daemon.problems {
+        let level = if problem.is_failure { FindingLevel::Error } else { FindingLevel::Warning };
+        let mut finding = Finding::new(level, Service, problem.sentence());
+        finding.hint = problem.hint.map(Hint::from);
+
+        if findings.iter().all(|known| known.message != finding.message) {
+            findings.push(finding);
+        }
+    }
+}
+
+/// The finding if the daemon does not use the configuration that was checked.
+pub(super) fn judge_daemon_config(daemon_config: &DaemonConfig) -> Option<Finding> {
+    let (message, hint) = daemon_config.problem()?;
+    if daemon_config.needs_restart() {
+        return None;
+    }
+
+    let level = match daemon_config {
+        DaemonConfig::Rejected { .. } => FindingLevel::Error,
+        DaemonConfig::Outdated => FindingLevel::Warning,
+        // The user may have chosen this.
+        _ => FindingLevel::Note,
+    };
+    Some(Finding::new(level, Service, message).hint(hint))
+}
+
+/// Warns about the parts of the service that belong to an earlier version.
+pub(super) fn check_version(machine: &MachineReport) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    if machine.runs_replaced_program {
+        let message = "the program was replaced, but the service still runs the previous one";
+        findings.push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
+    }
+
+    #[cfg(unix)]
+    if dynflare_install::service::obsolete_units().next().is_some() {
+        let message = "the service still has the units of an earlier version";
+        findings.push(Finding::warning(Service, message).hint("run `sudo dynflare service install`"));
+    }
+    findings
+}
+
+/// Warns about the instances that run next to the service.
+pub(super) fn add_other_instances(findings: &mut Vec<Finding>, machine: &MachineReport) {
+    for other in &machine.other_instances {
+        // The finding "no sign of another client" would contradict the warning.
+        findings.retain(|finding| finding.subject != OtherClients || finding.level != FindingLevel::Ok);
+        findings.push(Finding::warning(OtherClients, other.message()).hint(other.hint()));
+    }
+}
