@@ -10,14 +10,15 @@ pub fn set_arguments(file: &mut ConfigEditor, arguments: &ConfigArguments) {
     let absolute = |path: &String| absolute_path(Path::new(path)).display().to_string();
     for (key, values) in arguments.values() {
         let Some(last) = values.last() else { continue };
-        let value: Value = match (key, last.parse::<u32>()) {
-            ("pool", _) => values.iter().collect(),
-            ("ca_file", _) => values.iter().map(absolute).collect(),
-            ("allow" | "deny", _) => {
-                values.iter().flat_map(|value| value.split(',')).map(str::trim).collect()
-            }
-            ("state_dir", _) => absolute(last).into(),
-            ("panel" | "quorum", Ok(number)) => i64::from(number).into(),
+        let value: Value = match key {
+            "pool" => values.iter().collect(),
+            "ca_file" => values.iter().map(absolute).collect(),
+            "allow" | "deny" => values.iter().flat_map(|value| value.split(',')).map(str::trim).collect(),
+            "state_dir" => absolute(last).into(),
+            "panel" | "quorum" => match last.parse::<u32>() {
+                Ok(number) => i64::from(number).into(),
+                Err(_) => last.into(),
+            },
             _ => last.into(),
         };
         file.set(&[key], value);

@@ -36,59 +36,53 @@ pub struct Args {
     pub output: Option<PathBuf>,
 }
 
+/// A configuration file that the user has named.
+struct SelectedConfig {
+    /// The option or the variable that names it.
+    origin: &'static str,
+    path: PathBuf,
+}
+
+impl SelectedConfig {
+    fn find(invocation: &Invocation, environment: &Environment) -> Option<Self> {
+        if let Some(path) = invocation.arguments.file() {
+            return Some(Self { origin: "--config", path: path.to_owned() });
+        }
+
+        let path = environment.get("DYNFLARE_CONFIG")?;
+        Some(Self { origin: "DYNFLARE_CONFIG", path: path.into() })
+    }
+}
+
 /// Prints or writes the files.
 pub fn run(arguments: &Args, invocation: &Invocation, environment: &Environment, output: &Output) -> Exit {
     let kind = arguments.kind;
     let program = arguments.program.clone().unwrap_or_else(current_program);
-    let selected_config =
-        invocation.arguments.file().map(|path| ("--config", path.to_owned())).or_else(|| {
-            environment.get("DYNFLARE_CONFIG").map(|path| ("DYNFLARE_CONFIG", PathBuf::from(path)))
-        });
-    let config_path = selected_config.as_ref().map(|(name, path)| (*name, path.display().to_string()));
-    for (name, path) in std::iter::once(("--program", program.clone())).chain(config_path) {
-        // No file can contain these.
-        if let Some(character) = path.chars().find(|c| c.is_control()) {
-            let problem = Problem::error(format!("`{name}`: the path must not contain {character:?}"));
-            return output.fail(&problem, Exit::Usage);
-        }
-    }
-    let installs_config = kind.secret_prefix().is_some();
-    if let Some((_, config)) = &selected_config
-        && installs_config
-        && belongs_to_other_client(config)
-    {
-        let path = shell::quote_path(config);
-        let hint = format!("run `dynflare import {path} --output dynflare.toml`, and use the new file");
-        let head = format!("cannot install {} for this service", config.display());
-        let cause = "the service can only read configurations in Dynflare's own format";
-        let problem = Problem::error(head).with_cause(cause).with_hint(hint).with_line("nothing was written");
+    let selected_config = SelectedConfig::find(invocation, environment);
+    if let Err(problem) = check_paths(kind, &program, selected_config.as_ref()) {
         return output.fail(&problem, Exit::Usage);
     }
-    let credentials = invocation.arguments.has_credentials().then_some("the credentials".to_owned());
-    let settings = invocation.arguments.values().map(|(key, _)| format!("`{key}`"));
-    let unused: Vec<String> = settings.chain(credentials).collect();
-    if !unused.is_empty() {
-        output.error(&format!(
-            "warning: the service does not use {} from the command line\n  \
-             hint: it only reads its configuration file; add the values there",
-            suggest::list(&unused, "and")
-        ));
-    }
+
+    warn_about_unused_arguments(invocation, output);
     if let Some(command) = kind.install_command(&program) {
         output.error(&format!(
             "warning: the service cannot run {program}, because systemd hides home and temporary directories from it\n  \
              hint: install the program, as root: {command}"
         ));
     }
-    let selected_config = selected_config.map(|(_, path)| absolute_path(&path));
-    let existing = || default_config_paths(environment).into_iter().find(|path| path.exists());
-    let config = selected_config.clone().or_else(existing).unwrap_or_else(|| PathBuf::from("dynflare.toml"));
+
     let mut files = kind.files_for(&program);
-    if let Some(config) = &selected_config {
+    let config = if let Some(selected) = selected_config {
+        let config = absolute_path(&selected.path);
         for (_, text) in &mut files {
-            *text = kind.with_config(text, config);
+            *text = kind.with_config(text, &config);
         }
-    }
+        config
+    } else {
+        let existing = default_config_paths(environment).into_iter().find(|path| path.exists());
+        existing.unwrap_or_else(|| PathBuf::from("dynflare.toml"))
+    };
+
     let folder = arguments.output.as_deref().unwrap_or(Path::new(""));
     let content = DeploymentContent::Examples { program: &program };
     let next_steps = steps::next_steps(kind, folder, &config, content);
@@ -97,6 +91,48 @@ pub fn run(arguments: &Args, invocation: &Invocation, environment: &Environment,
     }
     show(&files, &next_steps, output);
     Exit::Success
+}
+
+/// Fails if the service cannot use this program or this configuration.
+fn check_paths(kind: DeploymentKind, program: &str, config: Option<&SelectedConfig>) -> Result<(), Problem> {
+    check_characters("--program", program)?;
+    let Some(SelectedConfig { origin, path }) = config else { return Ok(()) };
+    check_characters(origin, &path.display().to_string())?;
+
+    let installs_config = kind.secret_prefix().is_some();
+    if installs_config && belongs_to_other_client(path) {
+        let quoted = shell::quote_path(path);
+        let hint = format!("run `dynflare import {quoted} --output dynflare.toml`, and use the new file");
+        let head = format!("cannot install {} for this service", path.display());
+        let cause = "the service can only read configurations in Dynflare's own format";
+        return Err(Problem::error(head).with_cause(cause).with_hint(hint).with_line("nothing was written"));
+    }
+    Ok(())
+}
+
+/// Rejects control characters, which the generated files cannot contain.
+fn check_characters(origin: &str, path: &str) -> Result<(), Problem> {
+    match path.chars().find(|c| c.is_control()) {
+        Some(character) => {
+            Err(Problem::error(format!("`{origin}`: the path must not contain {character:?}")))
+        }
+        None => Ok(()),
+    }
+}
+
+fn warn_about_unused_arguments(invocation: &Invocation, output: &Output) {
+    let mut unused: Vec<String> = invocation.arguments.values().map(|(key, _)| format!("`{key}`")).collect();
+    if invocation.arguments.has_credentials() {
+        unused.push("the credentials".to_owned());
+    }
+
+    if !unused.is_empty() {
+        output.error(&format!(
+            "warning: the service does not use {} from the command line\n  \
+             hint: it only reads its configuration file; add the values there",
+            suggest::list(&unused, "and")
+        ));
+    }
 }
 
 fn show(files: &[(&str, String)], next_steps: &str, output: &Output) {

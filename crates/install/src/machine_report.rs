@@ -6,7 +6,9 @@ use dynflare_command::options::Invocation;
 /// What only root can find out about this machine. It is read before the command gives up its rights.
 #[derive(Debug, Default, serde::Deserialize, serde::Serialize)]
 pub struct MachineReport {
+    /// Whether the service still runs a program whose file was replaced.
     pub runs_replaced_program: bool,
+    /// The crontabs and daemons that run Dynflare next to the service.
     pub other_instances: Vec<OtherInstance>,
 }
 

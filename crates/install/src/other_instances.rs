@@ -65,29 +65,46 @@ fn names_in_file(path: &str) -> Vec<String> {
 
 /// The other instances that this user can see. `command_names` are those of all commands.
 pub(crate) fn find(command_names: &[String], service_names: &[String]) -> Vec<OtherInstance> {
-    let system_crontabs =
-        std::iter::once(PathBuf::from("/etc/crontab")).chain(files("/etc/cron.d")).map(|path| {
-            let name = path.display().to_string();
-            (format!("remove the line with `dynflare` in {name}"), name, path)
-        });
-    let user_crontabs = USER_CRONTABS.into_iter().flat_map(files).map(|path| {
-        let user = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let mut instances = Vec::new();
+
+    for path in std::iter::once(PathBuf::from("/etc/crontab")).chain(files("/etc/cron.d")) {
+        let Some(own_names) = own_names_in_crontab(&path, command_names, service_names) else { continue };
+        let name = path.display().to_string();
+        let removal = format!("remove the line with `dynflare` in {name}");
+        instances.push(OtherInstance { name, removal, own_names });
+    }
+
+    for path in USER_CRONTABS.into_iter().flat_map(files) {
+        let Some(own_names) = own_names_in_crontab(&path, command_names, service_names) else { continue };
+        let user = path.file_name().unwrap_or_default().to_string_lossy();
         let removal = format!("run `sudo crontab -u {user} -e`, and remove the line with `dynflare`");
-        (removal, format!("the crontab of {user}"), path)
-    });
-    let crontabs = system_crontabs.chain(user_crontabs).filter_map(|(removal, name, path)| {
-        let text = String::from_utf8_lossy(&fs::read(path).ok()?).into_owned();
-        let lines: Vec<&str> = text.lines().filter(|line| updates_records(line, command_names)).collect();
-        let names = lines.iter().flat_map(|line| names_in_line(line));
-        let own_names = names.filter(|name| !service_names.contains(name)).collect();
-        (!lines.is_empty()).then_some(OtherInstance { name, removal, own_names })
-    });
-    let daemons = other_daemons().map(|id| OtherInstance {
-        name: format!("another daemon (process {id})"),
-        removal: format!("run `sudo kill {id}`, unless it is for other records"),
-        own_names: Vec::new(),
-    });
-    crontabs.chain(daemons).collect()
+        instances.push(OtherInstance { name: format!("the crontab of {user}"), removal, own_names });
+    }
+
+    for id in other_daemons() {
+        instances.push(OtherInstance {
+            name: format!("another daemon (process {id})"),
+            removal: format!("run `sudo kill {id}`, unless it is for other records"),
+            own_names: Vec::new(),
+        });
+    }
+    instances
+}
+
+/// The names that a crontab updates, and the service does not. `None` if it updates no records, or cannot be read.
+fn own_names_in_crontab(
+    path: &Path,
+    command_names: &[String],
+    service_names: &[String],
+) -> Option<Vec<String>> {
+    let text = String::from_utf8_lossy(&fs::read(path).ok()?).into_owned();
+    let lines: Vec<&str> = text.lines().filter(|line| updates_records(line, command_names)).collect();
+    if lines.is_empty() {
+        return None;
+    }
+
+    let names = lines.into_iter().flat_map(names_in_line);
+    Some(names.filter(|name| !service_names.contains(name)).collect())
 }
 
 /// The names that a line of a crontab updates: its arguments, and those in `RECORDS` and in the file of `--config`.
@@ -95,19 +112,28 @@ fn names_in_line(line: &str) -> Vec<String> {
     let words: Vec<&str> = line.split_whitespace().map(|word| word.trim_matches(['"', '\''])).collect();
     let mut names = Vec::new();
     for pair in words.windows(2) {
+        let previous = pair[0];
         let word = pair[1].strip_prefix("RECORDS=").unwrap_or(pair[1]).trim_matches(['"', '\'']);
-        if matches!(pair[0], "--config" | "-c") {
+
+        if matches!(previous, "--config" | "-c") {
             names.extend(names_in_file(word));
-        } else if !pair[0].starts_with("--") || matches!(pair[0], "--record" | "--quiet" | "--json") {
-            let is_name = |name: &String| name.contains('.') && DomainName::parse(name).is_ok();
-            names.extend(
-                word.split(',').filter(|_| pair[0] != ">" && pair[0] != ">>").map(full_name).filter(is_name),
-            );
+        } else if can_precede_names(previous) {
+            names.extend(word.split(',').map(full_name).filter(|name| name.contains('.')));
         }
     }
+
     // The names become part of a command, and any user can write a crontab.
     names.retain(|name| DomainName::parse(name).is_ok());
     names
+}
+
+/// Whether the next word can contain names, unlike the target of a redirection or the value of most options.
+fn can_precede_names(word: &str) -> bool {
+    match word {
+        ">" | ">>" => false,
+        "--record" | "--quiet" | "--json" => true,
+        _ => !word.starts_with("--"),
+    }
 }
 
 fn files(directory: &str) -> impl Iterator<Item = PathBuf> {
@@ -129,19 +155,24 @@ fn updates_records(line: &str, command_names: &[String]) -> bool {
 }
 
 /// The process IDs of daemons in the same network that are not the service. Only systemd shows which process belongs to it.
-fn other_daemons() -> impl Iterator<Item = u32> {
-    let own_network = network("self");
-    let has_systemd = Path::new("/run/systemd/system").exists();
-    let processes = fs::read_dir("/proc").into_iter().flatten().flatten().filter(move |_| has_systemd);
-    processes.filter_map(move |entry| {
-        let id: u32 = entry.file_name().to_str()?.parse().ok()?;
-        let read = |name: &str| fs::read_to_string(entry.path().join(name)).ok();
-        let is_other = is_daemon(&read("cmdline")?)
-            && own_network.is_some()
-            && network(&id.to_string()) == own_network
-            && !read("cgroup")?.contains("/dynflare.service");
-        is_other.then_some(id)
-    })
+fn other_daemons() -> Vec<u32> {
+    let Some(own_network) = network("self") else { return Vec::new() };
+    if !Path::new("/run/systemd/system").exists() {
+        return Vec::new();
+    }
+
+    paths_in("/proc").filter_map(|directory| other_daemon_id(&directory, own_network)).collect()
+}
+
+/// The ID of the process with this directory in `/proc`, if it is such a daemon.
+fn other_daemon_id(directory: &Path, own_network: u64) -> Option<u32> {
+    let id: u32 = directory.file_name()?.to_str()?.parse().ok()?;
+    let read = |name: &str| fs::read_to_string(directory.join(name)).ok();
+
+    let is_other = is_daemon(&read("cmdline")?)
+        && network(&id.to_string()) == Some(own_network)
+        && !read("cgroup")?.contains("/dynflare.service");
+    is_other.then_some(id)
 }
 
 /// Identifies the network namespace of a process. Only root can read the link `ns/net` of a daemon, which protects its

@@ -17,6 +17,8 @@ mod steps;
 #[cfg(unix)]
 mod systemd;
 #[cfg(unix)]
+mod tasks;
+#[cfg(unix)]
 mod uninstall;
 #[cfg(target_os = "linux")]
 pub mod unit_command;
@@ -99,6 +101,7 @@ pub fn init_system_kind() -> Option<DeploymentKind> {
 /// A configuration that `dynflare init` has written for the service.
 #[cfg_attr(not(unix), expect(dead_code, reason = "no init system of this system is supported"))]
 pub struct NewServiceConfig {
+    /// The configuration file.
     pub path: PathBuf,
     /// What is undone if the service cannot start with it.
     pub files: StagedFiles,
@@ -116,19 +119,19 @@ pub enum ServiceInstallation {
     Done,
     /// Nothing, because only this command may install the service.
     Command(String),
-    /// It has failed with these errors, which end with what the user has now.
-    Failed { errors: String },
+    /// It has failed.
+    Failed {
+        /// The error messages. The last one describes the state of the configuration and the service.
+        errors: String,
+    },
 }
 
 #[cfg(unix)]
-pub use from_setup::share_files;
-#[cfg(unix)]
-pub use from_setup::{
-    add_names, apply_saved_config, check_page_is_possible, install_new_config, install_without_password,
-    let_page_save,
-};
+pub use from_setup::{add_names, install_new_config, install_without_password};
 #[cfg(unix)]
 pub use systemd::has_additions;
+#[cfg(unix)]
+pub use tasks::{apply_saved_config, check_page_is_possible, let_page_save, share_files};
 #[cfg(not(unix))]
 pub use unsupported::upgrade_before_task;
 #[cfg(not(unix))]
@@ -194,6 +197,7 @@ pub fn run(
     if let Some(init_system) = init_system::InitSystem::find() {
         return commands::run(init_system, command, invocation, environment, output, change_config);
     }
+
     let _ = (command, invocation, environment, change_config);
     let hint = if cfg!(windows) {
         "run `dynflare generate windows --output .`, which shows how to start Dynflare with the system"

@@ -27,18 +27,28 @@ const INSTALLED_PROGRAM: &str = "/usr/local/bin/dynflare";
 #[derive(Clone, Copy, Debug, Display, PartialEq, Eq, EnumString, VariantArray, VariantNames)]
 #[strum(serialize_all = "lowercase")]
 pub enum DeploymentKind {
+    /// A container with Docker Compose.
     Compose,
+    /// A line in a crontab.
     Cron,
+    /// A deployment in a Kubernetes cluster.
     Kubernetes,
+    /// A daemon on macOS.
     Launchd,
+    /// An init script for `openrc-run`.
     Openrc,
+    /// An init script for routers with procd.
     Procd,
+    /// A service and its socket for systemd.
     Systemd,
+    /// A task for the Task Scheduler of Windows.
     Windows,
 }
 
 impl DeploymentKind {
+    /// All kinds.
     pub const ALL: &[Self] = <Self as VariantArray>::VARIANTS;
+    /// Their names on the command line.
     pub const NAMES: &[&str] = <Self as VariantNames>::VARIANTS;
 
     /// Reads the name on the command line.

@@ -16,7 +16,10 @@ pub(crate) const SYSTEMD_USER: &str = include_str!("../../../../etc/systemd/dynf
 #[derive(Clone, Copy)]
 pub enum DeploymentContent<'a> {
     /// Only examples.
-    Examples { program: &'a str },
+    Examples {
+        /// The path of the program that the service runs.
+        program: &'a str,
+    },
     /// A copy of the configuration and the secrets with these names, if the service needs its own.
     Complete(&'a [String]),
 }
@@ -29,38 +32,13 @@ pub fn next_steps(
     content: DeploymentContent<'_>,
 ) -> String {
     use DeploymentContent::{Complete, Examples};
-    let directory = if folder == Path::new("") { ".".to_owned() } else { shell::quote_path(folder) };
-    let file = |name: &str| shell::quote_path(&folder.join(name));
-    let [own_config, token, script] = ["dynflare.toml", EXAMPLE_SECRET, "dynflare"].map(file);
+    let file = |name: &str| quote_file(folder, name);
+    let script = file("dynflare");
+
     match (kind, content) {
-        (DeploymentKind::Compose, _) => {
-            let mut steps = vec![format!("Build the image ({IMAGE_GUIDE}).")];
-            steps.push(match content {
-                Examples { .. } => format!(
-                    "In {}, set DYNFLARE_PAGE_PASSWORD. You add your names on the page.",
-                    file("compose.yaml")
-                ),
-                Complete(_) => format!(
-                    "As root, give the configuration to the container: chown -R 65532:65532 {}",
-                    file("config")
-                ),
-            });
-            steps.push(format!("docker compose --project-directory {directory} up -d"));
-            numbered_steps("To run it with Docker Compose", &steps)
-        }
+        (DeploymentKind::Compose, _) => compose_steps(folder, content),
         (DeploymentKind::Cron, _) => format!("Run `crontab -e` and add the line from {}.", file("crontab")),
-        (DeploymentKind::Kubernetes, _) => {
-            let mut steps = vec![format!(
-                "Build the image and push it to your registry ({IMAGE_GUIDE}). In {}, replace the name after `image:` with its name.",
-                file("deployment.yaml")
-            )];
-            if let Examples { .. } = content {
-                steps.push(format!("Write your records into {own_config}."));
-                steps.push(format!("Write the token into {token}."));
-            }
-            steps.push(format!("kubectl apply -k {directory}"));
-            numbered_steps("To run it in a cluster", &steps)
-        }
+        (DeploymentKind::Kubernetes, _) => kubernetes_steps(folder, content),
         (DeploymentKind::Launchd, _) => format!(
             "To run it with launchd, as root:\n  install -m 644 {} /Library/LaunchDaemons/\n  \
              launchctl bootstrap system /Library/LaunchDaemons/io.github.dynflare.plist",
@@ -102,6 +80,45 @@ pub fn next_steps(
     }
 }
 
+fn compose_steps(folder: &Path, content: DeploymentContent<'_>) -> String {
+    let build = format!("Build the image ({IMAGE_GUIDE}).");
+    let configure = match content {
+        DeploymentContent::Examples { .. } => format!(
+            "In {}, set DYNFLARE_PAGE_PASSWORD. You add your names on the page.",
+            quote_file(folder, "compose.yaml")
+        ),
+        DeploymentContent::Complete(_) => format!(
+            "As root, give the configuration to the container: chown -R 65532:65532 {}",
+            quote_file(folder, "config")
+        ),
+    };
+    let start = format!("docker compose --project-directory {} up -d", quote_folder(folder));
+
+    numbered_steps("To run it with Docker Compose", &[build, configure, start])
+}
+
+fn kubernetes_steps(folder: &Path, content: DeploymentContent<'_>) -> String {
+    let mut steps = vec![format!(
+        "Build the image and push it to your registry ({IMAGE_GUIDE}). In {}, replace the name after `image:` with its name.",
+        quote_file(folder, "deployment.yaml")
+    )];
+    if let DeploymentContent::Examples { .. } = content {
+        steps.push(format!("Write your records into {}.", quote_file(folder, "dynflare.toml")));
+        steps.push(format!("Write the token into {}.", quote_file(folder, EXAMPLE_SECRET)));
+    }
+    steps.push(format!("kubectl apply -k {}", quote_folder(folder)));
+
+    numbered_steps("To run it in a cluster", &steps)
+}
+
+fn quote_folder(folder: &Path) -> String {
+    if folder == Path::new("") { ".".to_owned() } else { shell::quote_path(folder) }
+}
+
+fn quote_file(folder: &Path, name: &str) -> String {
+    shell::quote_path(&folder.join(name))
+}
+
 fn numbered_steps(title: &str, steps: &[String]) -> String {
     let lines = steps.iter().enumerate().map(|(index, step)| format!("\n  {}. {step}", index + 1));
     format!("{title}:{}", lines.collect::<String>())
@@ -133,7 +150,7 @@ pub fn systemd_steps(
         });
     }
 
-    let units = ["dynflare.service", "dynflare.socket"].map(|name| shell::quote_path(&folder.join(name)));
+    let units = ["dynflare.service", "dynflare.socket"].map(|name| quote_file(folder, name));
     commands.push(format!("install -m 644 {} /etc/systemd/system/", units.join(" ")));
     commands.push("systemctl enable --now dynflare".to_owned());
 

@@ -2,7 +2,7 @@
 
 use super::configuration::{self, with_service_rights};
 use super::init_system::{InitSystem, succeeds, wait_until};
-use super::install::{self, StartPolicy};
+use super::install::{self, InstallReport, StartPolicy};
 use super::{ConfigChange, ConfigChanger, ServiceCommand, systemd, uninstall, upgrade};
 use crate::generate::absolute_path;
 use dynflare_command::daemon_config::DaemonConfig;
@@ -39,19 +39,28 @@ pub(super) fn run(
         let command = sudo_command(command, invocation, environment);
         return output.fail(&Problem::error(format!("only root can do this; run: {command}")), Exit::Failed);
     }
+
     match command {
         ServiceCommand::Install { yes, .. } => {
-            install(init_system, || change_config(*yes), invocation, output).err().unwrap_or(Exit::Success)
+            match install(init_system, || change_config(*yes), invocation, output) {
+                Ok(()) => Exit::Success,
+                Err(exit) => exit,
+            }
         }
         ServiceCommand::Refresh => upgrade::start_in_own_unit(),
         ServiceCommand::Repair => {
             service_secrets::repair();
             Exit::Success
         }
-        ServiceCommand::Upgrade => upgrade::run(init_system, invocation, output)
-            .map_or_else(|exit| exit, |(steps, notes)| install::report(&steps, &notes, output)),
+        ServiceCommand::Upgrade => match upgrade::run(init_system, invocation, output) {
+            Ok(report) => {
+                report.print(output);
+                Exit::Success
+            }
+            Err(exit) => exit,
+        },
         ServiceCommand::Uninstall { purge } => {
-            uninstall::run(init_system, *purge, (invocation, environment), output)
+            uninstall::run(init_system, *purge, invocation, environment, output)
         }
         ServiceCommand::Status => show_status(init_system, output),
         ServiceCommand::Logs { follow } => show_log(init_system, *follow, output),
@@ -66,22 +75,24 @@ fn install(
     output: &Output,
 ) -> Result<(), Exit> {
     // A restored configuration can only be checked by the user that may have written it.
-    if invocation.steps == StepMode::Apply && dynflare_config::is_handed_over() {
-        systemd::create_user().map_err(|cause| {
-            let hint = Some("create a system user `dynflare` with a group of the same name");
-            output.fail(
-                &Problem::error("cannot create the user of the service")
-                    .with_cause(cause)
-                    .with_optional_hint(hint),
-                Exit::Failed,
-            )
-        })?;
+    if invocation.steps == StepMode::Apply
+        && dynflare_config::is_handed_over()
+        && let Err(cause) = systemd::create_user()
+    {
+        let problem = Problem::error("cannot create the user of the service")
+            .with_cause(cause)
+            .with_hint("create a system user `dynflare` with a group of the same name");
+        return Err(output.fail(&problem, Exit::Failed));
     }
 
     let change = change_config()?;
-    let (steps, notes) =
+    let installed =
         install::run(init_system, change.draft.as_ref(), StartPolicy::Enable, invocation, output)?;
-    install::report(&[change.steps, steps].concat(), &[change.notes, notes].concat(), output);
+    let report = InstallReport {
+        steps: [change.steps, installed.steps].concat(),
+        notes: [change.notes, installed.notes].concat(),
+    };
+    report.print(output);
 
     match (output.format, invocation.steps) {
         (OutputFormat::Json, _) => {}
@@ -105,26 +116,34 @@ pub(super) fn program() -> String {
     if is_in_path { "dynflare".to_owned() } else { program.display().to_string() }
 }
 
-/// The same command with `sudo`. Variables are named, but their values are not shown.
+/// The same command with `sudo`.
 fn sudo_command(command: &ServiceCommand, invocation: &Invocation, environment: &Environment) -> String {
     let program = shell::quote(&program());
     match command {
-        ServiceCommand::Install { .. } => {}
-        ServiceCommand::Uninstall { purge: true } => {
-            return format!("sudo {program} service uninstall --purge");
-        }
-        ServiceCommand::Uninstall { purge: false } => return format!("sudo {program} service uninstall"),
-        _ => return format!("sudo {program} service install"),
+        ServiceCommand::Install { .. } => sudo_install_command(&program, invocation, environment),
+        ServiceCommand::Uninstall { purge: true } => format!("sudo {program} service uninstall --purge"),
+        ServiceCommand::Uninstall { purge: false } => format!("sudo {program} service uninstall"),
+        _ => format!("sudo {program} service install"),
     }
-    let variables = environment.setting_variables();
-    let arguments = &invocation.arguments;
+}
+
+/// `sudo … service install` with the same arguments. Variables are named, but their values are not shown.
+fn sudo_install_command(program: &str, invocation: &Invocation, environment: &Environment) -> String {
     let mut words = vec!["sudo".to_owned()];
-    words.extend((!variables.is_empty()).then(|| format!("--preserve-env={}", variables.join(","))));
+    let variables = environment.setting_variables();
+    if !variables.is_empty() {
+        words.push(format!("--preserve-env={}", variables.join(",")));
+    }
     words.push(format!("{program} service install"));
+
+    let arguments = &invocation.arguments;
     words.extend(arguments.words().iter().map(|word| shell::quote(word)));
-    words.extend(arguments.has_credentials().then(|| "--cloudflare-api-token …".to_owned()));
-    words
-        .extend(arguments.file().map(|path| format!("--config {}", shell::quote_path(&absolute_path(path)))));
+    if arguments.has_credentials() {
+        words.push("--cloudflare-api-token …".to_owned());
+    }
+    if let Some(path) = arguments.file() {
+        words.push(format!("--config {}", shell::quote_path(&absolute_path(path))));
+    }
     words.join(" ")
 }
 
@@ -154,6 +173,7 @@ fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
         output.json(&json!({ "running": is_running, "starts_with_system": is_enabled, "exit": exit.code() }));
         return exit;
     }
+
     let start = match is_enabled {
         Some(true) => ", and starts with the system",
         Some(false) => ", and does not start with the system",
@@ -161,8 +181,9 @@ fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
     };
     let state = if is_running { "running" } else { "not running" };
     output.line(&format!("the service is {state}{start}"));
+
     if !is_running {
-        let hint = if is_enabled == Some(true) || Path::new(init_system.definition.0).exists() {
+        let hint = if is_enabled == Some(true) || Path::new(init_system.definition_path).exists() {
             "`sudo dynflare service logs` may show the reason"
         } else {
             "to install it, run `sudo dynflare service install`"
@@ -185,6 +206,7 @@ fn show_log(init_system: &InitSystem, follow: bool, output: &Output) -> Exit {
     if !is_root() {
         output.error("hint: if there are no messages, run `sudo dynflare service logs`");
     }
+
     let error = Command::new(program).args(follow_argument).args(arguments).exec();
     output.fail(&Problem::error(format!("cannot start {program}")).with_cause(error), Exit::Failed)
 }

@@ -53,8 +53,10 @@ pub fn with_service_rights<T: Send>(work: impl FnOnce(&Environment) -> T + Send)
 /// The state directory of the service, which its configuration can set.
 pub(super) fn state_dir(init_system: &InitSystem, environment: &Environment) -> PathBuf {
     let (configured, _) = config::state_dir(environment, &service_arguments());
-    let from_file = configured.value.filter(|_| matches!(configured.origin, Origin::File { .. }));
-    from_file.unwrap_or_else(|| init_system.state_dir().to_owned())
+    match configured.value {
+        Some(directory) if matches!(configured.origin, Origin::File { .. }) => directory,
+        _ => init_system.state_dir().to_owned(),
+    }
 }
 
 /// The status of the service, if it answers.
@@ -63,9 +65,9 @@ pub(super) fn daemon_status(init_system: &InitSystem) -> Option<serde_json::Valu
 }
 
 fn ask_for_status(init_system: &InitSystem, environment: &Environment) -> Option<serde_json::Value> {
-    try_block_on(OutputFormat::Text, ask(&state_dir(init_system, environment), ControlRequest::Status))
-        .ok()?
-        .ok()
+    let directory = state_dir(init_system, environment);
+    let answer = try_block_on(OutputFormat::Text, ask(&directory, ControlRequest::Status)).ok()?;
+    answer.ok()
 }
 
 /// The files of a draft. The service can read a new configuration, whatever root's umask is.
@@ -100,49 +102,11 @@ pub(super) fn prepare(
     init_system: &InitSystem,
     draft: Option<&ConfigDraft>,
 ) -> Result<ServiceConfig, Vec<Diagnostic>> {
-    let path = Path::new(SERVICE_CONFIG);
-
-    let check = |environment: &Environment| {
-        let loaded = match draft {
-            Some(draft) => draft.load(SecretsToRead::Run),
-            None => config::load(environment, &service_arguments(), SecretsToRead::Run),
-        };
-        let text = draft.map_or_else(
-            || config::read_config_text(path).unwrap_or_default(),
-            |draft| draft.file.to_string(),
-        );
-        let mut secrets = config::secret_files(path, &text);
-        let mut notes = Vec::new();
-
-        match loaded {
-            Ok((settings, _)) if settings.has_nothing_to_run() => return Err(vec![settings.no_records()]),
-            Ok((settings, notices)) => {
-                notes.extend(notices.iter().map(ConfigNotice::sentence));
-                notes.extend(note_unwritable_state(init_system, &settings));
-                secrets.extend(settings.loaded_files.paths().cloned());
-                // A program can work for root, and fail in the service.
-                if draft.is_none() && !settings.secret_programs.is_empty() {
-                    check_service_accepts(init_system, environment)?;
-                }
-            }
-            // Only the service may have some variables and credentials, or start the programs.
-            Err(_) if has_additions() || environment.is_for_service() => {
-                if draft.is_none() {
-                    check_service_accepts(init_system, environment)?;
-                }
-            }
-            Err(errors) => return Err(errors),
-        }
-
-        let config = ServiceConfig {
-            files: draft.map(changed_files).unwrap_or_default(),
-            secrets: (!environment.is_for_service()).then(|| secrets.clone()),
-            has_page: ConfigEditor::parse(&text).is_some_and(|file| file.get(&["page_password"]).is_some()),
-            notes,
-        };
-        Ok((config, secrets))
+    let checked = with_service_rights(|environment| check_as_service(init_system, draft, environment));
+    let CheckedConfig { config, secrets } = match checked {
+        Ok(result) => result?,
+        Err(problem) => return Err(vec![to_diagnostic(&problem)]),
     };
-    let (config, secrets) = with_service_rights(check).map_err(|problem| vec![to_diagnostic(&problem)])??;
 
     // Only root can see the files that systemd passes.
     let is_new = |path: &PathBuf| config.files.iter().any(|file| file.path == *path);
@@ -154,25 +118,78 @@ pub(super) fn prepare(
     Ok(config)
 }
 
-/// The note for a `state_dir` that the unit does not let the service write.
-fn note_unwritable_state(init_system: &InitSystem, settings: &Settings) -> Option<String> {
-    let is_set = matches!(settings.state_dir.origin, Origin::File { .. });
-    let directory = settings
-        .state_dir
-        .value
-        .as_ref()
-        .filter(|directory| !directory.starts_with(init_system.state_dir()))?;
+struct CheckedConfig {
+    config: ServiceConfig,
+    /// The files that the configuration names, even if the service may have chosen them.
+    secrets: BTreeSet<PathBuf>,
+}
 
+/// The part of [`prepare`] that runs with the rights of the service.
+fn check_as_service(
+    init_system: &InitSystem,
+    draft: Option<&ConfigDraft>,
+    environment: &Environment,
+) -> Result<CheckedConfig, Vec<Diagnostic>> {
+    let path = Path::new(SERVICE_CONFIG);
+    let loaded = match draft {
+        Some(draft) => draft.load(SecretsToRead::Run),
+        None => config::load(environment, &service_arguments(), SecretsToRead::Run),
+    };
+    let text = match draft {
+        Some(draft) => draft.file.to_string(),
+        None => config::read_config_text(path).unwrap_or_default(),
+    };
+    let mut secrets = config::secret_files(path, &text);
+    let mut notes = Vec::new();
+
+    match loaded {
+        Ok((settings, _)) if settings.has_nothing_to_run() => return Err(vec![settings.no_records()]),
+        Ok((settings, notices)) => {
+            notes.extend(notices.iter().map(ConfigNotice::sentence));
+            notes.extend(describe_unwritable_state(init_system, &settings));
+            secrets.extend(settings.loaded_files.paths().cloned());
+            // A program can work for root, and fail in the service.
+            if draft.is_none() && !settings.secret_programs.is_empty() {
+                check_service_accepts(init_system, environment)?;
+            }
+        }
+        // Only the service may have some variables and credentials, or start the programs.
+        Err(_) if has_additions() || environment.is_for_service() => {
+            if draft.is_none() {
+                check_service_accepts(init_system, environment)?;
+            }
+        }
+        Err(errors) => return Err(errors),
+    }
+
+    let config = ServiceConfig {
+        files: draft.map(changed_files).unwrap_or_default(),
+        secrets: (!environment.is_for_service()).then(|| secrets.clone()),
+        has_page: ConfigEditor::parse(&text).is_some_and(|file| file.get(&["page_password"]).is_some()),
+        notes,
+    };
+    Ok(CheckedConfig { config, secrets })
+}
+
+/// The note for a `state_dir` that the unit does not let the service write.
+fn describe_unwritable_state(init_system: &InitSystem, settings: &Settings) -> Option<String> {
+    let directory = settings.state_dir.value.as_ref()?;
+    if directory.starts_with(init_system.state_dir()) {
+        return None;
+    }
+
+    let is_set = matches!(settings.state_dir.origin, Origin::File { .. });
     let is_allowed =
         has_additions() && Installation::current().service_user.is_some_and(|user| user.owns(directory));
+    if !is_set || !init_system.is_systemd() || is_allowed {
+        return None;
+    }
 
-    (is_set && init_system.is_systemd() && !is_allowed).then(|| {
-        format!(
-            "the service cannot save its state in {}; remove `state_dir` from {SERVICE_CONFIG}, or give that directory to the \
-             user `dynflare`, and allow it with `ReadWritePaths=` in `sudo systemctl edit dynflare`",
-            directory.display()
-        )
-    })
+    Some(format!(
+        "the service cannot save its state in {}; remove `state_dir` from {SERVICE_CONFIG}, or give that directory to the \
+         user `dynflare`, and allow it with `ReadWritePaths=` in `sudo systemctl edit dynflare`",
+        directory.display()
+    ))
 }
 
 /// Fails if the service would not start with a configuration that this command cannot judge.

@@ -1,7 +1,7 @@
 //! The files that `dynflare service install` creates. A list of them makes it possible to delete exactly these files.
 
 use super::init_system::{InitSystem, wait_until};
-use dynflare_command::output_file::{self, FileToWrite, WrittenFiles, paths_in};
+use dynflare_command::output_file::{self, FileError, FileToWrite, WrittenFiles, paths_in};
 use dynflare_command::privileges::service_access::can_share;
 use dynflare_command::privileges::service_secrets::SECRET_LIST;
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
@@ -78,12 +78,15 @@ impl CreatedFiles {
         let is_empty_state = |path: &Path| path == Path::new(SERVICE_STATE_DIR) && !state_file::exists(path);
         let is_missing = |path: &&Path| path.symlink_metadata().is_err() || is_empty_state(path);
         let missing: Vec<&Path> = paths.into_iter().filter(is_missing).collect();
-        if !missing.is_empty() {
-            self.paths.extend(missing.into_iter().map(Path::to_owned));
-            self.paths.extend(is_missing(&directory).then(|| directory.to_owned()));
-            self.save()?;
+        if missing.is_empty() {
+            return Ok(());
         }
-        Ok(())
+
+        self.paths.extend(missing.into_iter().map(Path::to_owned));
+        if is_missing(&directory) {
+            self.paths.insert(directory.to_owned());
+        }
+        self.save()
     }
 
     /// Announces a file, and creates its directory if necessary.
@@ -103,6 +106,7 @@ impl CreatedFiles {
         if files.is_empty() {
             return Ok(());
         }
+
         self.paths.extend(files);
         if !self.has_unknown_files(directory) {
             self.paths.insert(directory.to_owned());
@@ -141,51 +145,65 @@ impl CreatedFiles {
     pub(super) fn unneeded(&self, purge: bool) -> Vec<PathBuf> {
         // A configuration that stays needs its secrets.
         let keeps_config = Path::new(SERVICE_CONFIG).exists() && !self.contains(Path::new(SERVICE_CONFIG));
-        let is_kept = |path: &Path| {
-            keeps_config && path.starts_with(SERVICE_CONFIG_DIR)
-                || path.is_dir() && !self.is_state(path) && self.has_unknown_files(path)
-        };
-        let is_unneeded = |path: &&PathBuf| {
-            (purge || !self.is_data(path)) && path.symlink_metadata().is_ok() && !is_kept(path)
-        };
-        self.paths.iter().rev().filter(is_unneeded).cloned().collect()
+
+        let mut unneeded = Vec::new();
+        for path in self.paths.iter().rev() {
+            let is_requested = purge || !self.is_data(path);
+            let is_still_used = keeps_config && path.starts_with(SERVICE_CONFIG_DIR);
+            if is_requested && path.symlink_metadata().is_ok() && !is_still_used && !self.has_user_files(path)
+            {
+                unneeded.push(path.clone());
+            }
+        }
+        unneeded
+    }
+
+    /// Whether this is a directory with files that neither the installation nor the service has created.
+    fn has_user_files(&self, path: &Path) -> bool {
+        path.is_dir() && !self.is_state(path) && self.has_unknown_files(path)
     }
 
     /// Deletes what [`CreatedFiles::unneeded`] returns, and returns it. The list is kept until everything is deleted.
-    pub(super) fn delete(&mut self, purge: bool) -> Result<Vec<PathBuf>, (PathBuf, io::Error)> {
+    pub(super) fn delete(&mut self, purge: bool) -> Result<Vec<PathBuf>, FileError> {
         let mut deleted = Vec::new();
         for path in self.unneeded(purge) {
             let is_directory = path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir());
-            let result = match (is_directory, self.is_state(&path)) {
-                (true, true) => fs::remove_dir_all(&path),
-                // A directory with other files is kept. That of the list is deleted below.
-                (true, false) => {
-                    fs::remove_dir(&path).ok();
-                    continue;
-                }
-                (false, _) => fs::remove_file(&path),
-            };
+            if is_directory && !self.is_state(&path) {
+                // A directory with other files is kept. `shorten_list` deletes that of the list.
+                fs::remove_dir(&path).ok();
+                continue;
+            }
+
+            let result = if is_directory { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
             match result {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err((path, error)),
+                Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                    return Err(FileError { path, error });
+                }
                 Ok(()) | Err(_) => deleted.push(path),
             }
         }
+
+        self.shorten_list().map_err(|error| FileError { path: LIST.into(), error })?;
+        Ok(deleted)
+    }
+
+    /// Limits the list to the remaining configuration and state. If nothing remains, deletes it and its directory.
+    fn shorten_list(&mut self) -> io::Result<()> {
         let is_own_directory = self.paths.contains(Path::new(SERVICE_CONFIG_DIR));
         let paths = std::mem::take(&mut self.paths).into_iter();
         self.paths = paths.filter(|path| self.is_data(path) && path.symlink_metadata().is_ok()).collect();
-        let to_error = |error| (PathBuf::from(LIST), error);
         if self.paths.iter().any(|path| path != Path::new(SERVICE_CONFIG_DIR)) {
-            self.save().map_err(to_error)?;
-            return Ok(deleted);
+            return self.save();
         }
+
         match fs::remove_file(LIST) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(to_error(error)),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             Ok(()) | Err(_) => {}
         }
         if is_own_directory {
             fs::remove_dir(SERVICE_CONFIG_DIR).ok();
         }
-        Ok(deleted)
+        Ok(())
     }
 }
 

@@ -13,8 +13,10 @@ pub(super) struct InitSystem {
     pub(super) kind: DeploymentKind,
     /// Where the program is installed.
     pub(super) program: &'static str,
-    /// The path and the permissions of the definition.
-    pub(super) definition: (&'static str, u32),
+    /// Where the definition is installed.
+    pub(super) definition_path: &'static str,
+    /// The permissions of the definition.
+    pub(super) definition_mode: u32,
     /// Run after the definition was changed or deleted.
     pub(super) reload: &'static [InitSystemCommand],
     /// Lets the service start with the system.
@@ -79,7 +81,8 @@ const SHOW_LOG_FILE: &[&str] = &["tail", "-n", "50", LOG_FILE];
 const SYSTEMD: InitSystem = InitSystem {
     kind: DeploymentKind::Systemd,
     program: PROGRAM,
-    definition: ("/etc/systemd/system/dynflare.service", 0o644),
+    definition_path: "/etc/systemd/system/dynflare.service",
+    definition_mode: 0o644,
     // Without the second one, systemd gives up after five starts in ten seconds.
     reload: &[must(&["systemctl", "daemon-reload"]), may(&["systemctl", "reset-failed", "dynflare.service"])],
     enable: &[must(&["systemctl", "--quiet", "enable", "dynflare.service"])],
@@ -105,7 +108,8 @@ const SYSTEMD: InitSystem = InitSystem {
 const OPENRC: InitSystem = InitSystem {
     kind: DeploymentKind::Openrc,
     program: PROGRAM,
-    definition: ("/etc/init.d/dynflare", 0o755),
+    definition_path: "/etc/init.d/dynflare",
+    definition_mode: 0o755,
     reload: &[],
     enable: &[must(&["rc-update", "--quiet", "add", "dynflare", "default"])],
     restart: &[must(&["rc-service", "dynflare", "restart"])],
@@ -124,7 +128,8 @@ const OPENRC: InitSystem = InitSystem {
 const PROCD: InitSystem = InitSystem {
     kind: DeploymentKind::Procd,
     program: "/usr/bin/dynflare",
-    definition: ("/etc/init.d/dynflare", 0o755),
+    definition_path: "/etc/init.d/dynflare",
+    definition_mode: 0o755,
     reload: &[],
     enable: &[must(&["/etc/init.d/dynflare", "enable"])],
     restart: &[must(&["/etc/init.d/dynflare", "restart"])],
@@ -140,7 +145,8 @@ const PROCD: InitSystem = InitSystem {
 const LAUNCHD: InitSystem = InitSystem {
     kind: DeploymentKind::Launchd,
     program: PROGRAM,
-    definition: ("/Library/LaunchDaemons/io.github.dynflare.plist", 0o644),
+    definition_path: "/Library/LaunchDaemons/io.github.dynflare.plist",
+    definition_mode: 0o644,
     reload: &[],
     enable: &[],
     restart: &[
@@ -181,8 +187,13 @@ impl InitSystem {
 
     /// The path of the definition, which can also be that of a package or of the user.
     pub(super) fn existing_definition(&self) -> Option<&'static str> {
-        let packaged = PACKAGED_UNITS.into_iter().filter(|_| self.is_systemd());
-        std::iter::once(self.definition.0).chain(packaged).find(|path| Path::new(path).exists())
+        if Path::new(self.definition_path).exists() {
+            Some(self.definition_path)
+        } else if self.is_systemd() {
+            PACKAGED_UNITS.into_iter().find(|path| Path::new(path).exists())
+        } else {
+            None
+        }
     }
 
     /// The directory with the daemon's control socket.
@@ -214,6 +225,7 @@ impl InitSystemCommand {
         if self.failure == FailurePolicy::Repeat && wait_until(START_TIMEOUT, || succeeds(self.words)) {
             return Ok(());
         }
+
         match output(self.words) {
             _ if self.failure == FailurePolicy::Continue => Ok(()),
             Ok(output) if output.status.success() => Ok(()),

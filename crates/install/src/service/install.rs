@@ -46,6 +46,14 @@ pub(super) enum StartPolicy {
     KeepStopped,
 }
 
+/// What an installation has done, or would do.
+#[derive(Default)]
+pub(super) struct InstallReport {
+    pub(super) steps: Vec<String>,
+    /// What the user should know.
+    pub(super) notes: Vec<String>,
+}
+
 /// What the installation does.
 struct InstallPlan {
     init_system: &'static InitSystem,
@@ -60,15 +68,14 @@ struct InstallPlan {
     wrong_group: BTreeSet<PathBuf>,
 }
 
-/// Installs or upgrades the service, and returns the steps and the notes. The error is the exit code after a reported
-/// failure.
+/// Installs or upgrades the service. The error is the exit code after a reported failure.
 pub(super) fn run(
     init_system: &'static InitSystem,
     draft: Option<&ConfigDraft>,
     policy: StartPolicy,
     invocation: &Invocation,
     output: &Output,
-) -> Result<(Vec<String>, Vec<String>), Exit> {
+) -> Result<InstallReport, Exit> {
     // A task takes the two locks in the same order.
     let config_lock = match draft {
         Some(draft) if invocation.steps == StepMode::Apply => configuration::lock(draft, output)?,
@@ -84,8 +91,10 @@ pub(super) fn run(
     let mut plan = InstallPlan::new(init_system, draft, policy)
         .map_err(|errors| report_errors(&errors, output.format))?;
 
-    let names =
-        draft.map_or_else(other_instances::service_names, |draft| other_instances::names_in(&draft.file));
+    let names = match draft {
+        Some(draft) => other_instances::names_in(&draft.file),
+        None => other_instances::service_names(),
+    };
     for other in other_instances::find(&invocation.command_names, &names) {
         plan.config.notes.push(format!("{}; {}", other.message(), other.hint()));
     }
@@ -96,23 +105,24 @@ pub(super) fn run(
             plan.apply_or_restore(config_lock, output)?.iter().map(InstallStep::to_string).collect()
         }
     };
-    Ok((steps, plan.config.notes))
+    Ok(InstallReport { steps, notes: plan.config.notes })
 }
 
-/// Prints the steps and the notes.
-pub(super) fn report(steps: &[String], notes: &[String], output: &Output) -> Exit {
-    match output.format {
-        OutputFormat::Json => output.json(&json!({ "steps": steps, "notes": notes, "exit": 0 })),
-        OutputFormat::Text => {
-            for step in steps {
-                output.line(step);
-            }
-            for note in notes {
-                output.error(&format!("note: {note}"));
+impl InstallReport {
+    pub(super) fn print(&self, output: &Output) {
+        let Self { steps, notes } = self;
+        match output.format {
+            OutputFormat::Json => output.json(&json!({ "steps": steps, "notes": notes, "exit": 0 })),
+            OutputFormat::Text => {
+                for step in steps {
+                    output.line(step);
+                }
+                for note in notes {
+                    output.error(&format!("note: {note}"));
+                }
             }
         }
     }
-    Exit::Success
 }
 
 impl InstallPlan {
@@ -127,24 +137,20 @@ impl InstallPlan {
         let mut config = configuration::prepare(init_system, draft)?;
         let ServiceConfig { files, secrets, notes, .. } = &mut config;
 
-        let running = std::env::current_exe()
-            .map_err(|reason| error(format!("cannot find this program's own file: {reason}")))?;
-        let installed = INSTALLED_PROGRAMS.into_iter().find(|path| Path::new(path) == running);
-        let program = installed.unwrap_or(init_system.program);
-        if installed.is_none() {
-            let content = fs::read(&running)
-                .map_err(|reason| error(format!("cannot read {}: {reason}", running.display())))?;
-            files.insert(0, FileToWrite::installed(program, content, 0o755));
-        }
+        let program = plan_program(init_system, files).map_err(error)?;
 
-        let (path, mode) = init_system.definition;
-        let foreign = init_system.existing_definition().filter(|_| !created.contains(Path::new(path)));
+        let path = init_system.definition_path;
+        let foreign =
+            if created.contains(Path::new(path)) { None } else { init_system.existing_definition() };
         if let Some(existing) = foreign {
             notes.push(format!("kept the existing {existing}"));
-            let unit = fs::read_to_string(existing).unwrap_or_default();
-            files.extend(init_system.is_systemd().then(|| systemd::unit_drop_in(&unit, program)));
+            if init_system.is_systemd() {
+                let unit = fs::read_to_string(existing).unwrap_or_default();
+                files.push(systemd::unit_drop_in(&unit, program));
+            }
         } else {
-            files.push(FileToWrite::installed(path, definition(init_system, program), mode));
+            let text = definition(init_system, program);
+            files.push(FileToWrite::installed(path, text, init_system.definition_mode));
         }
 
         // The upgrade of a package runs unattended, and must not take a file from a group that the user has chosen.
@@ -173,27 +179,37 @@ impl InstallPlan {
     }
 
     /// The commands that start the service.
-    fn start_commands(&self) -> impl Iterator<Item = &'static InitSystemCommand> {
+    fn start_commands(&self) -> Vec<&'static InitSystemCommand> {
         let InitSystem { reload, enable, restart, .. } = *self.init_system;
-        let (enable, restart): (&[_], &[_]) = match self.policy {
-            StartPolicy::Enable => (enable, restart),
-            StartPolicy::Restart => (&[], restart),
-            StartPolicy::KeepStopped => (&[], &[]),
-        };
-        reload.iter().chain(enable).chain(restart)
+        match self.policy {
+            StartPolicy::Enable => reload.iter().chain(enable).chain(restart).collect(),
+            StartPolicy::Restart => reload.iter().chain(restart).collect(),
+            StartPolicy::KeepStopped => reload.iter().collect(),
+        }
     }
 
     /// The steps, for `--dry-run`.
     fn steps(&self) -> Vec<String> {
-        let user = self.needs_user().then(|| format!("create the user {}", ServiceUser::NAME));
-        let files = self.config.files.iter().map(|file| {
+        let mut steps = Vec::new();
+        if self.needs_user() {
+            steps.push(format!("create the user {}", ServiceUser::NAME));
+        }
+
+        for file in &self.config.files {
             let verb = if file.path.exists() { "replace" } else { "create" };
-            format!("{verb} {}", file.path.display())
-        });
-        let commands = self.start_commands().map(|command| format!("run {}", command.text()));
-        let obsolete = upgrade::obsolete_units().map(|path| format!("delete {path}"));
-        let groups = self.wrong_group.iter().map(|path| format!("correct the group of {}", path.display()));
-        user.into_iter().chain(files).chain(groups).chain(commands).chain(obsolete).collect()
+            steps.push(format!("{verb} {}", file.path.display()));
+        }
+        for path in &self.wrong_group {
+            steps.push(format!("correct the group of {}", path.display()));
+        }
+
+        for command in self.start_commands() {
+            steps.push(format!("run {}", command.text()));
+        }
+        for path in upgrade::obsolete_units() {
+            steps.push(format!("delete {path}"));
+        }
+        steps
     }
 
     /// Writes the files and starts the service, and returns the completed steps. If the service ran before and does not
@@ -238,9 +254,8 @@ impl InstallPlan {
         }
 
         // A running service loads each file at once. The other init systems create the user when the service starts.
-        let user = Installation::current().service_user.zip(self.config.secrets.as_ref());
-        let share_secrets = || user.inspect(|(user, secrets)| share(*user, *secrets));
-        share_secrets();
+        let user = Installation::current().service_user;
+        self.share_secrets(user);
 
         let mut steps = Vec::new();
         for FileToWrite { path, .. } in &self.config.files {
@@ -252,11 +267,19 @@ impl InstallPlan {
             self.created.prepare(path).map_err(|error| FileError { path: path.clone(), error })?;
         }
         let saved = output_file::write(&self.config.files)?;
-        share_secrets();
+        self.share_secrets(user);
 
         done.extend(saved.written().backups.into_iter().map(|(_, backup)| InstallStep::Created(backup)));
         done.extend(steps);
         Ok(saved)
+    }
+
+    fn share_secrets(&self, user: Option<ServiceUser>) {
+        if let Some(user) = user
+            && let Some(secrets) = &self.config.secrets
+        {
+            share(user, secrets);
+        }
     }
 
     /// Corrects the groups of secrets, and completes the list of created files.
@@ -269,13 +292,20 @@ impl InstallPlan {
             done.push(InstallStep::CorrectedGroup(path.clone()));
         }
 
-        // The init system creates these.
-        let later =
-            self.init_system.state_dirs.iter().take(1).chain(&self.init_system.log_file).map(Path::new);
-        self.created
-            .announce(later)
-            .and_then(|()| self.created.adopt(&WrittenFiles { new_files: Vec::new(), ..saved.written() }))
+        self.complete_list(saved)
             .map_err(|error| EditError::failed("cannot start the service", &error.to_string(), None))
+    }
+
+    /// Adds to the list what the init system will create, and the backups of replaced files.
+    fn complete_list(&mut self, saved: &StagedFiles) -> std::io::Result<()> {
+        let mut later = vec![self.init_system.state_dir()];
+        if let Some(log_file) = self.init_system.log_file {
+            later.push(Path::new(log_file));
+        }
+        self.created.announce(later)?;
+
+        let backups = WrittenFiles { new_files: Vec::new(), ..saved.written() };
+        self.created.adopt(&backups)
     }
 
     fn start(&self) -> Result<(), EditError> {
@@ -318,7 +348,19 @@ impl InstallPlan {
             .with_listing(&lines.collect_vec())
     }
 
-    /// The steps that an earlier version could not work with, and that are therefore not undone.
+    /// Lets the service's user change the configuration, so that the page can save it.
+    fn hand_over_config(&mut self) {
+        let Some(user) = Installation::current().service_user else { return };
+        let Some(secrets) = self.config.secrets.take() else { return };
+
+        // With the other init systems, the service may have kept root.
+        let runs_as_user = self.init_system.is_systemd() || user.owns(Path::new(SERVICE_STATE_DIR));
+        if runs_as_user && let Err(reason) = hand_over(user, secrets) {
+            self.config.notes.push(reason);
+        }
+    }
+
+    /// The steps after a successful start. They come last, because a restored earlier version would not work after them.
     fn finish(&mut self, was_running: bool, done: &mut Vec<InstallStep>) {
         match self.policy {
             StartPolicy::Enable => done.push(InstallStep::Enabled { was_running }),
@@ -329,17 +371,18 @@ impl InstallPlan {
         if upgrade::obsolete_units().next().is_some() {
             succeeds(&["systemctl", "disable", "--now", "dynflare-secrets.path"]);
             succeeds(&["systemctl", "reset-failed", "dynflare-upgrade*"]);
-            let deleted = upgrade::obsolete_units().filter(|path| fs::remove_file(path).is_ok());
-            done.extend(deleted.map(InstallStep::Deleted));
-            self.init_system.reload.iter().for_each(|command| drop(command.run()));
+            for path in upgrade::obsolete_units() {
+                if fs::remove_file(path).is_ok() {
+                    done.push(InstallStep::Deleted(path));
+                }
+            }
+            for command in self.init_system.reload {
+                command.run().ok();
+            }
         }
 
-        // With the other init systems, the service may have kept root.
-        let runs_as =
-            |user: &ServiceUser| self.init_system.is_systemd() || user.owns(Path::new(SERVICE_STATE_DIR));
-        let user = Installation::current().service_user.filter(|user| self.config.has_page && runs_as(user));
-        if let Some((user, secrets)) = user.zip(self.config.secrets.take()) {
-            self.config.notes.extend(hand_over(user, secrets).err());
+        if self.config.has_page {
+            self.hand_over_config();
         }
 
         for path in files::secrets_of_other_groups() {
@@ -350,6 +393,20 @@ impl InstallPlan {
             self.config.notes.push(note);
         }
     }
+}
+
+/// Returns the path at which the service runs this program. If that needs a copy, it becomes the first of the `files`.
+fn plan_program(init_system: &InitSystem, files: &mut Vec<FileToWrite>) -> Result<&'static str, String> {
+    let running =
+        std::env::current_exe().map_err(|reason| format!("cannot find this program's own file: {reason}"))?;
+    if let Some(installed) = INSTALLED_PROGRAMS.into_iter().find(|path| Path::new(path) == running) {
+        return Ok(installed);
+    }
+
+    let content =
+        fs::read(&running).map_err(|reason| format!("cannot read {}: {reason}", running.display()))?;
+    files.insert(0, FileToWrite::installed(init_system.program, content, 0o755));
+    Ok(init_system.program)
 }
 
 /// The definition of the service for the program at this path.

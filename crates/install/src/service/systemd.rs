@@ -1,4 +1,4 @@
-//! What only the service of systemd needs: its user, additions to a unit that is not ours, and credentials.
+//! What only the service of systemd needs: its user, additions to a unit of a package or of the user, and credentials.
 
 use super::init_system::printed_text;
 use super::install::NOTE;
@@ -53,7 +53,11 @@ pub(super) fn create_user() -> Result<(), String> {
     ];
 
     let mut errors = Vec::new();
-    for words in commands.into_iter().take_while(|_| Installation::detect().service_user.is_none()) {
+    for words in commands {
+        if Installation::detect().service_user.is_some() {
+            break;
+        }
+
         // A running earlier version has a temporary user with the same name, which would count as existing.
         let mut command = Command::new(words[0]);
         let ended =
@@ -63,17 +67,14 @@ pub(super) fn create_user() -> Result<(), String> {
             Err(error) => format!("{}: {error}", words[0]),
         });
     }
-    Installation::detect().service_user.map(drop).ok_or_else(|| errors.join("; "))
+
+    if Installation::detect().service_user.is_some() { Ok(()) } else { Err(errors.join("; ")) }
 }
 
 /// The files in which the user has added settings to the unit, such as with `systemctl edit`.
 fn additions() -> impl Iterator<Item = PathBuf> {
-    let is_own = |path: &PathBuf| {
-        [UNIT_DROP_IN, LINK_DROP_IN, FILES_DROP_IN, EARLIER_FILES_DROP_IN]
-            .iter()
-            .any(|own| path == Path::new(own))
-    };
-    paths_in("/etc/systemd/system/dynflare.service.d").filter(move |path| !is_own(path))
+    let own = [UNIT_DROP_IN, LINK_DROP_IN, FILES_DROP_IN, EARLIER_FILES_DROP_IN].map(PathBuf::from);
+    paths_in("/etc/systemd/system/dynflare.service.d").filter(move |path| !own.contains(path))
 }
 
 /// Whether the user has added settings to the unit.
@@ -155,10 +156,10 @@ pub(super) fn needs_credential(path: &Path) -> bool {
 /// Whether the service can choose what is at this path. systemd would follow its link to any file.
 fn is_of_service(path: &Path) -> bool {
     let user = Installation::current().service_user;
-    [MANAGED_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR]
-        .iter()
-        .any(|directory| path.starts_with(directory))
-        || path.starts_with(SERVICE_CONFIG_DIR) && user.is_some_and(|user| user.owns(path))
+    let own_directories = [MANAGED_DIR, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR];
+
+    own_directories.iter().any(|directory| path.starts_with(directory))
+        || (path.starts_with(SERVICE_CONFIG_DIR) && user.is_some_and(|user| user.owns(path)))
 }
 
 /// The files that an earlier installation lets systemd pass.
@@ -166,9 +167,13 @@ pub(super) fn passed_files() -> BTreeSet<PathBuf> {
     let text = [EARLIER_FILES_DROP_IN, FILES_DROP_IN]
         .map(|path| std::fs::read_to_string(path).unwrap_or_default())
         .concat();
-    let paths =
-        text.lines().filter_map(|line| Some(line.strip_prefix("LoadCredential=")?.split_once(':')?.1));
-    paths.map(|path| PathBuf::from(path.replace("%%", "%"))).filter(|path| !is_of_service(path)).collect()
+    text.lines().filter_map(credential_path).filter(|path| !is_of_service(path)).collect()
+}
+
+/// The path in a line `LoadCredential=NAME:PATH`.
+fn credential_path(line: &str) -> Option<PathBuf> {
+    let (_, path) = line.strip_prefix("LoadCredential=")?.split_once(':')?;
+    Some(path.replace("%%", "%").into())
 }
 
 /// The lines that pass these files.
@@ -193,14 +198,16 @@ pub(super) fn link_drop_in() -> Result<Option<FileToWrite>, String> {
         ));
     }
 
-    let directory = config.parent().filter(|directory| !directory.starts_with(SERVICE_CONFIG_DIR));
-    let line = directory.map(|directory| {
-        format!("ReadWritePaths={}\n", quote_for_unit(&format!("-{}", directory.display())))
-    });
-    Ok(optional_drop_in(LINK_DROP_IN, line.as_slice()))
+    let mut lines = Vec::new();
+    if let Some(directory) = config.parent()
+        && !directory.starts_with(SERVICE_CONFIG_DIR)
+    {
+        lines.push(format!("ReadWritePaths={}\n", quote_for_unit(&format!("-{}", directory.display()))));
+    }
+    Ok(optional_drop_in(LINK_DROP_IN, &lines))
 }
 
-/// `None` if there are no lines, and never were.
+/// `None` if there are no lines, and no existing file has to be emptied.
 fn optional_drop_in(path: &str, lines: &[String]) -> Option<FileToWrite> {
     (!lines.is_empty() || Path::new(path).exists()).then(|| drop_in(path, lines))
 }

@@ -8,7 +8,7 @@ use crate::other_instances;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
-use dynflare_command::output_file::paths_in;
+use dynflare_command::output_file::{FileError, paths_in};
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
 use dynflare_config::{Environment, SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use dynflare_report::problem::Problem;
@@ -24,7 +24,8 @@ const SOCKET_UNIT: &str = "/etc/systemd/system/dynflare.socket";
 pub(super) fn run(
     init_system: &InitSystem,
     purge: bool,
-    (invocation, environment): (&Invocation, &Environment),
+    invocation: &Invocation,
+    environment: &Environment,
     output: &Output,
 ) -> Exit {
     let _lock = files::lock();
@@ -35,7 +36,6 @@ pub(super) fn run(
             return output.fail(&problem, Exit::Failed);
         }
     };
-    let kept = |created: &CreatedFiles| kept(init_system, created, purge, environment);
 
     // A package or the user can have installed the service, too.
     let is_installed = !created.unneeded(false).is_empty()
@@ -43,67 +43,89 @@ pub(super) fn run(
         || succeeds(init_system.is_running);
     if !is_installed && created.unneeded(purge).is_empty() {
         let note = "nothing to remove: `dynflare service install` has not installed the service";
-        return report(&[note.to_owned()], &kept(&created), output);
+        return report(
+            &[note.to_owned()],
+            &describe_kept_files(init_system, &created, purge, environment),
+            output,
+        );
     }
-    if invocation.steps == StepMode::Show {
-        let commands = init_system.stop.iter().filter(|_| is_installed);
-        let commands = commands.map(|command| format!("run {}", command.text()));
-        let files = created.unneeded(purge);
-        let files = files.iter().map(|path| format!("delete {}", path.display()));
-        let end = "nothing was changed".to_owned();
-        return report(&commands.chain(files).chain([end]).collect::<Vec<_>>(), &[], output);
-    }
+
     let mut steps = Vec::new();
+    if invocation.steps == StepMode::Show {
+        if is_installed {
+            steps.extend(init_system.stop.iter().map(|command| format!("run {}", command.text())));
+        }
+        steps.extend(created.unneeded(purge).iter().map(|path| format!("delete {}", path.display())));
+        steps.push("nothing was changed".to_owned());
+        return report(&steps, &[], output);
+    }
+
     if is_installed {
-        let stopped = init_system.stop.iter().try_for_each(InitSystemCommand::run);
-        if succeeds(init_system.is_running) {
-            let cause = stopped.err().unwrap_or_else(|| "it is still running".to_owned());
-            let problem =
-                Problem::error("cannot stop the service").with_cause(cause).with_line("nothing was deleted");
+        if let Err(problem) = stop(init_system) {
             return output.fail(&problem, Exit::Failed);
         }
         steps.push("stopped the service".to_owned());
     }
+
     match created.delete(purge) {
         Ok(deleted) => steps.extend(deleted.iter().map(|path| format!("deleted {}", path.display()))),
-        Err((path, error)) => {
+        Err(FileError { path, error }) => {
             let head = format!("cannot delete {}", path.display());
             let end = "the service is stopped; run this command again to continue";
             return output.fail(&Problem::error(head).with_cause(error).with_line(end), Exit::Failed);
         }
     }
+
     // Errors have no consequences: the init system reads its files again after the next start at the latest.
-    init_system.reload.iter().for_each(|command| drop(command.run()));
-    let mut notes = kept(&created);
-    let still_running = other_instances::find(&invocation.command_names, &[]).into_iter();
-    notes.extend(
-        still_running.map(|other| format!("{} still updates records; {}", other.name, other.removal)),
-    );
+    for command in init_system.reload {
+        command.run().ok();
+    }
+
+    let mut notes = describe_kept_files(init_system, &created, purge, environment);
+    for other in other_instances::find(&invocation.command_names, &[]) {
+        notes.push(format!("{} still updates records; {}", other.name, other.removal));
+    }
     report(&steps, &notes, output)
+}
+
+/// Stops the service. A failed command is only an error if the service is still running.
+fn stop(init_system: &InitSystem) -> Result<(), Problem> {
+    let stopped = init_system.stop.iter().try_for_each(InitSystemCommand::run);
+    if !succeeds(init_system.is_running) {
+        return Ok(());
+    }
+
+    let cause = stopped.err().unwrap_or_else(|| "it is still running".to_owned());
+    Err(Problem::error("cannot stop the service").with_cause(cause).with_line("nothing was deleted"))
 }
 
 /// What the user may also want to delete.
 fn other_files(created: &CreatedFiles, environment: &Environment) -> Vec<String> {
     let home = configuration::sudo_home(environment).or_else(|| environment.get("HOME").map(str::to_owned));
-    let of_user = home.into_iter().flat_map(|home| {
-        [".config/dynflare", ".local/state/dynflare"].map(|directory| Path::new(&home).join(directory))
-    });
-    let files = of_user.chain(INSTALLED_PROGRAMS.map(PathBuf::from));
-    let files = files.filter(|path| path.exists() && !created.contains(path));
-    files.map(|path| path.display().to_string()).collect()
+
+    let mut files = Vec::new();
+    if let Some(home) = home {
+        files.push(Path::new(&home).join(".config/dynflare"));
+        files.push(Path::new(&home).join(".local/state/dynflare"));
+    }
+    files.extend(INSTALLED_PROGRAMS.map(PathBuf::from));
+
+    files.retain(|path| path.exists() && !created.contains(path));
+    files.iter().map(|path| path.display().to_string()).collect()
 }
 
 /// What is left, and why.
-fn kept(
+fn describe_kept_files(
     init_system: &InitSystem,
     created: &CreatedFiles,
     purge: bool,
     environment: &Environment,
 ) -> Vec<String> {
     let state = init_system.state_dirs.first().copied();
-    let left = [SERVICE_CONFIG].into_iter().chain(state).chain([init_system.definition.0, SOCKET_UNIT]);
+    let left = [SERVICE_CONFIG].into_iter().chain(state).chain([init_system.definition_path, SOCKET_UNIT]);
     let left = left.filter(|path| Path::new(path).symlink_metadata().is_ok());
     let (own, foreign): (Vec<&str>, Vec<&str>) = left.partition(|path| created.contains(Path::new(path)));
+
     // Secrets that the user has added, and all those of a configuration that is the user's.
     let keeps_config = foreign.contains(&SERVICE_CONFIG);
     let is_added = |path: &PathBuf| {

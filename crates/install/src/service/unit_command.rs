@@ -108,34 +108,36 @@ impl CommandUnit {
         let file = Path::new("/run").join(&self.name);
         let json = serde_json::to_string(input).expect("invariant: all keys are texts");
 
-        let run = async {
-            let interrupt = wait_for_interrupt();
-            atomic_file::replace(&file, format!("{UNIT_INPUT_VARIABLE}={}\n", percent(&json)).as_bytes())?;
-            let command = self.command(&file);
-            let mut ended = tokio::task::spawn_blocking(move || run_to_end(command, reads_input));
-            tokio::select! {
-                status = &mut ended => return status?,
-                () = interrupt => succeeds(&["systemctl", "stop", &self.name]),
-            };
-            ended.await?
-        };
-
         block_on(output.format, async {
-            let status = run.await;
+            let status = self.start_and_wait(&file, &json, reads_input).await;
             std::fs::remove_file(&file).ok();
-            let cause = match status.map(|status| (status.code().and_then(Exit::from_code), status)) {
-                Ok((Some(exit), _)) => return exit,
-                Ok((None, status)) => status.to_string(),
+
+            let cause = match status {
+                Ok(status) => match status.code().and_then(Exit::from_code) {
+                    Some(exit) => return exit,
+                    None => status.to_string(),
+                },
                 Err(error) => error.to_string(),
             };
-            let hint = format!("`sudo journalctl --unit {}` may show the reason", self.name);
-            output.fail(
-                &Problem::error("the command has failed in the unit of the service")
-                    .with_cause(cause)
-                    .with_hint(hint),
-                Exit::Failed,
-            )
+            let problem = Problem::error("the command has failed in the unit of the service")
+                .with_cause(cause)
+                .with_hint(format!("`sudo journalctl --unit {}` may show the reason", self.name));
+            output.fail(&problem, Exit::Failed)
         })
+    }
+
+    /// Passes `json` to the unit in `file`, and waits for its end. An interruption stops the unit.
+    async fn start_and_wait(&self, file: &Path, json: &str, reads_input: bool) -> io::Result<ExitStatus> {
+        let interrupt = wait_for_interrupt();
+        atomic_file::replace(file, format!("{UNIT_INPUT_VARIABLE}={}\n", percent(json)).as_bytes())?;
+
+        let command = self.command(file);
+        let mut ended = tokio::task::spawn_blocking(move || run_to_end(command, reads_input));
+        tokio::select! {
+            status = &mut ended => return status?,
+            () = interrupt => succeeds(&["systemctl", "stop", &self.name]),
+        };
+        ended.await?
     }
 
     fn command(&self, input: &Path) -> Command {

@@ -5,7 +5,7 @@
 
 use super::files::{self, CreatedFiles};
 use super::init_system::{InitSystem, succeeds};
-use super::install::{self, INSTALLED_PROGRAMS, StartPolicy};
+use super::install::{self, INSTALLED_PROGRAMS, InstallReport, StartPolicy};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
@@ -30,10 +30,10 @@ pub fn obsolete_units() -> impl Iterator<Item = &'static str> {
     OBSOLETE_UNITS.into_iter().filter(|path| Path::new(path).exists())
 }
 
-/// The units of earlier versions may not create a user. If the upgrade fails, its unit stays, which prevents another try
-/// until the user changes the configuration or a secret.
+/// Runs `service upgrade` in a temporary unit, because the units of earlier versions may not create a user. If the
+/// upgrade fails, its unit stays, which prevents another try until the user changes the configuration or a secret.
 pub(super) fn start_in_own_unit() -> Exit {
-    // The change may have come from an upgrade.
+    // Waits for a running upgrade, which may have caused the change.
     drop(files::lock());
 
     // The page of a running earlier version waits for root to save a change, which a restart would interrupt. So it gets a
@@ -74,26 +74,29 @@ pub fn upgrade_before_task(invocation: &Invocation, environment: &Environment) {
         && config::config_path(environment, &invocation.arguments)
             .is_some_and(|path| Installation::current().is_service_config(&path));
 
+    if !is_outdated || !is_installed_program || !changes_service {
+        return;
+    }
+
     // If this fails, the task may be what corrects the configuration.
     let output = Output::without_masking(OutputFormat::Text);
-    if let Some(init_system) =
-        InitSystem::find().filter(|_| is_outdated && is_installed_program && changes_service)
+    if let Some(init_system) = InitSystem::find()
         && run(init_system, invocation, &output).is_ok()
     {
         output.error("note: upgraded the service, which now reads its secrets itself");
     }
 }
 
-/// Returns the steps and the notes. The error is the exit code after a reported failure.
+/// Upgrades the service, if it is installed. The error is the exit code after a reported failure.
 pub(super) fn run(
     init_system: &'static InitSystem,
     invocation: &Invocation,
     output: &Output,
-) -> Result<(Vec<String>, Vec<String>), Exit> {
+) -> Result<InstallReport, Exit> {
     let is_running = succeeds(init_system.is_running);
     let is_listed = CreatedFiles::load(init_system).is_ok_and(|created| !created.unneeded(false).is_empty());
     if !is_running && !is_listed {
-        return Ok(Default::default());
+        return Ok(InstallReport::default());
     }
 
     // Root loads the configuration, although the user has not asked for that.
@@ -101,7 +104,9 @@ pub(super) fn run(
         fs::metadata(path).is_ok_and(|metadata| metadata.uid() != 0 || metadata.mode() & 0o022 != 0)
     };
     let shared = [SERVICE_CONFIG_DIR, SERVICE_CONFIG].into_iter().find(can_others_change);
-    if let Some(path) = shared.filter(|_| !config::is_handed_over()) {
+    if let Some(path) = shared
+        && !config::is_handed_over()
+    {
         let problem = Problem::error(format!(
             "the service was not upgraded, because other users than root can change {path}"
         ))
