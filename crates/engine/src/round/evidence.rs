@@ -28,6 +28,19 @@ pub(super) struct UplinkSelector<'a> {
     pub(super) preferred: &'a [IpAddr],
 }
 
+/// The uplinks that provide one entry of [`KnownAddresses::addresses`].
+#[derive(Clone, Copy)]
+enum Route<'a> {
+    /// The default route of the machine.
+    Default,
+    /// One of these uplinks, chosen for each family.
+    Failover(&'a [Arc<str>]),
+    /// This uplink, for a record that has the addresses of all its uplinks.
+    Uplink(&'a Arc<str>),
+}
+
+type Reports = Vec<Arc<DetectionReport>>;
+
 impl UplinkSelector<'_> {
     /// The known addresses for the record. `None` while it depends on a running detection.
     pub(super) fn known_addresses(&self) -> Option<KnownAddresses> {
@@ -41,71 +54,127 @@ impl UplinkSelector<'_> {
     }
 
     fn detected_addresses(&self) -> Option<KnownAddresses> {
-        let families = self.managed.template.families();
-        let mut reports = Vec::new();
-        let mut observe = |family: Family, uplink: Option<&Arc<str>>| match self.progress(family, uplink) {
+        let routes = match &self.managed.uplink_selection {
+            UplinkSelection::Default => vec![Route::Default],
+            UplinkSelection::InTurn(names) => vec![Route::Failover(names)],
+            UplinkSelection::All(names) => names.iter().map(Route::Uplink).collect(),
+        };
+
+        let mut addresses = Vec::new();
+        let mut reports = Reports::new();
+        for route in routes {
+            let ipv4 = self.route_address(Family::V4, route, &mut reports)?;
+            let ipv6 = self.route_address(Family::V6, route, &mut reports)?;
+            addresses.push(self.with_ipv6_networks(AgreedAddresses::new(ipv4, ipv6), route));
+        }
+
+        // Each further address of a detection gets an entry that is based on that of its route.
+        for report in &reports {
+            let base = addresses[self.route_index(report)].clone();
+            for address in report.additional_addresses() {
+                addresses.push(base.for_additional_address(address));
+            }
+        }
+        Some(KnownAddresses { addresses, reports })
+    }
+
+    /// The address of a route. Adds the detections behind it to `reports`. `None` while one of them is running.
+    fn route_address(
+        &self,
+        family: Family,
+        route: Route<'_>,
+        reports: &mut Reports,
+    ) -> Option<DetectedAddress> {
+        if !self.needs_family(family) {
+            return Some(DetectedAddress::Unknown("not needed".to_owned()));
+        }
+
+        match route {
+            Route::Default => self.read_detection(family, None, reports),
+            Route::Failover(names) => match self.choice(family) {
+                UplinkChoice::Wait => None,
+                UplinkChoice::Follow(index) => self.read_detection(family, Some(&names[index]), reports),
+                UplinkChoice::Nowhere => self.address_without_uplink(family, names, reports),
+            },
+            Route::Uplink(name) => {
+                let found = self.read_detection(family, Some(name), reports)?;
+                Some(self.address_or_last(family, name, found))
+            }
+        }
+    }
+
+    /// The result if none of these uplinks works. The address only counts as absent if it is absent on each of them.
+    fn address_without_uplink(
+        &self,
+        family: Family,
+        names: &[Arc<str>],
+        reports: &mut Reports,
+    ) -> Option<DetectedAddress> {
+        let mut is_absent = true;
+        for name in names {
+            if self.read_detection(family, Some(name), reports)? != DetectedAddress::NoAddress {
+                is_absent = false;
+            }
+        }
+
+        if is_absent {
+            Some(DetectedAddress::NoAddress)
+        } else {
+            Some(DetectedAddress::Unknown("no uplink is working".to_owned()))
+        }
+    }
+
+    /// The result of one detection. Adds its report to `reports`. `None` while it is running.
+    fn read_detection(
+        &self,
+        family: Family,
+        uplink: Option<&Arc<str>>,
+        reports: &mut Reports,
+    ) -> Option<DetectedAddress> {
+        match self.progress(family, uplink) {
             DetectionProgress::Pending => None,
             DetectionProgress::Failed => {
                 Some(DetectedAddress::Unknown("an internal error interrupted the detection".to_owned()))
             }
-            DetectionProgress::Finished(one) => {
-                let found = detected_address(&one);
-                reports.push(one);
+            DetectionProgress::Finished(report) => {
+                let found = detected_address(&report);
+                reports.push(report);
                 Some(found)
             }
-        };
-        let with_networks = |agreed, uplink: Option<&Arc<str>>| match self.progress(Family::V6, uplink) {
-            DetectionProgress::Finished(one) if families.contains(&Family::V6) => with_networks(agreed, &one),
-            _ => agreed,
-        };
-
-        let mut all_addresses = match &self.managed.uplink_selection {
-            UplinkSelection::Default => {
-                vec![with_networks(collect_addresses(&families, |family| observe(family, None))?, None)]
-            }
-            UplinkSelection::InTurn(names) => {
-                let all_addresses = collect_addresses(&families, |family| match self.choice(family) {
-                    UplinkChoice::Wait => None,
-                    UplinkChoice::Follow(index) => observe(family, Some(&names[index])),
-                    UplinkChoice::Nowhere => {
-                        let found: Vec<DetectedAddress> =
-                            names.iter().map(|name| observe(family, Some(name))).collect::<Option<_>>()?;
-                        let absent = found.iter().all(|one| *one == DetectedAddress::NoAddress);
-                        let unknown = || DetectedAddress::Unknown("no uplink is working".to_owned());
-                        Some(if absent { DetectedAddress::NoAddress } else { unknown() })
-                    }
-                })?;
-                vec![match self.choice(Family::V6) {
-                    UplinkChoice::Follow(index) => with_networks(all_addresses, Some(&names[index])),
-                    UplinkChoice::Wait | UplinkChoice::Nowhere => all_addresses,
-                }]
-            }
-            UplinkSelection::All(names) => {
-                let mut all_addresses = Vec::new();
-                for name in names {
-                    let addresses = collect_addresses(&families, |family| {
-                        let found = observe(family, Some(name))?;
-                        Some(self.address_or_last(family, name, found))
-                    })?;
-                    all_addresses.push(with_networks(addresses, Some(name)));
-                }
-                all_addresses
-            }
-        };
-
-        for one in &reports {
-            // Only a record with the addresses of all its uplinks has an entry for each.
-            let position = match &self.managed.uplink_selection {
-                UplinkSelection::All(names) => {
-                    names.iter().position(|name| Some(name) == one.uplink.as_ref())
-                }
-                UplinkSelection::Default | UplinkSelection::InTurn(_) => None,
-            };
-            let base = all_addresses[position.unwrap_or(0)].clone();
-            let additional = one.additional_addresses().into_iter();
-            all_addresses.extend(additional.map(|address| base.for_additional_address(address)));
         }
-        Some(KnownAddresses { addresses: all_addresses, reports })
+    }
+
+    /// Adds the networks that the IPv6 detection of a route has found.
+    fn with_ipv6_networks(&self, addresses: AgreedAddresses, route: Route<'_>) -> AgreedAddresses {
+        let uplink = match route {
+            Route::Default => None,
+            Route::Failover(names) => match self.choice(Family::V6) {
+                UplinkChoice::Follow(index) => Some(&names[index]),
+                UplinkChoice::Wait | UplinkChoice::Nowhere => return addresses,
+            },
+            Route::Uplink(name) => Some(name),
+        };
+
+        match self.progress(Family::V6, uplink) {
+            DetectionProgress::Finished(report) if self.needs_family(Family::V6) => {
+                with_networks(addresses, &report)
+            }
+            _ => addresses,
+        }
+    }
+
+    /// The position of a detection's route. Only a record with the addresses of all its uplinks has several routes.
+    fn route_index(&self, report: &DetectionReport) -> usize {
+        match &self.managed.uplink_selection {
+            UplinkSelection::All(names) => {
+                names.iter().position(|name| Some(name) == report.uplink.as_ref()).unwrap_or(0)
+            }
+            UplinkSelection::Default | UplinkSelection::InTurn(_) => 0,
+        }
+    }
+
+    fn needs_family(&self, family: Family) -> bool {
+        self.managed.template.families().contains(&family)
     }
 
     /// If one of several published uplinks does not respond, its previous address is kept as long as another
@@ -128,6 +197,7 @@ impl UplinkSelector<'_> {
         }
     }
 
+    /// The progress of a detection. A finished one has the address that this record prefers.
     fn progress(&self, family: Family, uplink: Option<&Arc<str>>) -> DetectionProgress {
         match self.context.detections.progress(&self.managed.detection_key(family, uplink)) {
             DetectionProgress::Finished(report) => {
@@ -156,6 +226,7 @@ impl UplinkSelector<'_> {
         let parts = needs.iter().filter(|(other, _)| *other == family);
         let outcomes: Vec<QuorumOutcome> =
             parts.map(|(_, part)| report.verdict().outcome_for_part(*part)).collect();
+
         if outcomes.contains(&QuorumOutcome::Split) || (report.is_held() && report.has_result()) {
             UplinkState::Unclear
         } else if outcomes.iter().all(|outcome| matches!(outcome, QuorumOutcome::Agreed(Opinion::Address(_))))
@@ -185,28 +256,15 @@ impl UplinkSelector<'_> {
 
     /// Saves which uplinks the record follows. Called after all of its detections.
     pub(super) fn remember(&self, state: &mut SavedState) {
+        let uplinks = &self.managed.uplink_selection;
+        let UplinkSelection::InTurn(names) = uplinks else { return };
+
         for family in self.managed.template.families() {
-            if let (UplinkSelection::InTurn(names), UplinkChoice::Follow(index)) =
-                (&self.managed.uplink_selection, self.choice(family))
+            if let UplinkChoice::Follow(index) = self.choice(family)
                 && self.state(family, &names[index]) == UplinkState::Agreed
             {
-                state.uplinks.note_selected(&self.managed.uplink_selection.key(), family, &names[index]);
+                state.uplinks.note_selected(&uplinks.key(), family, &names[index]);
             }
         }
     }
-}
-
-/// Calls `observe` for each required family. The others are unknown.
-fn collect_addresses(
-    families: &[Family],
-    mut observe: impl FnMut(Family) -> Option<DetectedAddress>,
-) -> Option<AgreedAddresses> {
-    let mut observe_if_needed = |family: Family| {
-        if families.contains(&family) {
-            observe(family)
-        } else {
-            Some(DetectedAddress::Unknown("not needed".to_owned()))
-        }
-    };
-    Some(AgreedAddresses::new(observe_if_needed(Family::V4)?, observe_if_needed(Family::V6)?))
 }

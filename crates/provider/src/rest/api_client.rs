@@ -20,16 +20,17 @@ use dynflare_net::http_date;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network, RequestEffect};
 use itertools::Itertools;
 use parking_lot::Mutex;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::{Duration, UNIX_EPOCH};
-use tokio::sync::{Mutex as Turn, Semaphore};
+use tokio::sync::{Mutex as AsyncMutex, Semaphore};
 
 /// The maximum size of a response: the records of a large zone fit.
-const LIMIT: usize = 24 << 20;
+const MAX_RESPONSE_SIZE: usize = 24 << 20;
 
 /// The maximum number of requests per account in five minutes. Normal operation needs fewer; the limit stops
 /// a program that sends requests in a loop.
-const MAX_REQUESTS: (usize, Duration) = (600, Duration::from_secs(5 * 60));
+const MAX_REQUESTS: usize = 600;
+const BUDGET_PERIOD: Duration = Duration::from_secs(5 * 60);
 /// Requests that are reserved for writes, so that an update can be completed after its reads.
 const RESERVED_FOR_WRITES: usize = 60;
 
@@ -48,9 +49,10 @@ const SESSION_MARGIN: u64 = 30;
 /// The time limit for ending a session. A session that was not ended expires by itself.
 const LOGOUT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A response, or the refusal that it contains.
-type ApiResult = Result<ApiResponse, Refused>;
-type Refused = (ApiResponse, ApiRefusal);
+/// How often the progress of a change is checked at most, and the interval. No recorded change took that
+/// long.
+const MAX_PROGRESS_CHECKS: usize = 30;
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 const NO_SUCH_ZONE: &str = "has no such zone, or the credentials cannot access it";
 
@@ -66,18 +68,34 @@ pub(super) struct ApiClient {
     clock: fn() -> u64,
     /// How many seconds the API's clock is ahead, if it has rejected the time of a signature.
     clock_offset: AtomicI64,
-    session: Mutex<Option<(Session, Option<u64>)>>,
-    /// Locked during a login. Contains whether waiting for the next one-time password has not helped.
-    login_lock: Turn<bool>,
+    session: Mutex<Option<OpenSession>>,
+    /// Locked during a login.
+    login_lock: AsyncMutex<()>,
+    /// Set if the API has also rejected the next one-time password. No login waits for another one until one succeeds.
+    has_waited_in_vain: AtomicBool,
     permits: Semaphore,
     /// Locked during a write, because many APIs only accept one change to a zone at a time.
-    pub(super) write_lock: Turn<()>,
+    pub(super) write_lock: AsyncMutex<()>,
 }
 
-/// How often the progress of a change is checked at most, and the interval. No recorded change took that
-/// long.
-const MAX_PROGRESS_CHECKS: usize = 30;
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+/// A session that the API has started.
+struct OpenSession {
+    session: Session,
+    /// The API's time from which the session is not used any more.
+    expires_at: Option<u64>,
+}
+
+/// A response of the API, with its meaning.
+enum Reply {
+    Accepted(ApiResponse),
+    Refused(ApiResponse, ApiRefusal),
+}
+
+/// The result of a login whose first step has succeeded.
+enum LoginOutcome {
+    Started(Session),
+    OneTimePasswordRejected(Fault),
+}
 
 /// What a request is about, which determines the message and class of its fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -90,9 +108,15 @@ pub(super) enum RequestSubject {
 
 /// The base URL of an account's API.
 pub(super) fn base_url(row: &RestProvider, account: &ProviderAccount) -> BaseUrl {
-    let usual = || row.base.parse().expect("invariant: a test parses all base URLs");
-    let told = || (row.api.base_url)(account)?.parse().ok();
-    account.base.clone().or_else(told).unwrap_or_else(usual)
+    if let Some(configured) = &account.base {
+        return configured.clone();
+    }
+    if let Some(text) = (row.api.base_url)(account)
+        && let Ok(url) = text.parse()
+    {
+        return url;
+    }
+    row.base.parse().expect("invariant: a test parses all base URLs")
 }
 
 impl ApiClient {
@@ -105,8 +129,9 @@ impl ApiClient {
     ) -> Self {
         let base = base_url(row, account);
         let account_id = super::text::hex(&account.digest(b""));
-        let total = RequestBudget::new(MAX_REQUESTS.0, MAX_REQUESTS.1).with_reserve(RESERVED_FOR_WRITES);
+        let total = RequestBudget::new(MAX_REQUESTS, BUDGET_PERIOD).with_reserve(RESERVED_FOR_WRITES);
         let fresh = CredentialRequestBudget::new(total, account.provider.rates);
+
         Self {
             row,
             info: row.info,
@@ -118,9 +143,10 @@ impl ApiClient {
             clock,
             clock_offset: AtomicI64::new(0),
             session: Mutex::default(),
-            login_lock: Turn::default(),
+            login_lock: AsyncMutex::default(),
+            has_waited_in_vain: AtomicBool::new(false),
             permits: Semaphore::new(MAX_PARALLEL),
-            write_lock: Turn::default(),
+            write_lock: AsyncMutex::default(),
         }
     }
 
@@ -148,20 +174,23 @@ impl ApiClient {
         subject: RequestSubject,
     ) -> Result<ApiResponse, Fault> {
         let mut response =
-            self.ask(&request, effect).await?.map_err(|refused| self.fault(refused, effect, subject))?;
-        for asked in 0..MAX_PROGRESS_CHECKS {
+            self.require_accepted(self.send_in_session(&request, effect).await?, effect, subject)?;
+
+        for checks in 0..MAX_PROGRESS_CHECKS {
             let Some(progress) = (self.api.progress)(&self.account, &request, &response) else {
                 return Ok(response);
             };
             request = progress;
-            if asked > 0 {
+            if checks > 0 {
                 tokio::time::sleep(PROGRESS_INTERVAL).await;
             }
+
             // The API has accepted the change, so it may take effect despite any later error.
-            let open = |fault: Fault| Fault { class: FaultClass::Unconfirmed, ..fault };
-            let result = self.ask(&request, RequestEffect::Read).await.map_err(open)?;
-            response = result.map_err(|refused| open(self.fault(refused, RequestEffect::Read, subject)))?;
+            let unconfirmed = |fault: Fault| Fault { class: FaultClass::Unconfirmed, ..fault };
+            let reply = self.send_in_session(&request, RequestEffect::Read).await.map_err(unconfirmed)?;
+            response = self.require_accepted(reply, RequestEffect::Read, subject).map_err(unconfirmed)?;
         }
+
         let description = format!("{} accepted the change but has not completed it yet", self.info.name);
         Err(Fault::new(FaultClass::Unconfirmed, description))
     }
@@ -180,13 +209,12 @@ impl ApiClient {
             let request = api_request(page.as_deref());
             let response = match subject {
                 RequestSubject::Zone => self.read(request).await?,
-                RequestSubject::Record => match self.ask(&request, RequestEffect::Read).await? {
-                    Ok(response) | Err((response, ApiRefusal { class: FaultClass::NoSuchName, .. })) => {
-                        response
-                    }
-                    Err(refused) => return Err(self.fault(refused, RequestEffect::Read, subject)),
+                RequestSubject::Record => match self.send_in_session(&request, RequestEffect::Read).await? {
+                    Reply::Refused(response, refusal) if refusal.class == FaultClass::NoSuchName => response,
+                    reply => self.require_accepted(reply, RequestEffect::Read, subject)?,
                 },
             };
+
             let ListPage { items, next } = read(&response, page.as_deref())?;
             all.extend(items);
             match next {
@@ -216,44 +244,53 @@ impl ApiClient {
         )
     }
 
-    async fn ask(&self, request: &ApiRequest, effect: RequestEffect) -> Result<ApiResult, Fault> {
+    /// Sends a request in the current session, and repeats it in a new one if the API rejects that session.
+    async fn send_in_session(&self, request: &ApiRequest, effect: RequestEffect) -> Result<Reply, Fault> {
         // A write must not queue behind reads that wait for the API's rate.
         let _permit = if effect == RequestEffect::Read { self.permits.acquire().await.ok() } else { None };
         if let Some(description) = (self.api.credential_error)(&self.account) {
             return Err(Fault::new(FaultClass::Denied, description).with_hint(self.credentials_hint()));
         }
+
         let session = self.session(None).await?;
-        let first = self.once(request, session.as_ref(), effect).await?;
-        match (first, session) {
-            // The session may have ended early. The rejected request had no effect, so it can be repeated.
-            (Err((_, refusal)), Some(rejected)) if refusal.class == FaultClass::Denied => {
-                let session = self.session(Some(&rejected)).await?;
-                self.once(request, session.as_ref(), effect).await
-            }
-            (first, _) => Ok(first),
+        let reply = self.send_signed(request, session.as_ref(), effect).await?;
+
+        // The session may have ended early. The rejected request had no effect, so it can be repeated.
+        if let Reply::Refused(_, refusal) = &reply
+            && refusal.class == FaultClass::Denied
+            && let Some(rejected) = &session
+        {
+            let session = self.session(Some(rejected)).await?;
+            return self.send_signed(request, session.as_ref(), effect).await;
         }
+        Ok(reply)
     }
 
     /// Sends a request with credentials. If the API rejects the time of the signature, the request is signed again with
     /// the API's own time.
-    async fn once(
+    async fn send_signed(
         &self,
         request: &ApiRequest,
         session: Option<&Session>,
         effect: RequestEffect,
-    ) -> Result<ApiResult, Fault> {
+    ) -> Result<Reply, Fault> {
         let authorized = || {
             let signing = SigningContext { now: self.now(), base: self.client.base(), session };
             let mut request = request.clone();
             self.api.auth.authorize(&self.account, &mut request, &signing);
             request
         };
-        let result = self.exchange(&self.client, authorized, effect).await?;
-        let outdated = result.as_ref().err().filter(|(_, refusal)| refusal.is_about_time());
-        let server_time = outdated.and_then(|(response, _)| http_date::of_server(&response.http.headers));
-        let Some(server_time) = server_time else { return Ok(result) };
-        self.clock_offset.store(server_time.wrapping_sub((self.clock)()).cast_signed(), Ordering::Relaxed);
-        self.exchange(&self.client, authorized, effect).await
+        let reply = self.exchange(&self.client, authorized, effect).await?;
+
+        if let Reply::Refused(response, refusal) = &reply
+            && refusal.is_about_time()
+            && let Some(server_time) = http_date::of_server(&response.http.headers)
+        {
+            let offset = server_time.wrapping_sub((self.clock)()).cast_signed();
+            self.clock_offset.store(offset, Ordering::Relaxed);
+            return self.exchange(&self.client, authorized, effect).await;
+        }
+        Ok(reply)
     }
 
     /// Sends a request within the budget. It is created for each attempt, because signatures expire.
@@ -262,23 +299,27 @@ impl ApiClient {
         client: &Client,
         api_request: impl Fn() -> ApiRequest,
         effect: RequestEffect,
-    ) -> Result<ApiResult, Fault> {
+    ) -> Result<Reply, Fault> {
         let attempt = || async {
-            let request = request(&api_request(), self.api.extras.timeout())?;
+            let request = http_request(&api_request(), self.api.extras.timeout())?;
             let response = client.send_with_effect(request, effect).await;
             let response = ApiResponse::new(response.map_err(|error| error.into_fault(effect))?);
             Ok(match self.refusal(&response) {
-                None => Ok(response),
-                Some(refusal) => Err((response, refusal)),
+                None => Reply::Accepted(response),
+                Some(refusal) => Reply::Refused(response, refusal),
             })
         };
-        let wait = |result: &Result<ApiResult, Fault>| match result {
-            Ok(Err((response, refusal))) if refusal.class == FaultClass::RateLimited => {
+        let wait = |result: &Result<Reply, Fault>| match result {
+            Ok(Reply::Refused(response, refusal)) if refusal.class == FaultClass::RateLimited => {
                 Some(self.requested_wait(response, refusal.class).unwrap_or(DEFAULT_RATE_LIMIT_WAIT))
             }
             _ => None,
         };
-        self.budget.send(effect, attempt, wait).await.map_err(|error| error.into_fault(self.info.name))?
+
+        match self.budget.send(effect, attempt, wait).await {
+            Ok(last_attempt) => last_attempt,
+            Err(budget_error) => Err(budget_error.into_fault(self.info.name)),
+        }
     }
 
     /// The API's time in seconds since 1970-01-01 UTC, as far as it is known.
@@ -293,18 +334,22 @@ impl ApiClient {
     /// How long a refusal of this class asks to wait.
     fn requested_wait(&self, response: &ApiResponse, class: FaultClass) -> Option<Duration> {
         let now = self.now();
-        let own = || (self.api.rate_limit_delay)(response, now).filter(|_| class == FaultClass::RateLimited);
-        http_date::retry_after(&response.http.headers, UNIX_EPOCH + Duration::from_secs(now)).or_else(own)
+        match http_date::retry_after(&response.http.headers, UNIX_EPOCH + Duration::from_secs(now)) {
+            Some(wait) => Some(wait),
+            None if class == FaultClass::RateLimited => (self.api.rate_limit_delay)(response, now),
+            None => None,
+        }
     }
 
     /// Ends the current session if the API limits their number. Errors do not matter, because it also expires by
     /// itself.
     pub(super) async fn close(&self) {
-        let is_limited = |(session, _): &mut (Session, _)| self.api.extras.logout_request(session).is_some();
-        let current = self.session.lock().take_if(is_limited);
-        let Some((session, _)) = current else { return };
+        let needs_logout = |open: &mut OpenSession| self.api.extras.logout_request(&open.session).is_some();
+        let current = self.session.lock().take_if(needs_logout);
+        let Some(OpenSession { session, .. }) = current else { return };
         let Some(request) = self.api.extras.logout_request(&session) else { return };
-        let logout = self.once(&request, Some(&session), RequestEffect::Read);
+
+        let logout = self.send_signed(&request, Some(&session), RequestEffect::Read);
         let _ended = tokio::time::timeout(LOGOUT_TIMEOUT, logout).await;
     }
 
@@ -313,79 +358,123 @@ impl ApiClient {
     async fn session(&self, rejected: Option<&Session>) -> Result<Option<Session>, Fault> {
         let Some(login) = &self.api.login else { return Ok(None) };
         let now = self.now();
-        let current = || {
-            let is_rejected = |session: &Session| {
-                rejected.is_some_and(|rejected| rejected.token.expose() == session.token.expose())
-            };
-            self.current(now).filter(|session| !is_rejected(session))
-        };
-        if let Some(session) = current() {
+        if let Some(session) = self.usable_session(now, rejected) {
             return Ok(Some(session));
         }
+
         let signing = SigningContext { now, base: self.client.base(), session: None };
         let Some(request) = (login.request)(&self.account, &signing) else { return Ok(None) };
-        let mut has_waited_in_vain = self.login_lock.lock().await;
+        let _guard = self.login_lock.lock().await;
         // Another task may have started a session while this one was waiting for the lock.
-        if let Some(session) = current() {
+        if let Some(session) = self.usable_session(now, rejected) {
             return Ok(Some(session));
         }
+
         self.close().await;
         *self.session.lock() = None;
-        let mut started = self.log_in(login, &request, signing).await?;
-        // A one-time password only works once, and a run just before this one may have used it.
-        if started.is_err() && !*has_waited_in_vain {
-            let wait = totp::seconds_left(now);
-            tokio::time::sleep(Duration::from_secs(wait)).await;
-            started = self.log_in(login, &request, SigningContext { now: now + wait, ..signing }).await?;
-        }
-        *has_waited_in_vain = started.is_err();
-        let session = started?;
-        let until = session.lifetime.map(|lifetime| now + lifetime.saturating_sub(SESSION_MARGIN));
-        *self.session.lock() = Some((session.clone(), until));
+
+        let session = self.log_in_with_retry(login, &request, signing).await?;
+        let expires_at = session.lifetime.map(|lifetime| now + lifetime.saturating_sub(SESSION_MARGIN));
+        *self.session.lock() = Some(OpenSession { session: session.clone(), expires_at });
         Ok(Some(session))
     }
 
-    /// Starts a session. The inner error means that the API has rejected the one-time password.
+    /// The current session, unless it has expired or is the rejected one.
+    fn usable_session(&self, now: u64, rejected: Option<&Session>) -> Option<Session> {
+        let current = self.session.lock();
+        let OpenSession { session, expires_at } = current.as_ref()?;
+
+        let has_expired = expires_at.is_some_and(|end| now >= end);
+        let is_rejected = rejected.is_some_and(|rejected| rejected.token.expose() == session.token.expose());
+        if has_expired || is_rejected { None } else { Some(session.clone()) }
+    }
+
+    /// Starts a session, if necessary with the next one-time password. The caller must hold `login_lock`.
+    async fn log_in_with_retry(
+        &self,
+        login: &ApiLogin,
+        request: &LoginRequest,
+        signing: SigningContext<'_>,
+    ) -> Result<Session, Fault> {
+        let mut outcome = self.log_in(login, request, signing).await?;
+
+        // A one-time password only works once, and a run just before this one may have used it.
+        if matches!(outcome, LoginOutcome::OneTimePasswordRejected(_))
+            && !self.has_waited_in_vain.load(Ordering::Relaxed)
+        {
+            let wait = totp::seconds_left(signing.now);
+            tokio::time::sleep(Duration::from_secs(wait)).await;
+            let later = SigningContext { now: signing.now + wait, ..signing };
+            outcome = self.log_in(login, request, later).await?;
+        }
+
+        let result = match outcome {
+            LoginOutcome::Started(session) => Ok(session),
+            LoginOutcome::OneTimePasswordRejected(fault) => Err(fault),
+        };
+        self.has_waited_in_vain.store(result.is_err(), Ordering::Relaxed);
+        result
+    }
+
+    /// Sends the credentials, and then the one-time password if the API needs one.
     async fn log_in(
         &self,
         login: &ApiLogin,
         LoginRequest { request, base }: &LoginRequest,
         signing: SigningContext<'_>,
-    ) -> Result<Result<Session, Fault>, Fault> {
-        let fault = |refused| self.fault(refused, RequestEffect::Read, RequestSubject::Zone);
+    ) -> Result<LoginOutcome, Fault> {
         let other_client =
             base.clone().map(|base| Client::new(&self.network, base, ConnectionRoute::default()));
         let client = other_client.as_ref().unwrap_or(&self.client);
-        let response =
-            self.exchange(client, || request.clone(), RequestEffect::Read).await?.map_err(fault)?;
+        let reply = self.exchange(client, || request.clone(), RequestEffect::Read).await?;
+        let response = self.require_accepted(reply, RequestEffect::Read, RequestSubject::Zone)?;
         let session = (login.read)(&response).map_err(|error| self.invalid_response_fault(&error))?;
+
         let Some(request) = self.api.extras.second_factor_request(&self.account, &response, &signing) else {
-            return Ok(Ok(session));
+            return Ok(LoginOutcome::Started(session));
         };
-        match self.once(&request, Some(&session), RequestEffect::Read).await? {
-            Ok(_) => Ok(Ok(session)),
-            // Without a code, the refusal does not come from the API.
-            Err(refused) if refused.1.class == FaultClass::Denied && refused.1.code.is_some() => {
-                Ok(Err(fault(refused)))
-            }
-            Err(refused) => Err(fault(refused)),
+        let reply = self.send_signed(&request, Some(&session), RequestEffect::Read).await?;
+        let Reply::Refused(response, refusal) = reply else { return Ok(LoginOutcome::Started(session)) };
+
+        // Without an error code, the refusal does not come from the API.
+        let is_rejected = refusal.class == FaultClass::Denied && refusal.code.is_some();
+        let fault = self.fault(&response, refusal, RequestEffect::Read, RequestSubject::Zone);
+        if is_rejected { Ok(LoginOutcome::OneTimePasswordRejected(fault)) } else { Err(fault) }
+    }
+
+    /// The response of a reply. A refusal is an error.
+    fn require_accepted(
+        &self,
+        reply: Reply,
+        effect: RequestEffect,
+        subject: RequestSubject,
+    ) -> Result<ApiResponse, Fault> {
+        match reply {
+            Reply::Accepted(response) => Ok(response),
+            Reply::Refused(response, refusal) => Err(self.fault(&response, refusal, effect, subject)),
         }
     }
 
-    fn current(&self, now: u64) -> Option<Session> {
-        let session = self.session.lock();
-        let (session, until) = session.as_ref()?;
-        until.is_none_or(|until| now < until).then(|| session.clone())
-    }
-
-    fn fault(&self, (response, refusal): Refused, effect: RequestEffect, subject: RequestSubject) -> Fault {
-        let ApiRefusal { class, message: output, code, cause, hint } = refusal;
+    fn fault(
+        &self,
+        response: &ApiResponse,
+        refusal: ApiRefusal,
+        effect: RequestEffect,
+        subject: RequestSubject,
+    ) -> Fault {
+        let ApiRefusal { class, message, code, cause, hint } = refusal;
         let (class, description) = describe(self.info.name, class, effect, subject);
-        let status = format!("HTTP {}", response.status);
-        let fault = Fault::new(class, cause.map_or(description, str::to_owned))
-            .with_status(code.map_or(status.clone(), |code| format!("{status}, {code}")));
-        let output = self.account.mask_text(&output);
-        let fault = if output.is_empty() { fault } else { fault.with_reply(output) };
+        let status = match code {
+            Some(code) => format!("HTTP {}, {code}", response.status),
+            None => format!("HTTP {}", response.status),
+        };
+        let mut fault = Fault::new(class, cause.map_or(description, str::to_owned)).with_status(status);
+
+        let message = self.account.mask_text(&message);
+        if !message.is_empty() {
+            fault = fault.with_reply(message);
+        }
+
         let fault = match (hint, class) {
             (Some(hint), _) => fault.with_hint(hint),
             (None, FaultClass::Denied) => fault.with_hint(self.credentials_hint()),
@@ -393,7 +482,7 @@ impl ApiClient {
             _ if class.policy().is_temporary() => fault,
             _ => fault.with_hint(class.remedy()),
         };
-        fault.with_retry_after(self.requested_wait(&response, class))
+        fault.with_retry_after(self.requested_wait(response, class))
     }
 
     /// Describes the credentials that the account needs.
@@ -443,19 +532,21 @@ fn describe(
 }
 
 /// Converts a request into its HTTP form.
-fn request(request: &ApiRequest, timeout: Duration) -> Result<HttpRequest, Fault> {
+fn http_request(request: &ApiRequest, timeout: Duration) -> Result<HttpRequest, Fault> {
     let mut headers = Vec::new();
     for (name, value) in &request.headers {
         let name = HeaderName::from_bytes(name.as_bytes()).expect("invariant: header names are valid");
         headers.push((name, credential_header(value)?));
     }
+
     let payload = request.payload();
     if let Some((media, _)) = payload
         && !headers.iter().any(|(name, _)| *name == CONTENT_TYPE)
     {
         headers.push((CONTENT_TYPE, HeaderValue::from_static(media)));
     }
+
     let method = request.method.clone();
     let body = payload.map(|(_, body)| body);
-    Ok(HttpRequest { method, path: request.target(), headers, body, timeout, limit: LIMIT })
+    Ok(HttpRequest { method, path: request.target(), headers, body, timeout, limit: MAX_RESPONSE_SIZE })
 }

@@ -36,59 +36,245 @@ pub(super) enum UpdateUrlCallKind {
     Offline,
 }
 
-/// The updates of one name: IPv4, then IPv6.
-#[derive(Default)]
-struct NameSteps<'a>(BTreeMap<Family, (usize, &'a PushUpdate)>);
-
+/// The updates that cannot be sent: the index of each, with the reason.
 type Refusals = Vec<(usize, PushUpdateError)>;
 
-/// Groups updates into calls. Returns updates that cannot be sent separately, each with the reason.
+/// Groups updates into calls. Also returns the updates that cannot be sent.
 pub(super) fn plan(
     definition: &UpdateUrlDefinition,
     variant: &RequestVariant,
     steps: &[PushUpdate],
 ) -> (Vec<UpdateUrlCall>, Refusals) {
-    let mut refusals = Refusals::new();
-    let mut names: BTreeMap<&DomainName, NameSteps<'_>> = BTreeMap::new();
-    for (index, step) in steps.iter().enumerate() {
-        match suits(definition, variant, step) {
-            Ok(family) => drop(names.entry(&step.key.name).or_default().0.insert(family, (index, step))),
-            Err(description) => refusals.push((index, refused(description))),
-        }
-    }
-    let indices: Vec<usize> =
-        names.values().flat_map(|of_name| of_name.steps().map(|(index, _)| index)).collect();
-    let description = if definition.reach == CredentialReach::Record && indices.len() > 1 {
-        Some("these credentials are for one record only: configure a separate account for each record")
+    let mut planner = Planner { definition, variant, calls: Vec::new(), refusals: Refusals::new() };
+    let names = planner.group_by_name(steps);
+
+    let indices: Vec<usize> = names.iter().flat_map(|updates| updates.indices(&Family::BOTH)).collect();
+    if definition.reach == CredentialReach::Record && indices.len() > 1 {
+        let reason =
+            "these credentials are for one record only: configure a separate account for each record";
+        planner.refuse(&indices, reason);
     } else if names.len() > 1 && !variant.says_names() {
-        Some("these credentials are for one name only: configure a separate account for each name")
+        let reason = "these credentials are for one name only: configure a separate account for each name";
+        planner.refuse(&indices, reason);
     } else {
-        None
-    };
-    if let Some(description) = description {
-        refusals.extend(indices.into_iter().map(|index| (index, refused(description.to_owned()))));
-        return (Vec::new(), refusals);
-    }
-    let mut calls: Vec<UpdateUrlCall> = Vec::new();
-    for (name, of_name) in names {
-        let (of_name, refusal) = of_name.calls(definition, variant, name);
-        for call in of_name {
-            add(&mut calls, call, definition, variant);
-        }
-        if let Some((indices, description)) = refusal {
-            refusals.extend(indices.into_iter().map(|index| (index, refused(description.clone()))));
+        for updates in &names {
+            planner.plan_name(updates);
         }
     }
-    (calls, refusals)
+    (planner.calls, planner.refusals)
 }
 
-/// A refusal of an update that the provider does not support.
-fn refused(description: String) -> PushUpdateError {
-    PushUpdateError::unsent(Fault::new(FaultClass::Invalid, description))
+/// An update with its position among all updates.
+struct IndexedUpdate<'a> {
+    index: usize,
+    update: &'a PushUpdate,
+}
+
+/// The updates of one name. There is at least one.
+#[derive(Default)]
+struct NameUpdates<'a> {
+    by_family: BTreeMap<Family, IndexedUpdate<'a>>,
+}
+
+impl NameUpdates<'_> {
+    fn first(&self) -> &PushUpdate {
+        self.by_family.values().next().expect("invariant: a name has an update").update
+    }
+
+    /// The indices of the updates for these families, IPv4 first.
+    fn indices(&self, families: &[Family]) -> Vec<usize> {
+        let selected = self.by_family.iter().filter(|(family, _)| families.contains(family));
+        selected.map(|(_, indexed)| indexed.index).collect()
+    }
+
+    /// The address that the name has in this family after its updates, if it is known.
+    fn final_address(&self, family: Family) -> Option<&String> {
+        match self.by_family.get(&family) {
+            Some(indexed) => indexed.update.values.first(),
+            None => self.first().other_family_values.first(),
+        }
+    }
+
+    fn has_final_address(&self, family: Family) -> bool {
+        self.final_address(family).is_some()
+    }
+}
+
+/// Collects the calls and refusals for one account.
+struct Planner<'a> {
+    definition: &'a UpdateUrlDefinition,
+    variant: &'a RequestVariant,
+    calls: Vec<UpdateUrlCall>,
+    refusals: Refusals,
+}
+
+impl Planner<'_> {
+    /// Groups the supported updates in the order of their names, and refuses the others.
+    fn group_by_name<'u>(&mut self, updates: &'u [PushUpdate]) -> Vec<NameUpdates<'u>> {
+        let mut names: BTreeMap<&DomainName, NameUpdates<'_>> = BTreeMap::new();
+        for (index, update) in updates.iter().enumerate() {
+            match check_support(self.definition, self.variant, update) {
+                Ok(family) => {
+                    let of_name = names.entry(&update.key.name).or_default();
+                    of_name.by_family.insert(family, IndexedUpdate { index, update });
+                }
+                Err(reason) => self.refuse(&[index], &reason),
+            }
+        }
+        names.into_values().collect()
+    }
+
+    /// Plans the calls that set the addresses of a name, and then those that remove addresses.
+    fn plan_name(&mut self, updates: &NameUpdates<'_>) {
+        let (to_set, to_remove): (Vec<Family>, Vec<Family>) =
+            updates.by_family.keys().partition(|family| updates.has_final_address(**family));
+
+        match self.definition.per_call {
+            PushFamilyScope::OneFamily => {
+                for family in to_set {
+                    self.add(self.update_call(updates, &[family]));
+                }
+            }
+            PushFamilyScope::BothFamilies => {
+                if !to_set.is_empty() {
+                    self.add(self.update_call(updates, &to_set));
+                }
+            }
+            PushFamilyScope::WholeName => {
+                if let Some(call) = self.whole_name_call(updates) {
+                    // The provider deletes the family that a call omits, so nothing is left to remove.
+                    self.add(call);
+                    return;
+                }
+            }
+        }
+
+        if !to_remove.is_empty()
+            && let Err(reason) = self.plan_removal(updates, &to_remove)
+        {
+            self.refuse(&updates.indices(&to_remove), &reason);
+        }
+    }
+
+    /// Plans the calls that remove the addresses of these families, or returns why the provider cannot do that.
+    fn plan_removal(&mut self, updates: &NameUpdates<'_>, families: &[Family]) -> Result<(), String> {
+        let name = &self.definition.name;
+        let Some(offline) = &self.variant.offline else {
+            return Err(format!("{name} cannot remove addresses"));
+        };
+        if let Some(family) = families.iter().find(|family| !offline.removes(**family)) {
+            return Err(format!("{name} cannot remove {family} addresses"));
+        }
+
+        if offline.families == OfflineRequestFamilies::Both {
+            if let Some(left) = Family::BOTH.into_iter().find(|family| updates.has_final_address(*family)) {
+                return Err(format!(
+                    "{name} can only remove both addresses of a name, and the {left} address is still needed"
+                ));
+            }
+            self.add(self.call_without_addresses(updates, families, UpdateUrlCallKind::Offline));
+        } else {
+            for &family in families {
+                self.add(self.call_without_addresses(updates, &[family], UpdateUrlCallKind::Offline));
+            }
+        }
+        Ok(())
+    }
+
+    /// The call that makes all updates of a name by sending all its known addresses. `None` if there are none.
+    fn whole_name_call(&self, updates: &NameUpdates<'_>) -> Option<UpdateUrlCall> {
+        let supported = self.definition.families.iter().copied();
+        let known: Vec<Family> = supported.filter(|family| updates.has_final_address(*family)).collect();
+        if known.is_empty() {
+            return None;
+        }
+
+        let names = vec![(updates.first().key.name.clone(), updates.indices(&Family::BOTH))];
+        Some(UpdateUrlCall { names, ..self.update_call(updates, &known) })
+    }
+
+    /// The call that sends the addresses of these families.
+    fn update_call(&self, updates: &NameUpdates<'_>, families: &[Family]) -> UpdateUrlCall {
+        let mut call = self.call_without_addresses(updates, families, UpdateUrlCallKind::Update);
+        for &family in families {
+            let address = updates.final_address(family).cloned();
+            match family {
+                Family::V4 => call.ipv4 = address,
+                Family::V6 => call.ipv6 = address,
+            }
+        }
+        call
+    }
+
+    fn call_without_addresses(
+        &self,
+        updates: &NameUpdates<'_>,
+        families: &[Family],
+        kind: UpdateUrlCallKind,
+    ) -> UpdateUrlCall {
+        let first = updates.first();
+        let zone = if self.definition.one_zone {
+            common_zone(self.definition, first)
+        } else if self.variant.says_zones() || self.definition.label_parameter.is_some() {
+            zone(self.definition, first).cloned()
+        } else {
+            None
+        };
+
+        let names = vec![(first.key.name.clone(), updates.indices(families))];
+        UpdateUrlCall { names, zone, ipv4: None, ipv6: None, families: families.to_vec(), kind }
+    }
+
+    /// Adds a call, or adds its name to an earlier call that can take it.
+    fn add(&mut self, call: UpdateUrlCall) {
+        match self.calls.iter().position(|earlier| self.can_merge(earlier, &call)) {
+            Some(index) => self.calls[index].names.extend(call.names),
+            None => self.calls.push(call),
+        }
+    }
+
+    fn can_merge(&self, earlier: &UpdateUrlCall, call: &UpdateUrlCall) -> bool {
+        if !is_same_except_names(earlier, call) {
+            return false;
+        }
+
+        if matches!(self.variant.wildcard, WildcardHandling::Query(_)) {
+            let mut names = earlier.names.iter().chain(&call.names).map(|(name, _)| name);
+            // One request sets a name and its wildcard. A second one without the parameter for wildcards could disable
+            // the wildcard again.
+            if names.clone().map(bare_name).all_equal() {
+                return true;
+            }
+            // The parameter would also apply to the other names.
+            if names.any(DomainName::is_wildcard) {
+                return false;
+            }
+        }
+
+        let has_room = earlier.names.len() < self.definition.names_per_call;
+        let lacks_zone = self.definition.one_zone && earlier.zone.is_none();
+        has_room && !lacks_zone
+    }
+
+    fn refuse(&mut self, indices: &[usize], reason: &str) {
+        for &index in indices {
+            let fault = Fault::new(FaultClass::Invalid, reason.to_owned());
+            self.refusals.push((index, PushUpdateError::unsent(fault)));
+        }
+    }
+}
+
+fn is_same_except_names(call: &UpdateUrlCall, other: &UpdateUrlCall) -> bool {
+    let UpdateUrlCall { names: _, zone, ipv4, ipv6, families, kind } = call;
+    *zone == other.zone
+        && *ipv4 == other.ipv4
+        && *ipv6 == other.ipv6
+        && *families == other.families
+        && *kind == other.kind
 }
 
 /// Checks that the provider supports the update, and returns its address family.
-fn suits(
+fn check_support(
     definition: &UpdateUrlDefinition,
     variant: &RequestVariant,
     step: &PushUpdate,
@@ -97,12 +283,14 @@ fn suits(
     if let Some(date) = &definition.closed {
         return Err(format!("{name} was shut down on {date}"));
     }
+
     let family = step.key.rtype.family().filter(|family| definition.families.contains(family));
     let family = family.ok_or_else(|| format!("{name} does not support {} records", step.key.rtype))?;
     let count = step.values.len();
     if count > 1 {
         return Err(format!("{name} supports one address per name, but this record has {count}"));
     }
+
     if step.key.name.is_wildcard() && matches!(variant.wildcard, WildcardHandling::None) {
         return Err(format!("{name} does not support wildcard names"));
     }
@@ -130,6 +318,7 @@ fn common_zone(definition: &UpdateUrlDefinition, step: &PushUpdate) -> Option<Do
     if !definition.public_zones.contains(zone) {
         return Some(zone.clone());
     }
+
     // Every subdomain of a public zone is a zone of its own.
     let below = step.key.name.as_str().strip_suffix(zone.as_str())?.strip_suffix('.')?;
     DomainName::parse(&format!("{}.{zone}", below.rsplit('.').next()?)).ok()
@@ -138,151 +327,6 @@ fn common_zone(definition: &UpdateUrlDefinition, step: &PushUpdate) -> Option<Do
 /// The name without `*.`.
 pub(super) fn bare_name(name: &DomainName) -> &str {
     name.as_str().strip_prefix("*.").unwrap_or(name.as_str())
-}
-
-impl<'a> NameSteps<'a> {
-    fn steps(&self) -> impl Iterator<Item = (usize, &'a PushUpdate)> {
-        self.0.values().copied()
-    }
-
-    fn of(&self, family: Family) -> Option<(usize, &'a PushUpdate)> {
-        self.0.get(&family).copied()
-    }
-
-    /// The address that the name has in this family after its updates, if it is known.
-    fn after(&self, family: Family) -> Option<&'a String> {
-        match self.of(family) {
-            Some((_, step)) => step.values.first(),
-            None => self.steps().next().and_then(|(_, step)| step.other_family_values.first()),
-        }
-    }
-
-    /// The calls for these updates, and the updates that cannot be sent, with the reason.
-    fn calls(
-        &self,
-        definition: &UpdateUrlDefinition,
-        variant: &RequestVariant,
-        name: &DomainName,
-    ) -> (Vec<UpdateUrlCall>, Option<(Vec<usize>, String)>) {
-        let first = self.steps().next().map(|(_, step)| step).expect("invariant: a name has an update");
-        let zone = if definition.one_zone {
-            common_zone(definition, first)
-        } else {
-            zone(definition, first)
-                .filter(|_| variant.says_zones() || definition.label_parameter.is_some())
-                .cloned()
-        };
-        let call = |families: &[Family], kind| {
-            let has = |family| families.contains(&family);
-            let address = |family| {
-                self.after(family).filter(|_| has(family) && kind == UpdateUrlCallKind::Update).cloned()
-            };
-            let indices = self.steps().filter(|(_, step)| step.key.rtype.family().is_some_and(has));
-            UpdateUrlCall {
-                names: vec![(name.clone(), indices.map(|(index, _)| index).collect())],
-                zone: zone.clone(),
-                ipv4: address(Family::V4),
-                ipv6: address(Family::V6),
-                families: families.to_vec(),
-                kind,
-            }
-        };
-        let wanted = |empty: bool| {
-            let fits = move |family: &Family| {
-                self.of(*family).is_some_and(|(_, step)| step.values.is_empty() == empty)
-            };
-            Family::BOTH.into_iter().filter(fits).collect::<Vec<Family>>()
-        };
-        let (put, removed) = (wanted(false), wanted(true));
-        let mut calls = Vec::new();
-        match definition.per_call {
-            PushFamilyScope::OneFamily => {
-                calls.extend(put.iter().map(|family| call(&[*family], UpdateUrlCallKind::Update)));
-            }
-            PushFamilyScope::BothFamilies if !put.is_empty() => {
-                calls.push(call(&put, UpdateUrlCallKind::Update));
-            }
-            PushFamilyScope::BothFamilies => {}
-            PushFamilyScope::WholeName => {
-                let known = |family: &&Family| self.after(**family).is_some();
-                let known: Vec<Family> = definition.families.iter().filter(known).copied().collect();
-                if !known.is_empty() {
-                    // The provider deletes the family that a call omits.
-                    let mut complete = call(&known, UpdateUrlCallKind::Update);
-                    complete.names = vec![(name.clone(), self.steps().map(|(index, _)| index).collect())];
-                    return (vec![complete], None);
-                }
-            }
-        }
-        if removed.is_empty() {
-            return (calls, None);
-        }
-        match self.offline(definition, variant, &removed) {
-            Ok(families) => {
-                calls.extend(families.iter().map(|gone| call(gone, UpdateUrlCallKind::Offline)));
-                (calls, None)
-            }
-            Err(description) => {
-                let indices = removed.iter().filter_map(|family| self.of(*family)).map(|(index, _)| index);
-                (calls, Some((indices.collect(), description)))
-            }
-        }
-    }
-
-    /// The address families of each call that removes addresses.
-    fn offline(
-        &self,
-        definition: &UpdateUrlDefinition,
-        variant: &RequestVariant,
-        removed: &[Family],
-    ) -> Result<Vec<Vec<Family>>, String> {
-        let name = &definition.name;
-        let Some(offline) = &variant.offline else { return Err(format!("{name} cannot remove addresses")) };
-        if let Some(family) = removed.iter().find(|family| !offline.removes(**family)) {
-            return Err(format!("{name} cannot remove {family} addresses"));
-        }
-        if offline.families != OfflineRequestFamilies::Both {
-            return Ok(removed.iter().map(|family| vec![*family]).collect());
-        }
-        match Family::BOTH.into_iter().find(|family| self.after(*family).is_some()) {
-            None => Ok(vec![removed.to_vec()]),
-            Some(left) => Err(format!(
-                "{name} can only remove both addresses of a name, and the {left} address is still needed"
-            )),
-        }
-    }
-}
-
-/// Adds a call, or adds its name to another call with the same addresses that has room for it.
-fn add(
-    calls: &mut Vec<UpdateUrlCall>,
-    call: UpdateUrlCall,
-    definition: &UpdateUrlDefinition,
-    variant: &RequestVariant,
-) {
-    let alone = |call: &UpdateUrlCall| {
-        matches!(variant.wildcard, WildcardHandling::Query(_))
-            && call.names.iter().any(|(name, _)| name.is_wildcard())
-    };
-    let same = |other: &UpdateUrlCall| {
-        let UpdateUrlCall { names: _, zone, ipv4, ipv6, families, kind } = other;
-        (zone, ipv4, ipv6, families, kind) == (&call.zone, &call.ipv4, &call.ipv6, &call.families, &call.kind)
-    };
-    let room = |other: &UpdateUrlCall| {
-        let zone_fits = !definition.one_zone || other.zone.is_some();
-        other.names.len() < definition.names_per_call && !alone(other) && zone_fits
-    };
-    // One request sets a name and its wildcard. A second one without the parameter for wildcards could disable
-    // the wildcard again.
-    let pair = |other: &UpdateUrlCall| {
-        matches!(variant.wildcard, WildcardHandling::Query(_))
-            && other.names.iter().chain(&call.names).map(|(name, _)| bare_name(name)).all_equal()
-    };
-    let fits = |other: &UpdateUrlCall| same(other) && (pair(other) || (!alone(&call) && room(other)));
-    match calls.iter_mut().find(|other| fits(other)) {
-        Some(other) => other.names.extend(call.names),
-        None => calls.push(call),
-    }
 }
 
 #[cfg(test)]
