@@ -79,7 +79,8 @@ pub(super) async fn run(
     #[cfg(feature = "setup")]
     let tasks = Arc::new(BrowserTasks::new(
         settings,
-        (environment, &invocation.arguments),
+        environment,
+        &invocation.arguments,
         sender.clone(),
         Arc::clone(&log),
     ));

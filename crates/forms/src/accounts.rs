@@ -26,8 +26,10 @@ pub(super) fn render(
     page: &FormPage,
     problems: &[Problem],
 ) -> Result<ServerResponse, EditError> {
-    let (all, with_forms) = (accounts::all(draft)?, login::accounts(draft)?);
-    let (settings, unused) = (draft.settings(SecretsToRead::None)?, removal::unused_accounts(draft)?);
+    let all = accounts::all(draft)?;
+    let with_forms = login::accounts(draft)?;
+    let settings = draft.settings(SecretsToRead::None)?;
+    let unused = removal::unused_accounts(draft)?;
     let status = page.status.as_ref().map(|data| data.status.borrow().clone()).unwrap_or_default();
 
     let chosen = page.form.text("account");
@@ -49,7 +51,7 @@ pub(super) fn render(
                 (render_state(&records, &page))
                 @if !names.is_empty() { p.quiet { (text(&join_some(&names))) } }
                 @if let Some(index) = with_forms.iter().position(|(other, _)| other == account) {
-                    (render_form(&page, (index, account, info), account == chosen))
+                    (render_form(&page, index, account, info, account == chosen))
                 }
                 @if unused.contains(account) {
                     (page.form(&html! { button.secondary.danger name="remove" value=(account) { "Remove this account" } }))
@@ -82,11 +84,8 @@ fn render_state(records: &[&RecordStatus], page: &FormPage) -> Markup {
     }
 }
 
-fn render_form(
-    page: &FormPage,
-    (index, account, info): (usize, &str, &ProviderInfo),
-    is_open: bool,
-) -> Markup {
+/// The form for new credentials. `index` makes the names of its fields unique on the page.
+fn render_form(page: &FormPage, index: usize, account: &str, info: &ProviderInfo, is_open: bool) -> Markup {
     let fields = html! {
         (credential_fields(page, &format!("{index}."), info, is_open))
         button.primary name="account" value=(account) { "Check and save" }
@@ -101,7 +100,9 @@ fn saved_plain_values(draft: &ConfigDraft, accounts: &[(String, &ProviderInfo)])
     for (index, (account, info)) in accounts.iter().enumerate() {
         for field in info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Plain) {
             let saved = draft.file.get(&["providers", account, field.key]).and_then(|item| item.as_str());
-            answers.extend(saved.map(|saved| format!("{index}.{}={}", field.key, percent(saved))));
+            if let Some(saved) = saved {
+                answers.push(format!("{index}.{}={}", field.key, percent(saved)));
+            }
         }
     }
     FormData::parse(&answers.join("&"))
@@ -117,8 +118,9 @@ pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
 
     let mut accounts = login::accounts(&draft)?.into_iter().enumerate();
     let found = accounts.find(|(_, (account, _))| account == page.form.text("account"));
-    let (index, (account, info)) =
-        found.ok_or_else(|| EditError::usage("cannot save", "there is no such account", None))?;
+    let Some((index, (account, info))) = found else {
+        return Err(EditError::usage("cannot save", "there is no such account", None));
+    };
 
     let values = read_credentials(page, &format!("{index}."), info)?;
     let edit = login::replace(draft, &account, NewAccount { info, values }, BTreeMap::new()).await?;

@@ -3,6 +3,7 @@
 //! Each form repeats the earlier answers in hidden fields, so the server keeps nothing between them.
 
 use super::address_fields::{TYPES, source_field};
+use super::form::FormData;
 use super::layout::{FormField, FormPage, choice, label, select};
 use dynflare_config::{Environment, secret_from_prompt_answer};
 use dynflare_daemon::page::{hidden, prose};
@@ -25,8 +26,8 @@ use dynflare_report::problem::Problem;
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 
-/// The fields of the first page.
-const NAME_FIELDS: [&str; 4] = ["names", "proxied", "source", "types"];
+/// The fields of the first page, besides the names.
+const OPTION_FIELDS: [&str; 3] = ["proxied", "source", "types"];
 
 /// Returns the change, or the page with the next question. `options` has the answers from the command line.
 pub async fn answer(
@@ -35,17 +36,7 @@ pub async fn answer(
     page: &FormPage,
 ) -> Result<PreparedEdit, ServerResponse> {
     let form = &page.form;
-    let with_options = |mut name: String| {
-        for key in ["proxied", "source"].into_iter().filter(|key| !form.text(key).is_empty()) {
-            let separator = if name.contains('?') { '&' } else { '?' };
-            name = format!("{name}{separator}{key}={}", percent(form.text(key)).replace("%3A", ":"));
-        }
-        name
-    };
-    options.records = split_records(form.text("names").split_whitespace().map(without_url))
-        .into_iter()
-        .map(with_options)
-        .collect();
+    options.records = read_records(form);
     options.types = parse_address_types(form.text("types")).ok().or(options.types);
     if !page.is_submitted || options.records.is_empty() {
         return Err(names_page(page, &[]));
@@ -53,46 +44,82 @@ pub async fn answer(
     if form.get("other").is_some() {
         return Err(provider_page(page, &[], &html! {}));
     }
+
     // Without a provider, the accounts are tried again, because the user may have corrected the name.
     if let Some(text) = form.get("provider").filter(|text| !text.trim().is_empty()) {
-        let info = providers::find(text)
-            .map_err(|reason| provider_page(page, &[Problem::error(reason)], &html! {}))?;
-        if form.get("has_credentials").is_none() {
-            return Err(credentials_page(page, info, &[], &html! {}));
-        }
-        let values = read_credentials(page, "", info)
-            .map_err(|error| credentials_page(page, info, &error.problems(), &html! {}))?;
+        let account = read_account(page, text)?;
         options.has_credentials = true;
-        (options.provider, options.account) = (Some(info), Some(NewAccount { info, values }));
+        options.provider = Some(account.info);
+        options.account = Some(account);
     }
-    let missing = match add::prepare(draft.clone(), &options).await {
-        Ok(edit) => return Ok(edit),
-        Err(AddError::NoAccount(missing)) => missing,
-        Err(AddError::Other(error)) => return Err(names_page(page, &error.problems())),
-    };
 
-    if let Some(account) = options.account {
-        return Err(credentials_page(page, account.info, &missing.error().problems(), &html! {}));
+    match add::prepare(draft.clone(), &options).await {
+        Ok(edit) => Ok(edit),
+        Err(AddError::NoAccount(missing)) => Err(ask_for_account(&draft, &options, &missing, page).await),
+        Err(AddError::Other(error)) => Err(names_page(page, &error.problems())),
+    }
+}
+
+/// The entered names, each with the chosen options.
+fn read_records(form: &FormData) -> Vec<String> {
+    let mut records = split_records(form.text("names").split_whitespace().map(without_url));
+    for key in ["proxied", "source"] {
+        if form.text(key).is_empty() {
+            continue;
+        }
+
+        let value = percent(form.text(key)).replace("%3A", ":");
+        for record in &mut records {
+            let separator = if record.contains('?') { '&' } else { '?' };
+            *record = format!("{record}{separator}{key}={value}");
+        }
+    }
+    records
+}
+
+/// The new account at this provider, or the page that asks for what is missing or invalid.
+fn read_account(page: &FormPage, provider: &str) -> Result<NewAccount, ServerResponse> {
+    let info = providers::find(provider)
+        .map_err(|reason| provider_page(page, &[Problem::error(reason)], &html! {}))?;
+    if page.form.get("has_credentials").is_none() {
+        return Err(credentials_page(page, info, &[], &html! {}));
+    }
+
+    let values = read_credentials(page, "", info)
+        .map_err(|error| credentials_page(page, info, &error.problems(), &html! {}))?;
+    Ok(NewAccount { info, values })
+}
+
+/// The page that asks for a provider or its credentials, because no account can update a name.
+async fn ask_for_account(
+    draft: &ConfigDraft,
+    options: &AddOptions,
+    missing: &MissingAccount,
+    page: &FormPage,
+) -> ServerResponse {
+    if let Some(account) = &options.account {
+        return credentials_page(page, account.info, &missing.error().problems(), &html! {});
     }
 
     // A further domain is a normal step, and not a problem.
     let refusal =
         options.needs_new_account.then(|| format!("The saved credentials may not change {}.", missing.name));
-    let similar = add::similar_name(&draft, &missing.name)
+    let similar = add::similar_name(draft, &missing.name)
         .map(|similar| format!("Did you mean `{similar}`? Then correct the name below, and continue."));
     let notes = html! {
-        (failed_accounts(page, &missing))
+        (failed_accounts(page, missing))
         @for note in missing.zone_note().iter().chain(&refusal).chain(&similar) { p { (prose(note)) } }
     };
+
     let provider = match missing.provider {
         Some(info) => Some(info),
         None if similar.is_some() => None,
-        None => add::suggest_provider(&draft, &missing.names).await,
+        None => add::suggest_provider(draft, &missing.names).await,
     };
-    Err(match provider {
+    match provider {
         Some(info) => credentials_page(page, info, &[], &notes),
         None => provider_page(page, &[], &notes),
-    })
+    }
 }
 
 /// The form that was sent, after its change has failed.
@@ -153,10 +180,10 @@ fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
     let types = [&[("", "Automatic")], &TYPES[..]].concat();
     let fields = html! {
         (names_field(page, true))
-        (choice("checkbox", ("proxied", "true"), page.form.get("proxied").is_some(), "Hide my address behind Cloudflare's proxy"))
+        (choice("checkbox", "proxied", "true", page.form.get("proxied").is_some(), "Hide my address behind Cloudflare's proxy"))
         details open[!page.form.text("source").is_empty()] {
             summary { "Choose the address" }
-            div.fields { (source_field(page.form.text("source"))) (select(("types", "IP versions"), &types, page.form.text("types"))) }
+            div.fields { (source_field(page.form.text("source"))) (select("types", "IP versions", &types, page.form.text("types"))) }
         }
         button.primary { "Continue" }
     };
@@ -168,7 +195,7 @@ fn earlier_answers(page: &FormPage, notes: &Markup) -> Markup {
     html! {
         (notes)
         (names_field(page, false))
-        @for name in &NAME_FIELDS[1..] { @if let Some(value) = page.form.get(name) { (hidden(name, value)) } }
+        @for name in OPTION_FIELDS { @if let Some(value) = page.form.get(name) { (hidden(name, value)) } }
     }
 }
 
@@ -179,6 +206,7 @@ fn provider_page(page: &FormPage, problems: &[Problem], notes: &Markup) -> Serve
     if offered.is_empty() || page.form.text("provider").is_empty() || page.form.get("other").is_some() {
         offered = COMMON.into_iter().filter_map(registry::find).collect();
     }
+
     let fields = html! {
         (earlier_answers(page, notes))
         div.field {
@@ -223,8 +251,10 @@ pub(super) fn credential_fields(
     info: &ProviderInfo,
     has_focus: bool,
 ) -> Markup {
-    let (url, action) =
-        info.credential_page().map_or((info.docs, "Read where to find"), |page| (page, "Create"));
+    let (url, action) = match info.credential_page() {
+        Some(url) => (url, "Create"),
+        None => (info.docs, "Read where to find"),
+    };
     html! {
         p {
             (action) " the credentials at " a href=(url) target="_blank" rel="noreferrer" { (info.name) " (new tab)" }
@@ -254,6 +284,7 @@ pub(super) fn read_credentials(
         if value.is_empty() && field.requirement == FieldRequirement::Required {
             return Err(error("it is empty"));
         }
+
         if !value.is_empty() && field.visibility == FieldVisibility::Secret {
             let answer = Secret::new(value);
             let origin = (field.key, "the form");
@@ -261,7 +292,9 @@ pub(super) fn read_credentials(
             let (secret, _) = cleaned.map_err(|invalid| error(&invalid.message))?;
             value = String::from(secret.expose());
         }
-        values.extend((!value.is_empty()).then(|| (field.key.to_owned(), value)));
+        if !value.is_empty() {
+            values.insert(field.key.to_owned(), value);
+        }
     }
     Ok(values)
 }

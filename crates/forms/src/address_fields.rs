@@ -24,5 +24,5 @@ pub(super) fn source_field(selected: &str) -> Markup {
         }
     }
 
-    select(("source", "Address"), &options, selected)
+    select("source", "Address", &options, selected)
 }

@@ -21,8 +21,14 @@ impl DaemonChecks {
         let status = page.status.as_ref().map(|data| data.status.clone());
 
         // A check that is running has started too early.
-        let started = |status: &DaemonStatus| status.counters.rounds + u64::from(status.in_round);
-        Self { earlier: status.as_ref().map_or(0, |status| started(&status.borrow())), status }
+        let earlier = match &status {
+            Some(receiver) => {
+                let current = receiver.borrow();
+                current.counters.rounds + u64::from(current.in_round)
+            }
+            None => 0,
+        };
+        Self { status, earlier }
     }
 
     /// Returns whether a later check has ended in time. Without names to update, there is none.

@@ -14,20 +14,21 @@ use std::cmp::Reverse;
 
 /// Runs the checks.
 pub(super) async fn answer(
-    configuration: (&Environment, &ConfigArguments),
+    environment: &Environment,
+    arguments: &ConfigArguments,
     page: &FormPage,
 ) -> ServerResponse {
     if !page.is_submitted {
         return layout::redirect(PageRoute::Diagnosis.address());
     }
 
-    let mut findings = doctor::check_configuration(configuration).await;
+    let mut findings = doctor::check_configuration((environment, arguments)).await;
     findings.sort_by_key(|finding| Reverse(finding.level));
     let with_level =
         |levels: &[FindingLevel]| findings.iter().filter(|finding| levels.contains(&finding.level)).collect();
     let problems = by_remedy(with_level(&[FindingLevel::Error, FindingLevel::Warning]));
-    let (notes, passed) =
-        (by_remedy(with_level(&[FindingLevel::Note])), by_remedy(with_level(&[FindingLevel::Ok])));
+    let notes = by_remedy(with_level(&[FindingLevel::Note]));
+    let passed = by_remedy(with_level(&[FindingLevel::Ok]));
 
     let content = html! {
         @if problems.is_empty() { p.card.panel.headline { (StatusIcon::Good.with_text("No problems found")) } }

@@ -23,7 +23,9 @@ const VISIBLE_LINES: usize = 4;
 /// The request for a page by a browser that has access.
 #[derive(Clone, Default)]
 pub struct FormPage {
+    /// The navigation, and the token for the forms.
     pub frame: PageFrame,
+    /// Whether the request is a `POST`.
     pub is_submitted: bool,
     /// The submitted fields, or the query.
     pub form: FormData,
@@ -35,14 +37,18 @@ pub struct FormPage {
 
 /// A field of a form.
 pub struct FormField<'f> {
+    /// The name in the submitted form, and the ID of the element.
     pub name: &'f str,
+    /// The text above the field.
     pub label: &'f str,
+    /// The explanation below the label.
     pub hint: &'f str,
+    /// Whether the value is a secret.
     pub visibility: FieldVisibility,
 }
 
 impl FormPage {
-    /// `token` is that for the forms of the session.
+    /// Reads a request. `token` is the session's token, which each form must contain.
     pub fn new(request: &IncomingRequest<'_>, viewer: PageViewer, token: String) -> Self {
         let form = FormData::of(request);
         let route = PageRoute::of(request.path);
@@ -132,7 +138,8 @@ impl FormPage {
     /// A field with its label and a hint. Only a field that is not secret keeps what was entered.
     pub fn field(&self, field: &FormField<'_>, has_focus: bool) -> Markup {
         let FormField { name, label, hint, visibility } = *field;
-        let (is_secret, hint_id) = (visibility == FieldVisibility::Secret, format!("{name}-hint"));
+        let is_secret = visibility == FieldVisibility::Secret;
+        let hint_id = format!("{name}-hint");
         html! {
             div.field {
                 label for=(name) { (label) }
@@ -157,11 +164,7 @@ fn is_return_address(address: &str) -> bool {
 
 /// A list from which the user chooses one value. Each option has a value and a text. The selected value is offered even if
 /// it is none of them.
-pub(super) fn select<T: AsRef<str>>(
-    (name, label): (&str, &str),
-    options: &[(T, T)],
-    selected: &str,
-) -> Markup {
+pub(super) fn select<T: AsRef<str>>(name: &str, label: &str, options: &[(T, T)], selected: &str) -> Markup {
     html! {
         div.field {
             label for=(name) { (label) }
@@ -176,7 +179,7 @@ pub(super) fn select<T: AsRef<str>>(
 }
 
 /// A check box or a radio button.
-pub fn choice(kind: &str, (name, value): (&str, &str), is_checked: bool, text: &str) -> Markup {
+pub fn choice(kind: &str, name: &str, value: &str, is_checked: bool, text: &str) -> Markup {
     html! { label.choice { input type=(kind) name=(name) value=(value) checked[is_checked]; span { (text) } } }
 }
 

@@ -78,16 +78,20 @@ impl BrowserTasks {
     /// The pages for the daemon that was started with this environment and these arguments.
     pub fn new(
         settings: &Settings,
-        (environment, arguments): (&Environment, &ConfigArguments),
+        environment: &Environment,
+        arguments: &ConfigArguments,
         triggers: TriggerSender,
         log: PageLog,
     ) -> Self {
         let login = PageLogin::new(settings.state_dir.value.as_deref(), Arc::clone(&log));
-        let (confirmations, interrupt) = (PendingConfirmations::default(), Interrupt::default());
+        let confirmations = PendingConfirmations::default();
+        let interrupt = Interrupt::default();
         let pages = TaskPages::new(
-            (environment, arguments),
+            environment,
+            arguments,
             confirmations.clone(),
-            (log, triggers.clone()),
+            log,
+            triggers.clone(),
             interrupt.clone(),
         );
 
@@ -174,10 +178,12 @@ impl BrowserTasks {
             Some(response)
         };
 
-        let response = tokio::task::spawn_blocking(task).await.ok().flatten();
-        response.unwrap_or_else(|| {
-            frame.message(500, "Internal error", &html! { p { "Check the status, and try again." } })
-        })
+        match tokio::task::spawn_blocking(task).await {
+            Ok(Some(response)) => response,
+            Ok(None) | Err(_) => {
+                frame.message(500, "Internal error", &html! { p { "Check the status, and try again." } })
+            }
+        }
     }
 }
 

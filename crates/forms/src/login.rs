@@ -144,7 +144,8 @@ impl PageLogin {
         configured: Secret,
         password: Secret,
     ) -> Result<(), LoginRefusal> {
-        let (digest, time) = (self.digests.hash_one(password.expose()), self.start.elapsed());
+        let digest = self.digests.hash_one(password.expose());
+        let time = self.start.elapsed();
         {
             let lockouts = &mut self.state.lock().lockouts;
             lockouts.admit(origin, time).map_err(LoginRefusal::Locked)?;
@@ -152,36 +153,37 @@ impl PageLogin {
         }
 
         // The attempt must also count if the browser disconnects.
-        let (state, checker) = (Arc::clone(&self.state), self.checker.clone());
+        let state = Arc::clone(&self.state);
+        let checker = self.checker.clone();
         let check = async move {
             let is_correct = password::is_correct(&configured, password, &checker).await;
             let lockouts = &mut state.lock().lockouts;
             lockouts.end_check(origin.0);
 
-            if is_correct.or(Err(LoginRefusal::Busy))? {
-                return Ok(());
+            match is_correct {
+                Ok(true) => Ok(()),
+                Ok(false) => {
+                    lockouts.note_wrong_secret(origin, digest, time);
+                    Err(LoginRefusal::Wrong)
+                }
+                Err(_) => Err(LoginRefusal::Busy),
             }
-            lockouts.note_wrong_secret(origin, digest, time);
-            Err(LoginRefusal::Wrong)
         };
         tokio::spawn(check).await.unwrap_or(Err(LoginRefusal::Busy))
     }
 
     fn refuse(&self, request: &IncomingRequest<'_>, refusal: LoginRefusal) -> ServerResponse {
-        let (status, event, problem) = match refusal {
-            LoginRefusal::Wrong | LoginRefusal::WrongAgain => {
-                (403, "wrong password", "the password is wrong".to_owned())
-            }
+        let problem = match refusal {
+            LoginRefusal::Wrong | LoginRefusal::WrongAgain => "the password is wrong".to_owned(),
             LoginRefusal::Locked(remaining) => {
                 let wait = format_rounded_duration(remaining.as_secs() + 1);
-                (
-                    429,
-                    "blocked login",
-                    format!("too many wrong passwords; try again in {wait}, or set a new password"),
-                )
+                format!("too many wrong passwords; try again in {wait}, or set a new password")
             }
-            LoginRefusal::Busy => (429, "blocked login", "too many logins at once; try again".to_owned()),
+            LoginRefusal::Busy => "too many logins at once; try again".to_owned(),
         };
+        let is_wrong = matches!(refusal, LoginRefusal::Wrong | LoginRefusal::WrongAgain);
+        let status = if is_wrong { 403 } else { 429 };
+        let event = if is_wrong { "wrong password" } else { "blocked login" };
 
         (self.log)(format!("page: {event} from {}", self.sender(request)));
         ServerResponse { status, ..page(request, &[Problem::error(problem)]) }

@@ -8,7 +8,7 @@ use super::tasks::PageTask;
 use dynflare_config::record::option_pairs;
 use dynflare_config::{RecordSettings, SecretsToRead};
 use dynflare_core::record_notation::split_options;
-use dynflare_daemon::page::{PageRoute, hidden, name_address, name_page};
+use dynflare_daemon::page::{PageBody, PageRoute, hidden, name_address, name_page};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::entries::{ConfigEntries, ConfigEntry};
 use dynflare_edit::file_edit::provider_of;
@@ -38,8 +38,8 @@ struct ConfiguredName {
     name: String,
     provider: Option<&'static ProviderInfo>,
     has_addresses: bool,
-    /// How many of its entries are paused, and how many are not.
-    entries: [usize; 2],
+    has_paused_entries: bool,
+    has_active_entries: bool,
     /// The values for the [`KEYS`], as the configuration has them.
     saved: [String; 4],
 }
@@ -51,8 +51,8 @@ impl ConfiguredName {
         let record = entries[0].record;
         entries.retain(|entry| entry.record.account == record.account);
 
-        let paused = entries.iter().filter(|entry| entry.record.is_paused).count();
-        let counts = [paused, entries.len() - paused];
+        let has_paused_entries = entries.iter().any(|entry| entry.record.is_paused);
+        let has_active_entries = entries.iter().any(|entry| !entry.record.is_paused);
 
         // The settings are those of the addresses, if the name has any.
         let has_addresses = entries.iter().any(ConfigEntry::has_addresses);
@@ -66,10 +66,7 @@ impl ConfiguredName {
         };
         let saved = [
             common(|record| record.attributes.proxied.iter().join("")),
-            common(|record| {
-                let sources = option_pairs(split_options(&record.text).1).filter(|(key, _)| *key == "source");
-                sources.last().map(|(_, value)| from_form(value)).unwrap_or_default()
-            }),
+            common(source_option),
             common(|record| record.attributes.ttl.iter().join("")),
             entries.iter().flat_map(|entry| &entry.types).map(ToString::to_string).sorted().dedup().join("+"),
         ];
@@ -79,7 +76,8 @@ impl ConfiguredName {
             name: record.key().name.to_string(),
             provider: provider_of(&draft.file, &record.account),
             has_addresses,
-            entries: counts,
+            has_paused_entries,
+            has_active_entries,
             saved,
         })
     }
@@ -95,13 +93,22 @@ impl ConfiguredName {
         html! {
             @if self.has_addresses {
                 (source_field(page.form.text("source")))
-                (select(("type", "IP versions"), &TYPES, page.form.text("type")))
+                (select("type", "IP versions", &TYPES, page.form.text("type")))
                 @if self.supports(AttributeKind::Proxied) {
-                    (select(("proxied", "Cloudflare's proxy"), &PROXY_CHOICES, page.form.text("proxied")))
+                    (select("proxied", "Cloudflare's proxy", &PROXY_CHOICES, page.form.text("proxied")))
                 }
             }
             @if self.supports(AttributeKind::Ttl) { (page.field(&ttl, false)) }
         }
+    }
+}
+
+/// The value of a record's option `source`, or an empty text.
+fn source_option(record: &RecordSettings) -> String {
+    let (_, options) = split_options(&record.text);
+    match option_pairs(options).filter(|(key, _)| *key == "source").last() {
+        Some((_, value)) => from_form(value),
+        None => String::new(),
     }
 }
 
@@ -112,8 +119,15 @@ fn shown_field(key: &str) -> String {
 
 /// The options that the user has changed in a form. Others stay, because they may have been changed elsewhere since.
 fn changed_options(form: &FormData) -> Vec<(&'static str, &str)> {
-    let answers = KEYS.into_iter().chain(["paused"]).filter_map(|key| Some((key, form.get(key)?.trim())));
-    answers.filter(|(key, answer)| form.get(&shown_field(key)) != Some(answer)).collect()
+    let mut changed = Vec::new();
+    for key in KEYS.into_iter().chain(["paused"]) {
+        if let Some(answer) = form.get(key).map(str::trim)
+            && form.get(&shown_field(key)) != Some(answer)
+        {
+            changed.push((key, answer));
+        }
+    }
+    changed
 }
 
 pub(super) fn render(
@@ -132,18 +146,20 @@ pub(super) fn render(
     let mut answers = Vec::new();
     for (key, saved) in KEYS.into_iter().zip(saved) {
         for field in [key.to_owned(), shown_field(key)] {
-            let answer = page.form.get(&field).filter(|_| page.is_submitted).unwrap_or(saved);
+            let answer = match page.form.get(&field) {
+                Some(answer) if page.is_submitted => answer,
+                Some(_) | None => saved,
+            };
             answers.push(format!("{field}={}", percent(answer)));
         }
     }
     let mut page = FormPage { form: FormData::parse(&answers.join("&")), ..page.clone() };
     page.frame.return_address = Some(name_address(account, name));
 
-    let status = page
-        .status
-        .as_ref()
-        .map(|data| data.with_content(&page.frame, |content| name_page(content, account, name)));
-    let mut body = status.unwrap_or_default();
+    let mut body = match &page.status {
+        Some(data) => data.with_content(&page.frame, |content| name_page(content, account, name)),
+        None => PageBody::default(),
+    };
     body.main = html! {
         (page.problems(problems))
         (body.main)
@@ -151,7 +167,9 @@ pub(super) fn render(
     };
 
     // The result of a form cannot be loaded again.
-    body.reload_offer.take_if(|_| page.is_submitted);
+    if page.is_submitted {
+        body.reload_offer = None;
+    }
     Ok(page.respond_with_body(&body))
 }
 
@@ -160,11 +178,10 @@ fn render_forms(configured: &ConfiguredName, page: &FormPage) -> Markup {
     let form = |fields: Markup| page.form(&html! { (hidden("name", &selector)) (fields) });
     let fields = configured.settings_fields(page);
     let shown = html! { @for field in KEYS.map(shown_field) { (hidden(&field, page.form.text(&field))) } };
-    let [paused, active] = configured.entries;
     let can_delete = configured.provider.is_none_or(|info| info.adapter != AdapterKind::Push);
 
     html! {
-        @if !fields.0.is_empty() && active > 0 {
+        @if !fields.0.is_empty() && configured.has_active_entries {
             h2 { "Settings" }
             div.card.panel { (form(html! { div.fields { (fields) } (shown) button.primary name="task" value="options" { "Save" } })) }
         }
@@ -174,10 +191,10 @@ fn render_forms(configured: &ConfiguredName, page: &FormPage) -> Markup {
         }
         h2 { "Pause or remove" }
         div.card.panel {
-            p { @if active == 0 { "This name is paused, and keeps its last address." } @else { "A paused name keeps its last address." } }
+            p { @if !configured.has_active_entries { "This name is paused, and keeps its last address." } @else { "A paused name keeps its last address." } }
             (form(html! { div.buttons {
-                @if paused > 0 { button.primary name="task" value="resume" { "Resume" } }
-                @if active > 0 { button.secondary name="task" value="pause" { "Pause" } }
+                @if configured.has_paused_entries { button.primary name="task" value="resume" { "Resume" } }
+                @if configured.has_active_entries { button.secondary name="task" value="pause" { "Pause" } }
                 button.secondary name="task" value="keep" { "Remove, and keep the records" }
                 @if can_delete { button.secondary.danger name="task" value="delete" { "Remove, and delete the records" } }
             } }))
@@ -186,7 +203,8 @@ fn render_forms(configured: &ConfiguredName, page: &FormPage) -> Markup {
 }
 
 pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {
-    let (configured, selector) = (ConfiguredName::find(&draft, page)?, page.form.text("name"));
+    let configured = ConfiguredName::find(&draft, page)?;
+    let selector = page.form.text("name");
     let remove = |draft, kind| {
         Ok(PageTask::new(removal::remove(draft, &[selector.to_owned()], kind)?, PageRoute::Home.address()))
     };
@@ -212,7 +230,7 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
     let result = join_and(&changed.into_iter().map(describe_option).collect_vec());
     edit.summary = format!("{}: {result}", configured.name).into();
 
-    // The status has many names.
+    // Any other page shows several names, so the confirmation there includes the name.
     let confirmation =
         if return_address == own_page { capitalize(&result) } else { edit.summary.to_string() };
     Ok(PageTask { confirmation, ..PageTask::new(edit, return_address) })

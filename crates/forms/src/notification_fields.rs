@@ -56,15 +56,17 @@ pub fn render(page: &FormPage, offers_none: bool) -> Markup {
     };
     let mut kinds: Vec<&ChannelKind> = kinds().collect();
     kinds.sort_by_key(|kind| kind.title.to_lowercase());
+
     html! {
         fieldset {
             legend.unseen { "Notification service" }
-            @if offers_none { (choice("radio", ("notify", ""), selected.is_empty(), "None")) }
+            @if offers_none { (choice("radio", "notify", "", selected.is_empty(), "None")) }
             @for kind in kinds {
                 div.target {
-                    (choice("radio", ("notify", kind.name), selected == kind.name, &title(kind)))
+                    (choice("radio", "notify", kind.name, selected == kind.name, &title(kind)))
                     div.settings { @for field in fields(kind) {
-                        @let (name, label) = (format!("{}.{}", kind.name, field.key), label(field.key, is_required(field)));
+                        @let name = format!("{}.{}", kind.name, field.key);
+                        @let label = label(field.key, is_required(field));
                         (page.field(&FormField { name: &name, label: &label, hint: description(kind, field), visibility: field.kind.visibility() }, false))
                     } }
                 }
@@ -128,6 +130,7 @@ pub async fn add_target(edit: &mut PreparedEdit, page: &FormPage) -> Result<Stri
     let table =
         table(kind, |key| page.form.text(&format!("{}.{key}", kind.name))).map_err(|cause| error(&cause))?;
     let name = notifications::add(edit, kind.name, table, page.form.text("label"))?;
+
     let settings = edit.draft.settings(SecretsToRead::Notifications)?;
     notifications::test(&settings, std::slice::from_ref(&name)).await?;
     edit.note("a test message was sent; check that it has arrived");

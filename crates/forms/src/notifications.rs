@@ -3,7 +3,7 @@
 use super::confirmations::PendingConfirmations;
 use super::layout::{FormField, FormPage};
 use super::notification_fields;
-use super::tasks::PageTask;
+use super::tasks::{PageQuestion, PageTask};
 use dynflare_config::SecretsToRead;
 use dynflare_daemon::page::{PageRoute, text};
 use dynflare_edit::draft::ConfigDraft;
@@ -48,7 +48,12 @@ pub(super) fn render(
                 } }))
             }
         }
-        div.card.panel { details open[is_open] { summary { @if settings.notify.is_empty() { "Get a message about problems and changes" } @else { "Add another target" } } (page.form(&fields)) } }
+        div.card.panel {
+            details open[is_open] {
+                summary { @if settings.notify.is_empty() { "Get a message about problems and changes" } @else { "Add another target" } }
+                (page.form(&fields))
+            }
+        }
     };
     Ok(page.respond_with_boxes("Notifications", problems, &content))
 }
@@ -69,14 +74,11 @@ fn describe_receiver(target: &NotificationSettings) -> String {
 
 pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {
     if let Some(name) = page.form.get("remove") {
-        let task = PageTask::new(
-            notifications::remove(draft, &[name.to_owned()])?,
-            PageRoute::Notifications.address(),
-        );
-        return Ok(PageTask {
-            question: Some((format!("Send no more messages to {name}?"), "Remove the target")),
-            ..task
-        });
+        let edit = notifications::remove(draft, &[name.to_owned()])?;
+        let mut task = PageTask::new(edit, PageRoute::Notifications.address());
+        task.question =
+            Some(PageQuestion::new(&format!("Send no more messages to {name}?"), "Remove the target"));
+        return Ok(task);
     }
 
     let mut edit = PreparedEdit::new(draft);
@@ -90,7 +92,8 @@ pub(super) async fn test(
     page: &FormPage,
     confirmations: &PendingConfirmations,
 ) -> Result<ServerResponse, EditError> {
-    let (name, settings) = (page.form.text("test"), draft.settings(SecretsToRead::Notifications)?);
+    let name = page.form.text("test");
+    let settings = draft.settings(SecretsToRead::Notifications)?;
     if !settings.notify.contains_key(name) {
         return render(draft, page, &[Problem::error("this target no longer exists")]);
     }

@@ -53,7 +53,8 @@ mod tests {
 
     #[tokio::test]
     async fn accepts_the_password_but_not_its_hash() {
-        let (saved, plain) = (hash("correct horse").expect("a long password"), Secret::new("correct horse"));
+        let saved = hash("correct horse").expect("a long password");
+        let plain = Secret::new("correct horse");
         assert!(!saved.expose().contains("horse") && hash("short").is_err());
 
         for (configured, password, expected) in [

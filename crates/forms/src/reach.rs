@@ -40,9 +40,8 @@ pub(super) async fn answer(draft: &ConfigDraft, page: &FormPage) -> Result<Serve
     };
     let target = match ServiceTarget::parse(&format!("{name}:{}", page.form.text("port").trim())) {
         Ok(target) if page.is_submitted => target,
-        result => {
-            return Ok(page.respond_with_boxes(&title, result.err().map(Problem::error).as_slice(), &form));
-        }
+        Ok(_) => return Ok(page.respond_with_boxes(&title, &[], &form)),
+        Err(reason) => return Ok(page.respond_with_boxes(&title, &[Problem::error(reason)], &form)),
     };
 
     let paths = reach::follow(&target, &settings).await;

@@ -123,7 +123,9 @@ impl BrowserSessions {
     /// which the browser sees the page, also behind a reverse proxy.
     pub fn start(&mut self, request: &IncomingRequest<'_>, password: &Secret, now: u64) -> HeaderValue {
         let oldest = self.ends.iter().min_by_key(|(_, end)| **end).map(|(oldest, _)| oldest.clone());
-        if let Some(oldest) = oldest.filter(|_| self.ends.len() >= MAX_SESSIONS) {
+        if self.ends.len() >= MAX_SESSIONS
+            && let Some(oldest) = oldest
+        {
             self.ends.remove(&oldest);
         }
 
@@ -156,7 +158,9 @@ impl BrowserSessions {
     }
 
     fn save(&self) {
-        if let (Some(file), Ok(text)) = (&self.file, serde_json::to_vec(&self.ends)) {
+        if let Some(file) = &self.file
+            && let Ok(text) = serde_json::to_vec(&self.ends)
+        {
             // Without the file, the sessions end with this process.
             atomic_file::replace(file, &text).ok();
         }
@@ -183,7 +187,8 @@ mod tests {
 
     #[test]
     fn a_session_ends_after_a_week_with_a_new_password_and_on_request() {
-        let (mut sessions, password) = (BrowserSessions::default(), Secret::new("one"));
+        let mut sessions = BrowserSessions::default();
+        let password = Secret::new("one");
         let cookie = sessions.start(&request(&HeaderMap::new()), &password, 0);
         let cookie = cookie.to_str().expect("ASCII").split(';').next().unwrap_or_default();
         let headers =

@@ -44,8 +44,8 @@ pub(super) struct PageTask {
     pub(super) confirmation: String,
     /// The relative address of the page that shows this.
     pub(super) return_address: String,
-    /// The question and the text of the button, if the user must agree although DNS does not change.
-    pub(super) question: Option<(String, &'static str)>,
+    /// Set if the user must agree although DNS does not change.
+    pub(super) question: Option<PageQuestion>,
 }
 
 impl PageTask {
@@ -53,6 +53,44 @@ impl PageTask {
     pub(super) fn new(edit: PreparedEdit, return_address: &str) -> Self {
         let confirmation = capitalize(&edit.summary.to_string().replace('`', ""));
         Self { edit, confirmation, return_address: return_address.to_owned(), question: None }
+    }
+
+    /// The most important question that the user must answer before this change, if there is any.
+    fn required_question(&self, planned: &DnsEffect) -> Option<PageQuestion> {
+        let concerns = &planned.concerns;
+        let question = if concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::RevealsAddress)) {
+            PageQuestion::new("Make your address public?", "Make it public")
+        } else if planned.deletes_records {
+            PageQuestion::new("Delete these DNS records?", "Delete the records")
+        } else if planned.replaces_address {
+            PageQuestion::new("Replace the address of an existing record?", "Replace the address")
+        } else if concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::Redirects)) {
+            PageQuestion::new("Replace the address that visitors get?", "Replace the address")
+        } else if !concerns.is_empty() {
+            PageQuestion::new("This name has another address, too", "Save")
+        } else if let Some(question) = &self.question {
+            question.clone()
+        } else if !self.edit.consequences.is_empty() {
+            PageQuestion::new("Save the secret in a file?", "Save")
+        } else if !self.edit.long_ttls.is_empty() {
+            PageQuestion::new("Shorten the TTL?", "Save")
+        } else {
+            return None;
+        };
+        Some(question)
+    }
+}
+
+/// The heading of a page that asks for consent, and the text of the button that gives it.
+#[derive(Clone)]
+pub(super) struct PageQuestion {
+    title: String,
+    button: &'static str,
+}
+
+impl PageQuestion {
+    pub(super) fn new(title: &str, button: &'static str) -> Self {
+        Self { title: title.to_owned(), button }
     }
 }
 
@@ -79,15 +117,16 @@ pub(super) struct TaskPages {
 
 impl TaskPages {
     pub(super) fn new(
-        (environment, arguments): (&Environment, &ConfigArguments),
+        environment: &Environment,
+        arguments: &ConfigArguments,
         confirmations: PendingConfirmations,
-        (log, triggers): (PageLog, TriggerSender),
+        log: PageLog,
+        triggers: TriggerSender,
         interrupt: Interrupt,
     ) -> Self {
-        let (environment, arguments) = (environment.clone(), arguments.clone());
         Self {
-            environment,
-            arguments,
+            environment: environment.clone(),
+            arguments: arguments.clone(),
             pending: None,
             last_form: None,
             adapters: OpenAdapters::default(),
@@ -115,7 +154,7 @@ impl TaskPages {
     async fn answer_new_request(&mut self, page: &FormPage) -> ServerResponse {
         // This also works with an invalid configuration.
         if page.frame.route == PageRoute::Doctor {
-            return Box::pin(findings::answer((&self.environment, &self.arguments), page)).await;
+            return Box::pin(findings::answer(&self.environment, &self.arguments, page)).await;
         }
 
         let result = Box::pin(self.try_answer(page)).await;
@@ -150,29 +189,51 @@ impl TaskPages {
 
     async fn try_answer(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
         let draft = self.open_draft()?;
-        let (task, form_again): (_, PageRenderer) = match (page.frame.route, page.is_submitted) {
-            (PageRoute::Add, _) => return self.add_names(&draft, page).await,
-            (PageRoute::Confirm, _) => return self.confirm(page).await,
-            (PageRoute::Reach, _) => return reach::answer(&draft, page).await,
-            (PageRoute::Name, false) => return name::render(&draft, page, &[]),
-            (PageRoute::Name, true) => (name::change(draft.clone(), page), name::render),
-            (PageRoute::Accounts, false) => return accounts::render(&draft, page, &[]),
-            (PageRoute::Accounts, true) => (accounts::change(draft.clone(), page).await, accounts::render),
-            (_, false) => return notifications::render(&draft, page, &[]),
-            (_, true) if page.form.get("test").is_some() => {
-                return notifications::test(&draft, page, &self.confirmations).await;
-            }
-            (_, true) => (notifications::change(draft.clone(), page).await, notifications::render),
-        };
+        match page.frame.route {
+            PageRoute::Add => self.add_names(&draft, page).await,
+            PageRoute::Confirm => self.confirm(page).await,
+            PageRoute::Reach => reach::answer(&draft, page).await,
 
+            PageRoute::Name if !page.is_submitted => name::render(&draft, page, &[]),
+            PageRoute::Name => {
+                let task = name::change(draft.clone(), page);
+                self.review_or_ask_again(task, &draft, page, name::render).await
+            }
+
+            PageRoute::Accounts if !page.is_submitted => accounts::render(&draft, page, &[]),
+            PageRoute::Accounts => {
+                let task = accounts::change(draft.clone(), page).await;
+                self.review_or_ask_again(task, &draft, page, accounts::render).await
+            }
+
+            // Of the `ROUTES`, only the notifications are left.
+            _ if !page.is_submitted => notifications::render(&draft, page, &[]),
+            _ if page.form.get("test").is_some() => {
+                notifications::test(&draft, page, &self.confirmations).await
+            }
+            _ => {
+                let task = notifications::change(draft.clone(), page).await;
+                self.review_or_ask_again(task, &draft, page, notifications::render).await
+            }
+        }
+    }
+
+    /// Continues with the task of a form. After an error that has changed nothing, shows the form again.
+    async fn review_or_ask_again(
+        &mut self,
+        task: Result<PageTask, EditError>,
+        draft: &ConfigDraft,
+        page: &FormPage,
+        render_form: PageRenderer,
+    ) -> Result<ServerResponse, EditError> {
         let result = match task {
             Ok(task) => self.review(task, page).await,
             Err(error) => Err(error),
         };
-        result.or_else(|error| match error {
-            EditError::Incomplete(_) => Err(error),
-            error => form_again(&draft, page, &error.with_line(NOT_CHANGED).problems()),
-        })
+        match result {
+            Ok(_) | Err(EditError::Incomplete(_)) => result,
+            Err(error) => render_form(draft, page, &error.with_line(NOT_CHANGED).problems()),
+        }
     }
 
     async fn add_names(&mut self, draft: &ConfigDraft, page: &FormPage) -> Result<ServerResponse, EditError> {
@@ -196,42 +257,24 @@ impl TaskPages {
     async fn review(&mut self, mut task: PageTask, page: &FormPage) -> Result<ServerResponse, EditError> {
         task.edit.draft.check_writable()?;
         let planned = task.edit.plan().await?;
-        let edit = &task.edit;
-
-        let mut kinds = planned.concerns.iter().map(|concern| &concern.kind);
-        let (title, button) = match (&planned, &task.question) {
-            _ if kinds.clone().any(|kind| matches!(kind, ConcernKind::RevealsAddress)) => {
-                ("Make your address public?", "Make it public")
-            }
-            (DnsEffect { deletes_records: true, .. }, _) => {
-                ("Delete these DNS records?", "Delete the records")
-            }
-            (DnsEffect { replaces_address: true, .. }, _) => {
-                ("Replace the address of an existing record?", "Replace the address")
-            }
-            _ if kinds.any(|kind| matches!(kind, ConcernKind::Redirects)) => {
-                ("Replace the address that visitors get?", "Replace the address")
-            }
-            _ if !planned.concerns.is_empty() => ("This name has another address, too", "Save"),
-            (_, Some((question, button))) => (question.as_str(), *button),
-            _ if !edit.consequences.is_empty() => ("Save the secret in a file?", "Save"),
-            _ if !edit.long_ttls.is_empty() => ("Shorten the TTL?", "Save"),
-            _ => return self.finish(&task, &planned, page).await,
+        let Some(PageQuestion { title, button }) = task.required_question(&planned) else {
+            return self.finish(&task, &planned, page).await;
         };
 
+        let edit = &task.edit;
         let id = sessions::random_text().expose().to_owned();
         let fields = html! {
             (layout::changes(&planned.lines))
             @for consequence in &edit.consequences { p { (prose(&capitalize(consequence))) "." } }
             @for (index, concern) in planned.concerns.iter().enumerate() {
                 (layout::concern(concern))
-                @if let Some(offer) = concern.deletion_offer() { (choice("checkbox", (&deletion_field(index), "true"), false, &offer)) }
+                @if let Some(offer) = concern.deletion_offer() { (choice("checkbox", &deletion_field(index), "true", false, &offer)) }
             }
             (ttl_choice(edit))
             (hidden("id", &id))
             div.buttons { button.primary { (button) } a.secondary href=(page.return_address(&task.return_address)) { "Cancel" } }
         };
-        let response = page.respond(title, &[], &page.frame.form(PageRoute::Confirm, &fields));
+        let response = page.respond(&title, &[], &page.frame.form(PageRoute::Confirm, &fields));
         self.pending = Some(PendingTask { id, task, shown: planned });
         Ok(response)
     }
@@ -252,7 +295,7 @@ impl TaskPages {
         let mut planned = task.edit.plan().await?;
         if planned.lines != shown.lines {
             task.question =
-                Some(("The records have changed in the meantime. Continue?".to_owned(), "Continue"));
+                Some(PageQuestion::new("The records have changed in the meantime. Continue?", "Continue"));
             return self.review(task, page).await;
         }
 
@@ -286,7 +329,7 @@ impl TaskPages {
         let result = transaction::run(edit, planned, context).await?;
 
         let has_changes = result.has_changed_config || planned.has_changes();
-        if let Some(sender) = page.sender.filter(|_| has_changes) {
+        if has_changes && let Some(sender) = page.sender {
             (self.log)(format!("page: change from {sender} ({})", edit.summary));
         }
 
@@ -323,7 +366,7 @@ pub fn ttl_choice(edit: &PreparedEdit) -> Markup {
     html! {
         @for long in &edit.long_ttls { p { (capitalize(&long.description())) "." } }
         @if let Some(ttl) = edit.long_ttls.first().map(|long| long.recommended) {
-            (choice("checkbox", ("shorten_ttl", "true"), true, &format!("Shorten this to {ttl} seconds")))
+            (choice("checkbox", "shorten_ttl", "true", true, &format!("Shorten this to {ttl} seconds")))
         }
     }
 }

@@ -76,7 +76,10 @@ pub async fn run(command: EditCommand<'_>, terminal: &TerminalSession<'_>) -> Ex
     };
 
     transaction::until_signal(&interrupt, terminal.adapters.close()).await;
-    result.map_or_else(|error| error.report(NOT_CHANGED, terminal.output), |()| Exit::Success)
+    match result {
+        Ok(()) => Exit::Success,
+        Err(error) => error.report(NOT_CHANGED, terminal.output),
+    }
 }
 
 async fn change(
@@ -85,7 +88,8 @@ async fn change(
     terminal: &TerminalSession<'_>,
     interrupt: &Interrupt,
 ) -> Result<(), EditError> {
-    let (environment, arguments) = (terminal.environment, &terminal.invocation.arguments);
+    let environment = terminal.environment;
+    let arguments = &terminal.invocation.arguments;
     print_notices(config::service_notice(environment, arguments).as_slice(), terminal.output);
 
     if let EditCommand::Page(page) = command
@@ -101,13 +105,8 @@ async fn change(
         until_set(interrupt, Box::pin(prepare(command, accounts, terminal))).await?;
     if terminal.invocation.steps == StepMode::Show {
         let end = format!("{}\nnothing was changed", edit.draft.differences());
-        print_result(
-            &edit,
-            &TaskResult { lines: planned.lines, ..TaskResult::default() },
-            &planned.concerns,
-            &end,
-            terminal,
-        );
+        let result = TaskResult { lines: planned.lines, ..TaskResult::default() };
+        print_result(&edit, &result, &planned.concerns, &end, terminal);
         return Ok(());
     }
 
@@ -146,20 +145,20 @@ async fn prepare(
     draft.adapters = terminal.adapters.clone();
     draft.check_user()?;
 
-    let (mut edit, is_confirmed) = match command {
+    let mut edit = match command {
         EditCommand::Add(add) => {
             draft.prefer_saved_credentials();
             let options =
                 AddOptions { needs_new_account: accounts == AccountChoice::New, ..add.to_options(&draft)? };
-            (names::add(draft, options, &add.credentials, terminal).await?, add.yes)
+            names::add(draft, options, &add.credentials, terminal).await?
         }
         EditCommand::Set(set) => {
             let dropped =
                 if set.keep_records { RemovalKind::KeepRecords } else { RemovalKind::DeleteRecords };
-            (options::set(draft, &set.name, &options::encode(&set.options)?, dropped)?, set.yes)
+            options::set(draft, &set.name, &options::encode(&set.options)?, dropped)?
         }
-        EditCommand::Remove(remove) => (removal::prepare(draft, remove, terminal).await?, true),
-        EditCommand::Login(login) => (login::prepare(draft, login, terminal).await?, login.yes),
+        EditCommand::Remove(remove) => removal::prepare(draft, remove, terminal).await?,
+        EditCommand::Login(login) => login::prepare(draft, login, terminal).await?,
         EditCommand::AddNotification(url) => {
             let url = if let Some(url) = url {
                 url.to_owned()
@@ -167,14 +166,14 @@ async fn prepare(
                 draft.check_can_save_secret()?;
                 terminal.secret("Notification URL, such as ntfy://TOPIC (not shown): ", "URL").await?
             };
-            (add_notifications(PreparedEdit::new(draft), &url, terminal).await?, true)
+            add_notifications(PreparedEdit::new(draft), &url, terminal).await?
         }
-        EditCommand::RemoveNotifications(names) => (notifications::remove(draft, names)?, true),
-        EditCommand::Page(page) => (page::prepare(draft, page, terminal).await?, true),
+        EditCommand::RemoveNotifications(names) => notifications::remove(draft, names)?,
+        EditCommand::Page(page) => page::prepare(draft, page, terminal).await?,
     };
 
     edit.draft.check_writable()?;
-    let planned = terminal.review(&mut edit, is_confirmed).await?;
+    let planned = terminal.review(&mut edit, command.is_confirmed()).await?;
     Ok((edit, planned))
 }
 
@@ -218,7 +217,8 @@ fn print_result(
     end: &str,
     terminal: &TerminalSession<'_>,
 ) {
-    let (draft, output) = (&edit.draft, terminal.output);
+    let draft = &edit.draft;
+    let output = terminal.output;
     let all_notes: Vec<String> =
         concerns.iter().map(NameConcern::sentence).chain(notes.iter().map(Hint::to_string)).collect();
     let lines: Vec<String> = lines.iter().map(Block::plain).collect();
@@ -251,7 +251,10 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
     names.dedup();
     names.retain(|name| !kept.contains(name));
 
-    let first = names.first().filter(|_| has_service || is_at_terminal)?;
+    if !has_service && !is_at_terminal {
+        return None;
+    }
+    let first = names.first()?;
     let command = if kind == InstallationKind::User { "dynflare init" } else { "sudo dynflare add" };
     let message = format!("this command updates {} only once", join_some(&names));
     let hint = format!("to follow your address, run `{command} {first}`");

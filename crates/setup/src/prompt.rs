@@ -47,13 +47,17 @@ fn print(text: &str) {
 pub(crate) async fn line(prompt: &str) -> Result<String, PromptError> {
     if terminal::supports_cursor() {
         let prompt = prompt.to_owned();
-        let edit = move || editor::edit_line(&prompt, (&mut io::stdin().lock(), &mut io::stderr()));
+        let edit = move || editor::edit_line(&prompt, &mut io::stdin().lock(), &mut io::stderr());
         return with_single_keys(edit).await;
     }
+
     QUESTIONS.fetch_add(1, Ordering::Relaxed);
     print(prompt);
     let line = tokio::task::spawn_blocking(|| io::stdin().lines().next()).await.map_err(io::Error::other)?;
-    Ok(line.ok_or(PromptError::Cancelled)??.trim_end_matches('\r').to_owned())
+    match line {
+        Some(line) => Ok(line?.trim_end_matches('\r').to_owned()),
+        None => Err(PromptError::Cancelled),
+    }
 }
 
 /// Asks a question whose default answer is no.
@@ -73,8 +77,7 @@ pub(crate) async fn choice(
     // Also erases the list if the question is interrupted by a signal.
     let _list = VisibleList;
     with_single_keys(move || {
-        let terminal = (&mut io::stdin().lock(), &mut io::stderr());
-        editor::choose(prompt, (&items, preferred), &no_match, terminal)
+        editor::choose(prompt, &items, preferred, &no_match, &mut io::stdin().lock(), &mut io::stderr())
     })
     .await
 }
@@ -120,14 +123,24 @@ fn read_hidden(input: &mut impl BufRead) -> Result<Secret, PromptError> {
             4 if bytes.is_empty() => return Err(PromptError::Cancelled),
             b'\n' | b'\r' if is_open_key_statement(&bytes) => bytes.push(b'\n'),
             b'\n' | b'\r' | 4 => break,
-            // Backspace deletes a whole character.
-            8 | 127 => while bytes.pop().is_some_and(|byte| byte & 0xc0 == 0x80) {},
+            // Backspace.
+            8 | 127 => remove_last_character(&mut bytes),
             // Ctrl-U.
             21 => bytes.clear(),
             other => bytes.push(other),
         }
     }
     Ok(Secret::new(String::from_utf8(bytes).map_err(|_| io::Error::other("the input is not UTF-8 text"))?))
+}
+
+/// Removes all bytes of the last UTF-8 character.
+fn remove_last_character(bytes: &mut Vec<u8>) {
+    while let Some(byte) = bytes.pop() {
+        let is_continuation = byte & 0xc0 == 0x80;
+        if !is_continuation {
+            break;
+        }
+    }
 }
 
 /// Whether further lines belong to the secret, because it is the output of `tsig-keygen`.

@@ -22,7 +22,8 @@ use dynflare_net::http_server::ServerResponse;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::own_machine::link_address;
 pub(super) use last_page::LastPage;
-use link::{LinkService, MAX_WRONG_KEYS, SetupEvent};
+use last_page::SetupResponse;
+use link::{LinkService, MAX_WRONG_KEYS, PageRequest, SetupEvent};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
@@ -50,11 +51,15 @@ pub(super) async fn run(
     mut last_page: LastPage<'_>,
 ) -> Result<Exit, EditError> {
     let terminal = last_page.terminal;
-    if let (Some(info), None, true) = (options.provider, &options.account, arguments.credentials.is_given()) {
+    if let Some(info) = options.provider
+        && options.account.is_none()
+        && arguments.credentials.is_given()
+    {
         let values = arguments.credentials.read(info, terminal).await?;
         options.account = Some(dynflare_edit::accounts::NewAccount { info, values });
     }
     draft.is_for_browser = true;
+
     let address = arguments.listen.unwrap_or(DEFAULT_ADDRESS);
     let failed = |error: std::io::Error| {
         EditError::failed(&format!("cannot listen on {address}"), &error.to_string(), None)
@@ -64,52 +69,79 @@ pub(super) async fn run(
     let (sender, mut events) = mpsc::channel(limits.connections);
     let service = Arc::new(LinkService::new(names.clone(), sender));
     let link = service.link();
+
     let server = HttpServer::start(TcpListener::bind(address).await.map_err(failed)?, None, limits, service)
         .map_err(failed)?;
     terminal.say(&invitation(server.address(), names.first().map(String::as_str), &link));
-    let result = loop {
-        let (mut page, reply) = match next_request(&mut events).await {
-            Ok(request) => request,
-            Err(error) => break Err(error),
-        };
-        let (response, exit) = if page.frame.route == PageRoute::Save {
-            last_page.answer(&page).await
-        } else {
-            if !page.is_submitted {
-                // The names among the arguments answer the first page.
-                let form = FormData::parse(&format!("names={}", percent(&options.records.join(" "))));
-                page = FormPage { is_submitted: true, form, ..page };
-            }
-            match add::answer(draft.clone(), options.clone(), &page).await {
-                Ok(edit) => {
-                    last_page.prepare(edit).await;
-                    (layout::redirect(PageRoute::Save.address()), None)
-                }
-                Err(question) => (question, None),
-            }
-        };
-        // Fails if the browser has disconnected. It gets the page when it reloads.
-        let _received = reply.send(response.clone());
-        if let Some(exit) = exit {
-            timeout(SECOND_CLICK_TIME, repeat_response(&mut events, response)).await.ok();
-            break Ok(exit);
-        }
-    };
+
+    let result = answer_requests(&mut events, &draft, &options, &mut last_page).await;
+
     // Requests that are still waiting learn that the setup has ended.
     drop(events);
     server.finish(SHUTDOWN_TIMEOUT).await;
     result
 }
 
+/// Answers the requests of the user until the setup ends.
+async fn answer_requests(
+    events: &mut mpsc::Receiver<SetupEvent>,
+    draft: &ConfigDraft,
+    options: &AddOptions,
+    last_page: &mut LastPage<'_>,
+) -> Result<Exit, EditError> {
+    loop {
+        let PageRequest { page, reply } = next_request(events).await?;
+        let response = if page.frame.route == PageRoute::Save {
+            last_page.answer(&page).await
+        } else {
+            SetupResponse::Continue(answer_add_page(page, draft, options, last_page).await)
+        };
+
+        // Sending fails if the browser has disconnected. It gets the page when it reloads.
+        match response {
+            SetupResponse::Continue(response) => {
+                reply.send(response).ok();
+            }
+            SetupResponse::End(response, exit) => {
+                reply.send(response.clone()).ok();
+                timeout(SECOND_CLICK_TIME, repeat_response(events, response)).await.ok();
+                return Ok(exit);
+            }
+        }
+    }
+}
+
+/// Asks the next question about the names and their account, or leads to the last page.
+async fn answer_add_page(
+    mut page: FormPage,
+    draft: &ConfigDraft,
+    options: &AddOptions,
+    last_page: &mut LastPage<'_>,
+) -> ServerResponse {
+    if !page.is_submitted {
+        // The names among the arguments answer the first page.
+        page.form = FormData::parse(&format!("names={}", percent(&options.records.join(" "))));
+        page.is_submitted = true;
+    }
+
+    match add::answer(draft.clone(), options.clone(), &page).await {
+        Ok(edit) => {
+            last_page.prepare(edit).await;
+            layout::redirect(PageRoute::Save.address())
+        }
+        Err(question) => question,
+    }
+}
+
 /// Answers all further requests with the result of the setup.
 async fn repeat_response(events: &mut mpsc::Receiver<SetupEvent>, response: ServerResponse) {
-    while let Ok((_, reply)) = next_request(events).await {
+    while let Ok(PageRequest { reply, .. }) = next_request(events).await {
         reply.send(response.clone()).ok();
     }
 }
 
 /// Waits for a request of the user.
-async fn next_request(events: &mut mpsc::Receiver<SetupEvent>) -> Result<link::PageRequest, EditError> {
+async fn next_request(events: &mut mpsc::Receiver<SetupEvent>) -> Result<PageRequest, EditError> {
     let cause = match timeout(IDLE_TIMEOUT, events.recv()).await {
         Ok(Some(SetupEvent::Request(request))) => return Ok(*request),
         Ok(Some(SetupEvent::TooManyWrongKeys) | None) => {

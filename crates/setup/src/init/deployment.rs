@@ -12,21 +12,24 @@ use std::path::Path;
 
 /// The files for a kind of deployment, next to the configuration, and the remaining steps for the user.
 pub(super) fn generate_files(kind: DeploymentKind, draft: &ConfigDraft) -> (Vec<FileToWrite>, String) {
-    let (path, secrets) = (&draft.path, &draft.secrets);
+    let path = &draft.path;
+    let secrets = &draft.secrets;
     // `dynflare-systemd` next to `dynflare.toml`: each configuration has its own directory.
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     let folder = path.with_file_name(format!("{stem}-{kind}"));
     let names: Vec<String> = secrets.iter().map(|(name, _)| name.clone()).collect();
+
     let mut files = Vec::new();
     if let Some(prefix) = kind.secret_prefix() {
         // A container mounts a folder, because it would not see that a single file was replaced.
         let folder = if kind == DeploymentKind::Compose { folder.join("config") } else { folder.clone() };
-        files.extend(
-            secrets.iter().map(|(name, secret)| FileToWrite::secret(folder.join(name), secret.expose())),
-        );
+        for (name, secret) in secrets {
+            files.push(FileToWrite::secret(folder.join(name), secret.expose()));
+        }
         let text = draft.text_with_references(|name| format!("{prefix}{name}"));
         files.push(FileToWrite::usual(folder.join("dynflare.toml"), text));
     }
+
     for (name, text) in kind.files_for(&generate::current_program()) {
         // The example configuration and the example secret are left out: `files` already contains the real
         // ones.
@@ -45,8 +48,8 @@ fn customize(kind: DeploymentKind, text: &str, names: &[String], path: &Path) ->
             text.replace("    volumes:\n", "    volumes:\n      - ./config:/etc/dynflare\n")
         }
         DeploymentKind::Kubernetes => {
-            let [example, list] =
-                [EXAMPLE_SECRET, &names.join(", ")].map(|names| format!("files: [{names}]"));
+            let example = format!("files: [{EXAMPLE_SECRET}]");
+            let list = format!("files: [{}]", names.join(", "));
             let first = names.first().map_or("the secrets", String::as_str);
             replace_all(text, &[(&example, &list), (EXAMPLE_SECRET, first)])
         }

@@ -42,15 +42,23 @@ pub(super) struct SetupResult {
     pub(super) notes: Vec<Problem>,
 }
 
+/// All files that the setup writes.
+struct SetupFiles {
+    files: Vec<FileToWrite>,
+    /// What the user must do with the files that start Dynflare, if there are any.
+    deployment_steps: Option<String>,
+}
+
 /// Writes the files, checks the written configuration and prints the results.
 pub(super) async fn write(
     choices: &SetupChoices,
     starts_daemon: bool,
     terminal: &TerminalSession<'_>,
 ) -> Result<SetupResult, EditError> {
-    let (draft, output) = (&choices.edit.draft, terminal.output);
+    let draft = &choices.edit.draft;
+    let output = terminal.output;
     draft.settings(SecretsToRead::All)?;
-    let (files, deployment_steps) = all_files(choices);
+    let SetupFiles { files, deployment_steps } = all_files(choices);
     if terminal.invocation.steps == StepMode::Show {
         show(draft, &files, output);
         return Ok(SetupResult { next_steps: None, service: None, notes: Vec::new() });
@@ -66,7 +74,13 @@ pub(super) async fn write(
 
     // Loads only the written files, as a later start of the program does.
     let loaded = config::load(&draft.environment, &arguments_for(&draft.path), SecretsToRead::All);
-    let (settings, notices) = loaded.inspect_err(|_| drop(saved.restore())).map_err(EditError::in_draft)?;
+    let (settings, notices) = match loaded {
+        Ok(loaded) => loaded,
+        Err(errors) => {
+            drop(saved.restore());
+            return Err(EditError::in_draft(errors));
+        }
+    };
     drop(lock);
 
     let written = saved.written();
@@ -80,7 +94,8 @@ pub(super) async fn write(
         }
         None => manual_steps(draft),
     };
-    report_written(draft, &files, (&written, &next_steps), output);
+    report_written(draft, &files, &written, &next_steps, output);
+
     let mut notes: Vec<Problem> = choices.edit.notes.iter().cloned().map(Problem::note).collect();
     notes.extend(missing_settings_warning(draft, &written));
     if settings.general.privacy.origin == Origin::Default {
@@ -90,15 +105,20 @@ pub(super) async fn write(
         output.problem(note);
     }
 
-    let service = matches!(choices.start, StartMethod::Service(_)).then(|| {
+    let service = if let StartMethod::Service(_) = choices.start {
         // The service gets a copy. Only a file that the user has named is kept next to it.
         let is_kept = terminal.invocation.arguments.file().is_some() || draft.is_of_service();
-        let obsolete = files.iter().filter(|_| !is_kept).map(|file| file.path.clone()).collect();
+        let obsolete =
+            if is_kept { Vec::new() } else { files.iter().map(|file| file.path.clone()).collect() };
         let pages = settings.page_addresses().into_iter();
         let last_notes =
             pages.map(|address| format!("\nThe page is at http://{}/", link_address(address))).collect();
-        NewServiceConfig { path: draft.path.clone(), files: saved, obsolete, last_notes }
-    });
+        Some(NewServiceConfig { path: draft.path.clone(), files: saved, obsolete, last_notes })
+    } else {
+        drop(saved);
+        None
+    };
+
     if output.format == OutputFormat::Text && service.is_none() {
         check::print_summary(&settings, output);
         output.line(&format!("\n{next_steps}"));
@@ -121,23 +141,27 @@ fn missing_settings_warning(draft: &ConfigDraft, written: &WrittenFiles) -> Opti
 
 /// The first file that would be replaced without the user's consent.
 pub(super) fn find_existing(choices: &SetupChoices, terminal: &TerminalSession<'_>) -> Option<PathBuf> {
-    let (mut files, _) = all_files(choices);
+    let mut files = all_files(choices).files;
     // A secret keeps its name if its file has the same content.
     files.retain(|file| {
         file.mode != FileMode::Secret || std::fs::read(&file.path).ok().as_ref() != Some(&file.content)
     });
-    let is_protected = !choices.overwrites && terminal.invocation.steps == StepMode::Apply;
-    files.into_iter().map(|file| file.path).find(|path| is_protected && path.symlink_metadata().is_ok())
+
+    if choices.overwrites || terminal.invocation.steps != StepMode::Apply {
+        return None;
+    }
+    files.into_iter().map(|file| file.path).find(|path| path.symlink_metadata().is_ok())
 }
 
 /// The files of the configuration, and those to start Dynflare automatically, with their steps for the user.
-fn all_files(choices: &SetupChoices) -> (Vec<FileToWrite>, Option<String>) {
+fn all_files(choices: &SetupChoices) -> SetupFiles {
     // The setup replaces the whole configuration, so the previous one is kept.
     let files = choices.edit.draft.files().into_iter().map(|file| FileToWrite { needs_backup: true, ..file });
     let files = files.collect();
-    let StartMethod::Files(kind) = choices.start else { return (files, None) };
+    let StartMethod::Files(kind) = choices.start else { return SetupFiles { files, deployment_steps: None } };
+
     let (deployment, steps) = deployment::generate_files(kind, &choices.edit.draft);
-    ([files, deployment].concat(), Some(steps))
+    SetupFiles { files: [files, deployment].concat(), deployment_steps: Some(steps) }
 }
 
 fn paths(files: &[FileToWrite]) -> Vec<String> {
@@ -168,7 +192,8 @@ fn show(draft: &ConfigDraft, files: &[FileToWrite], output: &Output) {
 fn report_written(
     draft: &ConfigDraft,
     files: &[FileToWrite],
-    (written, next): (&WrittenFiles, &str),
+    written: &WrittenFiles,
+    next: &str,
     output: &Output,
 ) {
     match output.format {

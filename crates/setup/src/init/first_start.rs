@@ -19,21 +19,30 @@ use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+/// A configuration that must be created.
+struct Request {
+    /// The address for the setup in the browser. Without one, the configuration is empty.
+    listen: Option<SocketAddr>,
+    path: PathBuf,
+}
+
 /// Creates the configuration if that is requested and there is none. Returns the exit code if the daemon cannot start.
 pub fn prepare_first_start(
     invocation: &Invocation,
     environment: &Environment,
     output: &Output,
 ) -> Option<Exit> {
-    let (listen, path) = match find_request(invocation, environment) {
+    let Request { listen, path } = match find_request(invocation, environment) {
         Ok(request) => request?,
         Err(problem) => return Some(output.fail(&problem, Exit::Usage)),
     };
+
     if listen.is_none() {
         // This process becomes the daemon, so none runs yet.
         let saved = ConfigDraft::new(path, environment, &invocation.arguments).save(&ConfigLock::default());
         return saved.err().map(|error| error.report(NOTHING_WRITTEN, output));
     }
+
     let arguments = Args {
         browser: true,
         listen,
@@ -47,32 +56,35 @@ pub fn prepare_first_start(
     (exit != Exit::Success).then_some(exit)
 }
 
-/// The address for the setup in the browser and the path of the new configuration, if one is requested and necessary.
-fn find_request(
-    invocation: &Invocation,
-    environment: &Environment,
-) -> Result<Option<(Option<SocketAddr>, PathBuf)>, Problem> {
+/// The configuration to create, if one is requested and necessary.
+fn find_request(invocation: &Invocation, environment: &Environment) -> Result<Option<Request>, Problem> {
     let address = environment.get(SETUP_LISTEN);
     let has_password = config::PAGE_PASSWORD_VARIABLES.iter().any(|name| environment.get(name).is_some());
     if address.is_none() && !has_password {
         return Ok(None);
     }
+
     let has_records = RECORDS_VARIABLES.iter().any(|name| environment.get(name).is_some())
         || invocation.arguments.values().any(|(key, _)| key == "records");
     let given = invocation.arguments.file().or_else(|| environment.get("DYNFLARE_CONFIG").map(Path::new));
-    let paths = given.map_or_else(|| default_config_paths(environment), |path| vec![path.to_owned()]);
-    // A file that cannot be accessed exists.
+    let paths = match given {
+        Some(path) => vec![path.to_owned()],
+        None => default_config_paths(environment),
+    };
+    // A file that cannot be accessed counts as existing.
     let is_missing =
         |path: &PathBuf| path.symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound);
     if has_records || !paths.iter().all(is_missing) {
         return Ok(None);
     }
+
     let fail = |cause: &str, hint: &str| {
         Err(Problem::error("cannot create a configuration")
             .with_cause(cause)
             .with_hint(hint)
             .with_line(NOTHING_WRITTEN))
     };
+
     // The image has none of these directories, so an existing one was mounted for the configuration.
     let is_mounted = |path: &&PathBuf| {
         Installation::current().container().is_some() && path.parent().is_some_and(Path::is_dir)
@@ -83,6 +95,7 @@ fn find_request(
             "set DYNFLARE_CONFIG to the path of the new file",
         );
     };
+
     let (state_dir, _) = config::state_dir(environment, &invocation.arguments);
     if let Some(directory) = state_dir.value.filter(|directory| state_file::exists(directory)) {
         let cause = format!(
@@ -92,8 +105,9 @@ fn find_request(
         );
         return fail(&cause, "restore the configuration, or create a new one with `dynflare init`");
     }
+
     match address.map(str::parse::<SocketAddr>).transpose() {
-        Ok(address) => Ok(Some((address, path))),
+        Ok(listen) => Ok(Some(Request { listen, path })),
         Err(_) => fail(
             &format!("${SETUP_LISTEN} is not an address with a port"),
             "write it like 127.0.0.1:9154, or 0.0.0.0:9154 for all networks",

@@ -5,6 +5,12 @@ use itertools::Itertools as _;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+/// The parts of a document that are valid TOML.
+fn parse_leniently(text: &str) -> DeTable<'_> {
+    let (document, _errors) = DeTable::parse_recoverable(text);
+    document.into_inner()
+}
+
 /// The names in `records`.
 fn names(document: &DeTable<'_>) -> Vec<String> {
     let items = match document.get("records").map(Spanned::get_ref) {
@@ -16,11 +22,13 @@ fn names(document: &DeTable<'_>) -> Vec<String> {
 
 /// The names and settings of the previous configuration that the new one does not have.
 pub(super) fn missing_settings(previous: &str, new: &str) -> Vec<String> {
-    let [(previous, _), (new, _)] = [previous, new].map(DeTable::parse_recoverable);
-    let (previous, new) = (previous.get_ref(), new.get_ref());
-    let new_names = names(new);
-    let mut missing: Vec<String> = names(previous).into_iter().unique().collect();
+    let previous = parse_leniently(previous);
+    let new = parse_leniently(new);
+
+    let new_names = names(&new);
+    let mut missing: Vec<String> = names(&previous).into_iter().unique().collect();
     missing.retain(|name| !new_names.contains(name));
+
     for (key, value) in previous.iter().filter(|(key, _)| key.get_ref() != "records") {
         match (value.get_ref(), new.get(&**key.get_ref()).map(Spanned::get_ref)) {
             // A table with tables, such as `[notify.ntfy]`.

@@ -13,6 +13,7 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, lookup};
 use dynflare_net::idn;
 use dynflare_net::suggest::nearest;
+use dynflare_provider::registry::ProviderInfo;
 use dynflare_report::words::join_some;
 
 /// Reads the account, and adds it to `options` with the full names.
@@ -29,34 +30,56 @@ pub(super) async fn complete(
     let account = NewAccount { info, values: arguments.credentials.read(info, terminal).await? };
     let zones = terminal.wait("reading the zones", list_zones(draft, &account, options)).await?;
     options.account = Some(account);
-    // The final dot says that a name is not relative to the zone.
-    let full_names = options.records.iter().map(|name| format!("{}.", name.trim_end_matches('.')));
-    let relative =
-        arguments.name.iter().flat_map(|names| names.split([',', ' '])).filter(|name| !name.is_empty());
-    let words: Vec<String> = full_names.chain(relative.map(str::to_owned)).collect();
-    let is_full = |word: &String| {
-        parse_name(word, None)
-            .is_ok_and(|name| name.longest_zone(&zones).is_some() || zones.is_empty() && info.ignores_zones())
-    };
-    let zone = match (&arguments.zone, zones.as_slice()) {
-        (Some(zone), _) => Some(zone.clone()),
-        (None, _) if !words.is_empty() && words.iter().all(is_full) => None,
-        (None, [only]) => Some(only.to_string()),
-        (None, []) if info.ignores_zones() => None,
-        (None, _) => {
-            terminal.require_user("the zone", "--zone")?;
-            Some(prompt::line("Zone, such as example.org: ").await?.trim().to_owned())
-        }
-    };
-    let zone = zone.map(|text| parse_zone(&text, &zones)).transpose();
-    let zone = zone.map_err(|reason| EditError::in_argument("--zone", &reason))?;
+
+    let words = given_names(arguments, options);
+    let zone = choose_zone(arguments, &words, &zones, info, terminal).await?;
     let names =
         words.iter().map(|word| parse_name_in(word, zone.as_ref(), &zones)).collect::<Result<Vec<_>, _>>();
     let names = names.map_err(|reason| EditError::in_argument("--name", &reason))?;
+
     // A record does not need the zone if the provider finds the same one.
     options.zone = zone.filter(|zone| names.iter().any(|name| name.longest_zone(&zones) != Some(zone)));
     options.records = names.iter().map(DomainName::to_string).collect();
     Ok(())
+}
+
+/// The full names among the arguments, followed by those of `--name`.
+fn given_names(arguments: &Args, options: &AddOptions) -> Vec<String> {
+    // The final dot says that a name is not relative to the zone.
+    let full_names = options.records.iter().map(|name| format!("{}.", name.trim_end_matches('.')));
+    let relative =
+        arguments.name.iter().flat_map(|names| names.split([',', ' '])).filter(|name| !name.is_empty());
+    full_names.chain(relative.map(str::to_owned)).collect()
+}
+
+/// The zone to which the names are relative: the given one, the only one, or the answer. `None` if they need none.
+async fn choose_zone(
+    arguments: &Args,
+    words: &[String],
+    zones: &[DomainName],
+    info: &ProviderInfo,
+    terminal: &TerminalSession<'_>,
+) -> Result<Option<DomainName>, EditError> {
+    let needs_no_zone = zones.is_empty() && info.ignores_zones();
+    let is_full = |word: &String| match parse_name(word, None) {
+        Ok(name) => needs_no_zone || name.longest_zone(zones).is_some(),
+        Err(_) => false,
+    };
+    let has_only_full_names = !words.is_empty() && words.iter().all(is_full);
+
+    let text = if let Some(zone) = &arguments.zone {
+        zone.clone()
+    } else if has_only_full_names || needs_no_zone {
+        return Ok(None);
+    } else if let [only] = zones {
+        only.to_string()
+    } else {
+        terminal.require_user("the zone", "--zone")?;
+        prompt::line("Zone, such as example.org: ").await?.trim().to_owned()
+    };
+
+    let zone = parse_zone(&text, zones).map_err(|reason| EditError::in_argument("--zone", &reason))?;
+    Ok(Some(zone))
 }
 
 /// The zones of the account. There are none if the provider cannot list them, or does not answer.
@@ -72,7 +95,8 @@ async fn list_zones(
         Err(fault) if fault.class == FaultClass::Denied => {
             Err(EditError::of_fault("cannot list the zones", &fault, &settings))
         }
-        listed => Ok(listed.ok().flatten().unwrap_or_else(|| account.info.own_zones())),
+        Ok(Some(zones)) => Ok(zones),
+        Ok(None) | Err(_) => Ok(account.info.own_zones()),
     }
 }
 
@@ -81,6 +105,7 @@ fn parse_zone(text: &str, zones: &[DomainName]) -> Result<DomainName, String> {
     if zones.is_empty() || zones.contains(&zone) {
         return Ok(zone);
     }
+
     let hint = match (zone.longest_zone(zones), nearest(zone.as_str(), zones.iter().map(DomainName::as_str)))
     {
         (Some(parent), _) => format!("it is a name in the zone {parent}"),
@@ -94,18 +119,23 @@ fn parse_zone(text: &str, zones: &[DomainName]) -> Result<DomainName, String> {
 /// not mean a name below this zone.
 fn parse_name_in(word: &str, zone: Option<&DomainName>, zones: &[DomainName]) -> Result<DomainName, String> {
     let parsed = parse_name(word, zone)?;
-    let as_written = parse_name(word, None).ok().filter(|name| *name != parsed);
-    match as_written.as_ref().and_then(|name| name.longest_zone(zones)).zip(zone) {
-        Some((other, zone)) if other != zone => {
-            Err(format!("`{word}` is in the zone {other}, not in {zone}"))
-        }
-        _ => Ok(parsed),
+    if let Some(zone) = zone
+        && let Ok(as_written) = parse_name(word, None)
+        && as_written != parsed
+        && let Some(other) = as_written.longest_zone(zones)
+        && other != zone
+    {
+        return Err(format!("`{word}` is in the zone {other}, not in {zone}"));
     }
+    Ok(parsed)
 }
 
 fn parse_name(text: &str, zone: Option<&DomainName>) -> Result<DomainName, String> {
     let ascii = idn::to_ascii(text)
         .ok_or_else(|| format!("`{text}` contains characters that are not allowed in a name"))?;
-    let parsed = zone.map_or_else(|| DomainName::parse(&ascii), |zone| DomainName::parse_in(&ascii, zone));
+    let parsed = match zone {
+        Some(zone) => DomainName::parse_in(&ascii, zone),
+        None => DomainName::parse(&ascii),
+    };
     parsed.map_err(|error| format!("`{text}`: {error}"))
 }

@@ -107,6 +107,16 @@ impl EditCommand<'_> {
         matches!(self, Self::Add(add) if add.credentials.is_given() || terminal.is_interactive)
     }
 
+    /// Whether the review skips its questions: because of `--yes`, or because the command asks its own or needs none.
+    pub(super) fn is_confirmed(self) -> bool {
+        match self {
+            Self::Add(add) => add.yes,
+            Self::Set(set) => set.yes,
+            Self::Login(login) => login.yes,
+            Self::Remove(_) | Self::AddNotification(_) | Self::RemoveNotifications(_) | Self::Page(_) => true,
+        }
+    }
+
     /// Whether new credentials come from the user's answers.
     pub(super) fn asks_for_credentials(self) -> bool {
         match self {
@@ -131,8 +141,11 @@ impl AddArgs {
 
         let mut records = split_records(names.iter().map(String::as_str));
         require_names(&records, "add")?;
-        for record in records.iter_mut().filter(|_| !shared.is_empty()) {
-            *record = format!("{record}{}{shared}", if record.contains('?') { '&' } else { '?' });
+        if !shared.is_empty() {
+            for record in &mut records {
+                let separator = if record.contains('?') { '&' } else { '?' };
+                *record = format!("{record}{separator}{shared}");
+            }
         }
 
         let is_account =
@@ -143,7 +156,7 @@ impl AddArgs {
                 *record = format!("{account}:{record}");
             }
         }
-        let provider = self.provider.as_deref().filter(|_| account.is_none());
+        let provider = if account.is_some() { None } else { self.provider.as_deref() };
 
         let types = self.types.as_deref().map(parse_address_types).transpose();
         Ok(AddOptions {

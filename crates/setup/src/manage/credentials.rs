@@ -54,23 +54,15 @@ pub(crate) async fn ask_provider(
     mut suggested: Option<&'static ProviderInfo>,
     terminal: &TerminalSession<'_>,
 ) -> Result<&'static ProviderInfo, EditError> {
-    if let Some(info) = suggested.filter(|_| !terminal.is_interactive) {
+    if !terminal.is_interactive
+        && let Some(info) = suggested
+    {
         return Ok(info);
     }
     terminal.require_user("the DNS provider", "--provider")?;
+
     loop {
-        let answer = if dynflare_command::terminal::supports_cursor() {
-            let items = providers::all()
-                .into_iter()
-                .map(|info| prompt::ListItem { id: info.id, name: info.searchable_name().into() });
-            let no_match =
-                format!("no match; to use another provider, see {}", dynflare_provider::exec::INFO.docs);
-            let preferred = suggested.unwrap_or(&dynflare_provider::cloudflare::INFO).id;
-            prompt::choice("DNS provider: ", items.collect(), preferred, no_match).await?.to_owned()
-        } else {
-            let default = suggested.map(|info| format!(" [{}]", info.id)).unwrap_or_default();
-            prompt::line(&format!("DNS provider (for example cloudflare; ? for a list){default}: ")).await?
-        };
+        let answer = prompt_for_provider(suggested).await?;
         match (answer.trim(), suggested) {
             ("", Some(info)) => return Ok(info),
             ("?", _) => {
@@ -87,6 +79,23 @@ pub(crate) async fn ask_provider(
             },
         }
     }
+}
+
+/// Shows a list of the providers if the terminal supports that, and asks for a line otherwise.
+async fn prompt_for_provider(suggested: Option<&'static ProviderInfo>) -> Result<String, EditError> {
+    let answer = if dynflare_command::terminal::supports_cursor() {
+        let items = providers::all()
+            .into_iter()
+            .map(|info| prompt::ListItem { id: info.id, name: info.searchable_name().into() });
+        let no_match =
+            format!("no match; to use another provider, see {}", dynflare_provider::exec::INFO.docs);
+        let preferred = suggested.unwrap_or(&dynflare_provider::cloudflare::INFO).id;
+        prompt::choice("DNS provider: ", items.collect(), preferred, no_match).await?.to_owned()
+    } else {
+        let default = suggested.map(|info| format!(" [{}]", info.id)).unwrap_or_default();
+        prompt::line(&format!("DNS provider (for example cloudflare; ? for a list){default}: ")).await?
+    };
+    Ok(answer)
 }
 
 impl CredentialArgs {
@@ -124,10 +133,12 @@ impl CredentialArgs {
         terminal: &TerminalSession<'_>,
     ) -> Result<BTreeMap<String, String>, EditError> {
         self.check(info)?;
+        let mut link = Some(match info.credential_page() {
+            Some(page) => format!("  create it at {page}"),
+            None => format!("  see {}", info.docs),
+        });
+
         let mut values = BTreeMap::new();
-        let page = info.credential_page().map(|page| format!("  create it at {page}"));
-        // It is only shown with the first question.
-        let mut page = page.unwrap_or_else(|| format!("  see {}", info.docs));
         for field in info.setup_fields() {
             let argument = if field.key == "token" {
                 "--token-file".to_owned()
@@ -136,27 +147,30 @@ impl CredentialArgs {
             };
             let is_required =
                 field.requirement == FieldRequirement::Required && !saved.contains_key(field.key);
+
             let given = self.given(field, info, terminal).await.transpose();
             let mut value = given.map_err(|reason| EditError::in_argument(&argument, &reason))?;
             if value.is_none() && is_required {
                 terminal.require_user(&format!("`{}` ({})", field.key, field.description), &argument)?;
             }
+
             let is_asked = terminal.is_interactive && asked_fields(info).any(|asked| asked.key == field.key);
             while value.is_none() && is_asked {
-                terminal.say(&format!("\n{}: {}", info.name, field.description));
-                terminal.say(&std::mem::take(&mut page));
-                if field.visibility == FieldVisibility::Secret && !terminal.environment.is_for_service() {
-                    terminal.say("  paste it, or enter file:PATH");
-                }
+                // The link is only shown with the first question.
+                introduce_field(info, field, link.take(), terminal);
                 match ask(field, saved.get(field.key), terminal).await? {
-                    Ok(answer) if answer.is_empty() && is_required => {
+                    Some(answer) if answer.is_empty() && is_required => {
                         terminal.say(&format!("`{}` is required", field.key));
                     }
-                    Ok(answer) => value = Some(answer),
-                    Err(reason) => terminal.say(&reason),
+                    answer => value = answer,
                 }
             }
-            values.extend(value.filter(|value| !value.is_empty()).map(|value| (field.key.to_owned(), value)));
+
+            if let Some(value) = value
+                && !value.is_empty()
+            {
+                values.insert(field.key.to_owned(), value);
+            }
         }
         Ok(values)
     }
@@ -181,41 +195,35 @@ impl CredentialArgs {
             (None, _, _) => {
                 let found =
                     secret_from_variables(&field.variables(info.id), field.key, terminal.environment)?;
-                Some(found.map_err(|error| error.message).map(|(secret, origin)| {
-                    terminal.say(&format!("{}: from {origin}", field.key));
-                    secret.expose().to_owned()
-                }))
+                match found {
+                    Ok((secret, origin)) => {
+                        terminal.say(&format!("{}: from {origin}", field.key));
+                        Some(Ok(secret.expose().to_owned()))
+                    }
+                    Err(error) => Some(Err(error.message)),
+                }
             }
         }
     }
 
     /// Fails if the provider does not have one of the given credentials.
     fn check(&self, info: &ProviderInfo) -> Result<(), EditError> {
-        let keys: Vec<&str> = info.setup_fields().iter().map(|field| field.key).collect();
         for text in &self.credential {
-            let key = text.split_once('=').map(|(key, _)| key.trim());
-            if !key.is_some_and(|key| keys.contains(&key)) {
-                let hint = key.and_then(|key| nearest(key, keys.iter().copied())).map_or_else(
-                    || format!("its credentials are {}", keys.join(", ")),
-                    |suggestion| format!("did you mean `{suggestion}`?"),
-                );
-                // Text without `=` may be the secret itself, so it is not repeated.
-                let cause = key.map_or("expected KEY=VALUE".to_owned(), |key| {
-                    format!("{} has no credential `{key}`", info.name)
-                });
-                return Err(EditError::usage("cannot use `--credential`", &cause, Some(&hint)));
-            }
+            check_credential_key(text, info)?;
         }
-        let from_input = self.fields().into_values().filter(|value| matches!(value.as_str(), "-" | "stdin"));
-        if from_input.count()
-            + usize::from(self.token_file.as_ref().is_some_and(|path| path.to_str() == Some("-")))
-            > 1
-        {
+
+        let mut from_input =
+            self.fields().values().filter(|value| matches!(value.as_str(), "-" | "stdin")).count();
+        if self.token_file.as_ref().is_some_and(|path| path.to_str() == Some("-")) {
+            from_input += 1;
+        }
+        if from_input > 1 {
             return Err(EditError::in_argument(
                 "--credential",
                 "only one secret can come from standard input",
             ));
         }
+
         if self.token_file.is_some() && token_file_key(info).is_none() {
             let cause = format!("{} needs no token or other secret", info.name);
             return Err(EditError::in_argument("--token-file", &cause));
@@ -224,21 +232,66 @@ impl CredentialArgs {
     }
 }
 
-/// Asks for a value. The inner error is the reason why the answer is invalid.
+/// Fails unless the text of `--credential` is `KEY=VALUE` with a key that the provider has.
+fn check_credential_key(text: &str, info: &ProviderInfo) -> Result<(), EditError> {
+    let keys: Vec<&str> = info.setup_fields().iter().map(|field| field.key).collect();
+    let key = text.split_once('=').map(|(key, _)| key.trim());
+
+    let cause = match key {
+        Some(key) if keys.contains(&key) => return Ok(()),
+        Some(key) => format!("{} has no credential `{key}`", info.name),
+        // Text without `=` may be the secret itself, so it is not repeated.
+        None => "expected KEY=VALUE".to_owned(),
+    };
+    let hint = match key.and_then(|key| nearest(key, keys.iter().copied())) {
+        Some(suggestion) => format!("did you mean `{suggestion}`?"),
+        None => format!("its credentials are {}", keys.join(", ")),
+    };
+    Err(EditError::usage("cannot use `--credential`", &cause, Some(&hint)))
+}
+
+/// Prints the lines before the question for a field.
+fn introduce_field(
+    info: &ProviderInfo,
+    field: &AccountField,
+    link: Option<String>,
+    terminal: &TerminalSession<'_>,
+) {
+    terminal.say(&format!("\n{}: {}", info.name, field.description));
+    if let Some(link) = link {
+        terminal.say(&link);
+    }
+    if field.visibility == FieldVisibility::Secret && !terminal.environment.is_for_service() {
+        terminal.say("  paste it, or enter file:PATH");
+    }
+}
+
+/// Asks for a value. If the answer is invalid, prints the reason and returns `None`.
 async fn ask(
     field: &'static AccountField,
     saved: Option<&String>,
     terminal: &TerminalSession<'_>,
-) -> Result<Result<String, String>, EditError> {
-    let none = (field.requirement == FieldRequirement::Optional).then_some("none");
-    let default =
-        saved.map(String::as_str).or(none).map(|default| format!(" [{default}]")).unwrap_or_default();
+) -> Result<Option<String>, EditError> {
+    let default = match saved {
+        Some(saved) => format!(" [{saved}]"),
+        None if field.requirement == FieldRequirement::Optional => " [none]".to_owned(),
+        None => String::new(),
+    };
     if field.visibility == FieldVisibility::Plain {
-        return Ok(Ok(prompt::line(&format!("{}{default}: ", field.key)).await?.trim().to_owned()));
+        return Ok(Some(prompt::line(&format!("{}{default}: ", field.key)).await?.trim().to_owned()));
     }
+
     let answer = prompt::secret(&format!("{} (not shown){default}: ", field.key)).await?;
-    let is_empty = answer.expose().trim().is_empty();
-    Ok(if is_empty { Ok(String::new()) } else { resolve(field.key, &answer, terminal) })
+    if answer.expose().trim().is_empty() {
+        return Ok(Some(String::new()));
+    }
+    match resolve(field.key, &answer, terminal) {
+        Ok(value) => Ok(Some(value)),
+        Err(reason) => {
+            terminal.say(&reason);
+            Ok(None)
+        }
+    }
 }
 
 /// The field for the secret in `--token-file`: the token, otherwise the first required secret, otherwise the
@@ -277,6 +330,7 @@ async fn read_reference(
         };
         return resolve(key, &terminal.standard_input.get_or_init(read).await.clone()?, terminal);
     }
+
     if !is_reference(text) {
         return Err(format!(
             "`{key}` must be a reference to the secret, because every user on this machine can see arguments: \

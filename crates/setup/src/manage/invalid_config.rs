@@ -16,7 +16,7 @@ use dynflare_forms::password::KEY;
 use dynflare_report::problem::Problem;
 use std::path::PathBuf;
 
-/// The text of such a configuration.
+/// The text of a configuration that cannot be loaded, split at the line with the password.
 pub(super) struct InvalidConfig {
     path: PathBuf,
     before: Vec<u8>,
@@ -27,8 +27,11 @@ pub(super) struct InvalidConfig {
 impl InvalidConfig {
     /// `None` if the configuration is valid, or has no password. The usual task then reports all errors.
     pub(super) fn find(terminal: &TerminalSession<'_>) -> Option<Self> {
-        let (environment, arguments) = (terminal.environment, &terminal.invocation.arguments);
-        config::load(environment, arguments, SecretsToRead::None).err()?;
+        let environment = terminal.environment;
+        let arguments = &terminal.invocation.arguments;
+        if config::load(environment, arguments, SecretsToRead::None).is_ok() {
+            return None;
+        }
         let path = config::config_path(environment, arguments)?;
         let bytes = config::read_config_bytes(&path).ok()?;
 
@@ -46,8 +49,10 @@ impl InvalidConfig {
         arguments: &page::Args,
         terminal: &TerminalSession<'_>,
     ) -> Result<(PreparedEdit, TaskResult), EditError> {
-        let (environment, general_arguments) = (terminal.environment, &terminal.invocation.arguments);
+        let environment = terminal.environment;
+        let general_arguments = &terminal.invocation.arguments;
         if arguments.listen.is_some() || terminal.invocation.steps == StepMode::Show {
+            // These options need a valid configuration, so this reports its errors.
             ConfigDraft::open(environment, general_arguments)?;
         }
 

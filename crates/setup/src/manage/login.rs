@@ -14,6 +14,7 @@ use dynflare_net::suggest::{quoted_alternatives, quoted_list};
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use dynflare_report::shell::quote;
 use itertools::Itertools as _;
+use std::collections::BTreeMap;
 
 pub(super) async fn prepare(
     draft: ConfigDraft,
@@ -35,11 +36,16 @@ pub(super) async fn prepare(
         draft.check_can_save_secret()?;
     }
 
-    let plain_fields = info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Plain);
-    let saved = plain_fields.filter_map(|field| {
-        Some((field.key, draft.file.get(&["providers", &account, field.key])?.as_str()?.to_owned()))
-    });
-    let values = arguments.credentials.read_changes(info, &saved.collect(), terminal).await?;
+    let mut saved = BTreeMap::new();
+    for field in info.setup_fields() {
+        if field.visibility == FieldVisibility::Plain
+            && let Some(item) = draft.file.get(&["providers", &account, field.key])
+            && let Some(value) = item.as_str()
+        {
+            saved.insert(field.key, value.to_owned());
+        }
+    }
+    let values = arguments.credentials.read_changes(info, &saved, terminal).await?;
 
     // Unlike a file, a variable or a program is saved instead of its value.
     let mut references = arguments.credentials.fields();
@@ -87,11 +93,7 @@ async fn choose_account(
                 Some(&hint),
             ));
         }
-        wanted = Some(
-            prompt::line(&format!("Which account gets new credentials, {choices}? "))
-                .await?
-                .trim()
-                .to_owned(),
-        );
+        let answer = prompt::line(&format!("Which account gets new credentials, {choices}? ")).await?;
+        wanted = Some(answer.trim().to_owned());
     }
 }

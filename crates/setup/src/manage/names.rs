@@ -39,51 +39,73 @@ pub(crate) async fn add(
             Err(AddError::Other(error)) => return Err(error),
         };
 
-        let Some(account) = &mut options.account else {
-            if terminal.is_interactive && terminal.invocation.steps == StepMode::Apply {
-                if credentials.is_given() {
-                    draft.check_can_change()
-                } else {
-                    draft.check_can_save_secret()
-                }?;
-            }
-            if let Some(corrected) = offer_similar_name(&draft, &missing, credentials, terminal).await? {
-                replace_name(&mut options.records, &missing.name, &corrected);
-                continue;
-            }
-            terminal.say(&missing.explanation().join("\n"));
-            let info = match choose_provider(&draft, &missing, terminal).await {
-                // A script has to replace the rejected credentials, and not to name a provider.
-                Err(_) if !terminal.is_interactive && missing.has_rejected_credentials() => {
-                    return Err(missing.error());
-                }
-                chosen => chosen?,
-            };
-            options.account = Some(NewAccount { info, values: credentials.read(info, terminal).await? });
-            continue;
-        };
-
-        let error = missing.error();
-        if !terminal.is_interactive {
-            return Err(error);
-        }
-        terminal.say(&error.text(ProblemLevel::Error));
-
-        let question =
-            format!("Correct the name, or press Enter to enter other credentials [{}]: ", missing.name);
-        let answer = if matches!(error, EditError::Denied(_)) {
-            String::new()
-        } else {
-            prompt::line(&question).await?
-        };
-        if answer.trim().is_empty() {
-            // The arguments and variables have not worked.
-            let terminal = TerminalSession { environment: &Environment::default(), ..terminal.clone() };
-            account.values = CredentialArgs::default().read(account.info, &terminal).await?;
-        } else {
-            replace_name(&mut options.records, &missing.name, answer.trim());
+        match &mut options.account {
+            None => ask_for_account(&draft, &mut options, &missing, credentials, terminal).await?,
+            Some(account) => ask_for_correction(account, &mut options.records, &missing, terminal).await?,
         }
     }
+}
+
+/// Adds a new account to `options`, or corrects the name in them if the user has mistyped it.
+async fn ask_for_account(
+    draft: &ConfigDraft,
+    options: &mut AddOptions,
+    missing: &MissingAccount,
+    credentials: &CredentialArgs,
+    terminal: &TerminalSession<'_>,
+) -> Result<(), EditError> {
+    if terminal.is_interactive && terminal.invocation.steps == StepMode::Apply {
+        if credentials.is_given() {
+            draft.check_can_change()?;
+        } else {
+            draft.check_can_save_secret()?;
+        }
+    }
+
+    if let Some(corrected) = offer_similar_name(draft, missing, credentials, terminal).await? {
+        replace_name(&mut options.records, &missing.name, &corrected);
+        return Ok(());
+    }
+
+    terminal.say(&missing.explanation().join("\n"));
+    let info = match choose_provider(draft, missing, terminal).await {
+        // A script has to replace the rejected credentials, and not to name a provider.
+        Err(_) if !terminal.is_interactive && missing.has_rejected_credentials() => {
+            return Err(missing.error());
+        }
+        chosen => chosen?,
+    };
+    options.account = Some(NewAccount { info, values: credentials.read(info, terminal).await? });
+    Ok(())
+}
+
+/// Asks for another name or other credentials, because the new account cannot update a name either.
+async fn ask_for_correction(
+    account: &mut NewAccount,
+    records: &mut [String],
+    missing: &MissingAccount,
+    terminal: &TerminalSession<'_>,
+) -> Result<(), EditError> {
+    let error = missing.error();
+    if !terminal.is_interactive {
+        return Err(error);
+    }
+    terminal.say(&error.text(ProblemLevel::Error));
+
+    if !matches!(error, EditError::Denied(_)) {
+        let question =
+            format!("Correct the name, or press Enter to enter other credentials [{}]: ", missing.name);
+        let answer = prompt::line(&question).await?;
+        if !answer.trim().is_empty() {
+            replace_name(records, &missing.name, answer.trim());
+            return Ok(());
+        }
+    }
+
+    // The arguments and variables have not worked.
+    let terminal = TerminalSession { environment: &Environment::default(), ..terminal.clone() };
+    account.values = CredentialArgs::default().read(account.info, &terminal).await?;
+    Ok(())
 }
 
 fn note_unused_arguments(edit: &mut PreparedEdit, options: &AddOptions) {
@@ -109,8 +131,9 @@ async fn offer_similar_name(
     terminal: &TerminalSession<'_>,
 ) -> Result<Option<String>, EditError> {
     let is_further_account = credentials.is_given() || missing.provider.is_some();
-    let Some(similar) = add::similar_name(draft, &missing.name).filter(|_| !is_further_account) else {
-        return Ok(None);
+    let similar = match add::similar_name(draft, &missing.name) {
+        Some(similar) if !is_further_account => similar,
+        Some(_) | None => return Ok(None),
     };
 
     if !terminal.is_interactive {

@@ -46,7 +46,9 @@ pub(super) async fn prepare(
     change_password(&mut edit, arguments, terminal).await?;
     let has_chosen_address = !edit.draft.settings(SecretsToRead::None)?.general.listen.value.is_empty();
     if arguments.off {
-        edit.note_all(has_chosen_address.then(|| format!("the page stays open, and {}", password::NO_LOGIN)));
+        if has_chosen_address {
+            edit.note(format!("the page stays open, and {}", password::NO_LOGIN));
+        }
         return Ok(edit);
     }
 
@@ -66,6 +68,7 @@ pub(super) async fn change_password(
 ) -> Result<(), EditError> {
     edit.kind = TaskKind::PagePassword;
     edit.draft.backups = BackupPolicy::Nothing;
+
     if let Some(name) =
         dynflare_config::PAGE_PASSWORD_VARIABLES.iter().find(|name| terminal.environment.get(name).is_some())
     {
@@ -97,10 +100,9 @@ pub(super) async fn change_password(
 /// Tries to listen on the new addresses of the page. The daemon may have the `earlier` ones.
 fn note_unusable_addresses(edit: &mut PreparedEdit, earlier: &[SocketAddr]) -> Result<(), EditError> {
     let addresses = edit.draft.settings(SecretsToRead::None)?.page_addresses();
-    for address in
-        addresses.into_iter().filter(|address| earlier.iter().all(|other| other.port() != address.port()))
-    {
-        if let Err(error) = TcpListener::bind(address) {
+    for address in addresses {
+        let is_new_port = earlier.iter().all(|other| other.port() != address.port());
+        if is_new_port && let Err(error) = TcpListener::bind(address) {
             let remedy = "unless Dynflare itself has this port, choose another address with `--listen`";
             edit.note(format!(
                 "the page may not start, because {address} cannot be used ({}); {remedy}",
@@ -145,7 +147,9 @@ fn set_password(edit: &mut PreparedEdit, text: &str) -> Result<(), EditError> {
 fn note_addresses(edit: &mut PreparedEdit) -> Result<(), EditError> {
     for address in edit.draft.settings(SecretsToRead::None)?.page_addresses() {
         edit.note(format!("while the daemon runs, the page is at http://{}/", link_address(address)));
-        edit.note_all((!address.ip().is_loopback()).then(|| password::NO_ENCRYPTION.to_owned()));
+        if !address.ip().is_loopback() {
+            edit.note(password::NO_ENCRYPTION.to_owned());
+        }
     }
     Ok(())
 }

@@ -19,10 +19,12 @@ pub(super) async fn prepare(
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
     let names = split_records(arguments.names.iter().map(String::as_str));
-    let mut edit = match (arguments.delete_records, arguments.keep_records || arguments.yes) {
-        (true, _) => removal::remove(draft, &names, RemovalKind::DeleteRecords)?,
-        (_, true) => removal::remove(draft, &names, RemovalKind::KeepRecords)?,
-        (false, false) => ask_about_records(draft, &names, terminal).await?,
+    let mut edit = if arguments.delete_records {
+        removal::remove(draft, &names, RemovalKind::DeleteRecords)?
+    } else if arguments.keep_records || arguments.yes {
+        removal::remove(draft, &names, RemovalKind::KeepRecords)?
+    } else {
+        ask_about_records(draft, &names, terminal).await?
     };
 
     // A script can run at a terminal, too. The only account is probably needed for the next name.

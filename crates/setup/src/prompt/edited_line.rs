@@ -48,7 +48,7 @@ impl EditedLine {
 
     /// Removes the character after the cursor.
     fn take_next(&mut self) -> Option<char> {
-        (!self.after.is_empty()).then(|| self.after.remove(0))
+        if self.after.is_empty() { None } else { Some(self.after.remove(0)) }
     }
 
     /// The part around the cursor that fits into this number of columns, and the column of the cursor in it.

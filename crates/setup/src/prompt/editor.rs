@@ -81,7 +81,8 @@ fn next_key(input: &mut impl BufRead, line: &EditedLine) -> Result<Key, PromptEr
 /// Asks for a line.
 pub(super) fn edit_line(
     question: &str,
-    (input, output): (&mut impl BufRead, &mut impl Write),
+    input: &mut impl BufRead,
+    output: &mut impl Write,
 ) -> Result<String, PromptError> {
     let area = AnswerArea::after(question, output);
     let mut line = EditedLine::default();
@@ -100,21 +101,18 @@ pub(super) fn edit_line(
 /// Asks for an item of a list. `preferred` is selected first, and `no_match` is shown if the search finds nothing.
 pub(super) fn choose(
     question: &str,
-    (items, preferred): (&[ListItem], &str),
+    items: &[ListItem],
+    preferred: &str,
     no_match: &str,
-    (input, output): (&mut impl BufRead, &mut impl Write),
+    input: &mut impl BufRead,
+    output: &mut impl Write,
 ) -> Result<&'static str, PromptError> {
     let area = AnswerArea::after(question, output);
     let mut search = ListSearch::new(items, preferred);
     loop {
         let rows = search.rows(no_match);
-        let width = terminal_width() - 1;
-        let mut screen = String::new();
-        for row in &rows {
-            screen.push_str("\n\u{1b}[K");
-            screen.extend(row.chars().take(width));
-        }
-        print(output, &format!("{screen}\u{1b}[{}A{}", rows.len(), area.show(&search.line)));
+        print(output, &format!("{}{}", show_below(&rows), area.show(&search.line)));
+
         let key = next_key(input, &search.line)?;
         if key != Key::Enter {
             search.apply(key);
@@ -123,6 +121,17 @@ pub(super) fn choose(
             return Ok(item.id);
         }
     }
+}
+
+/// The sequence that shows rows below the cursor, and returns to the cursor's line.
+fn show_below(rows: &[String]) -> String {
+    let width = terminal_width() - 1;
+    let mut screen = String::new();
+    for row in rows {
+        screen.push_str("\n\u{1b}[K");
+        screen.extend(row.chars().take(width));
+    }
+    format!("{screen}\u{1b}[{}A", rows.len())
 }
 
 /// A list, the search text and the selected item.
@@ -173,6 +182,7 @@ impl<'i> ListSearch<'i> {
             let name = item.name.to_lowercase();
             text.split_whitespace().all(|word| item.id.contains(word) || name.contains(word))
         };
+
         self.matches = self.items.iter().filter(is_match).cloned().collect();
         self.matches.sort_by_key(rank);
         self.selected = 0;
@@ -191,6 +201,7 @@ impl<'i> ListSearch<'i> {
         if rows.is_empty() {
             rows.push(format!("  {no_match}"));
         }
+
         rows.resize(VISIBLE_ITEMS, String::new());
         rows.push(format!(
             "{} of {}: type a part of the name, or use the arrow keys; Enter selects",
@@ -216,7 +227,7 @@ mod tests {
 
     fn chosen(keys: &str) -> Option<&'static str> {
         let mut input = Cursor::new(keys.as_bytes());
-        choose("Provider: ", (ITEMS, "dyn"), "no match", (&mut input, &mut Vec::new())).ok()
+        choose("Provider: ", ITEMS, "dyn", "no match", &mut input, &mut Vec::new()).ok()
     }
 
     #[test]
@@ -244,7 +255,7 @@ mod tests {
     fn a_line_can_be_edited() {
         let answer = |keys: &str| {
             let mut screen = Vec::new();
-            let answer = edit_line("Name: ", (&mut Cursor::new(keys.as_bytes()), &mut screen)).ok()?;
+            let answer = edit_line("Name: ", &mut Cursor::new(keys.as_bytes()), &mut screen).ok()?;
             // The last keys have shown the whole line.
             let shown = String::from_utf8(screen).expect("text");
             assert!(shown.starts_with("Name: ") && shown.contains(&answer), "{shown}");

@@ -70,6 +70,7 @@ fn read_character(first: u8, input: &mut impl BufRead) -> io::Result<Key> {
         0xf0.. => 4,
         _ => return Ok(Key::Other),
     };
+
     let mut bytes = vec![first];
     input.take(length - 1).read_to_end(&mut bytes)?;
     let character = str::from_utf8(&bytes).ok().and_then(|text| text.chars().next());
@@ -82,30 +83,35 @@ fn read_sequence(input: &mut impl BufRead) -> io::Result<Option<Key>> {
         return read_key(input);
     }
     input.consume(1);
+
     let mut parameter = String::new();
     loop {
         let Some(byte) = read_byte(input)? else { return Ok(None) };
-        return Ok(Some(match byte {
-            0x20..=0x3f => {
-                parameter.push(byte.into());
-                continue;
-            }
-            b'A' => Key::Up,
-            b'B' => Key::Down,
-            b'C' => Key::Right,
-            b'D' => Key::Left,
-            b'F' => Key::LineEnd,
-            b'H' => Key::LineStart,
-            b'~' => match parameter.split(';').next() {
-                Some("1" | "7") => Key::LineStart,
-                Some("3") => Key::Delete,
-                Some("4" | "8") => Key::LineEnd,
-                Some("5") => Key::PageUp,
-                Some("6") => Key::PageDown,
-                _ => Key::Other,
-            },
+        match byte {
+            0x20..=0x3f => parameter.push(byte.into()),
+            _ => return Ok(Some(sequence_key(&parameter, byte))),
+        }
+    }
+}
+
+/// The key that a control sequence stands for.
+fn sequence_key(parameter: &str, final_byte: u8) -> Key {
+    match final_byte {
+        b'A' => Key::Up,
+        b'B' => Key::Down,
+        b'C' => Key::Right,
+        b'D' => Key::Left,
+        b'F' => Key::LineEnd,
+        b'H' => Key::LineStart,
+        b'~' => match parameter.split(';').next() {
+            Some("1" | "7") => Key::LineStart,
+            Some("3") => Key::Delete,
+            Some("4" | "8") => Key::LineEnd,
+            Some("5") => Key::PageUp,
+            Some("6") => Key::PageDown,
             _ => Key::Other,
-        }));
+        },
+        _ => Key::Other,
     }
 }
 

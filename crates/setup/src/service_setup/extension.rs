@@ -27,36 +27,30 @@ pub(super) async fn extend(
     mut records: Vec<String>,
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
-    let (existing, mut edit) = (draft.file.records(), PreparedEdit::new(draft));
+    let existing = draft.file.records();
+    let mut edit = PreparedEdit::new(draft);
     let known_names: BTreeSet<String> = existing.iter().map(|text| full_name(text)).collect();
     let is_new = |record: &String| !known_names.contains(&full_name(record));
+
     let mut not_copied = new.clone();
     for name in new.file.keys(&["providers"]) {
         let table = ["providers", name];
         if edit.draft.file.get(&table).is_some() {
-            let replaced = replace_credentials(&mut edit, new, name, terminal).await;
-            // Credentials that cannot update the names of the account can be those for the new names.
-            if replaced.is_ok() || !records.iter().any(is_new) {
-                replaced?;
-                continue;
+            match replace_credentials(&mut edit, new, name, terminal).await {
+                Ok(()) => continue,
+                // Credentials that cannot update the names of the account can be those for the new names.
+                Err(_) if records.iter().any(is_new) => {}
+                Err(error) => return Err(error),
             }
         }
-        name_default_account(&mut edit)?;
-        let account = unused_name(name, |name| edit.draft.file.get(&["providers", name]).is_none());
-        copy_table(&mut edit.draft, new, table, &account);
+
+        let account = copy_account(&mut edit, new, name)?;
         not_copied.file.remove(&table);
-        if let Some(info) = provider_of(&new.file, name).filter(|_| account != name) {
-            edit.draft.file.set(&["providers", &account, "type"], info.id);
-            copy_connection_settings(&mut edit.draft.file, name, &account);
-            edit.note(format!("kept the credentials of `{name}`, and added the account `{account}`"));
-        }
         for record in records.iter_mut().filter(|record| is_new(record)) {
-            let is_bare = !split_options(record).0.contains(':');
-            if let Some(rest) = record.strip_prefix(&format!("{name}:")).or(is_bare.then_some(record)) {
-                *record = format!("{account}:{rest}");
-            }
+            assign_account(record, name, &account);
         }
     }
+
     for name in new.file.keys(&["notify"]) {
         if edit.draft.file.get(&["notify", name]).is_none() {
             copy_table(&mut edit.draft, new, ["notify", name], name);
@@ -71,11 +65,38 @@ pub(super) async fn extend(
         AddError::Other(error) => error,
         AddError::NoAccount(missing) => missing.error(),
     })?;
+
     if !existing.is_empty() && added.draft.file.records().len() > existing.len() {
         added.notes.insert(0, added.summary.to_string().into());
     }
     added.notes.extend(edit.notes);
     Ok(added)
+}
+
+/// Copies an account of `new`. Returns its name in the draft, which differs if `name` is taken.
+fn copy_account(edit: &mut PreparedEdit, new: &SeparatedConfig, name: &str) -> Result<String, EditError> {
+    name_default_account(edit)?;
+    let account = unused_name(name, |name| edit.draft.file.get(&["providers", name]).is_none());
+    copy_table(&mut edit.draft, new, ["providers", name], &account);
+
+    if account != name
+        && let Some(info) = provider_of(&new.file, name)
+    {
+        edit.draft.file.set(&["providers", &account, "type"], info.id);
+        copy_connection_settings(&mut edit.draft.file, name, &account);
+        edit.note(format!("kept the credentials of `{name}`, and added the account `{account}`"));
+    }
+    Ok(account)
+}
+
+/// Makes a record use `account`, if it names the `previous` account or none.
+fn assign_account(record: &mut String, previous: &str, account: &str) {
+    let (without_options, _) = split_options(record);
+    if let Some(rest) = record.strip_prefix(&format!("{previous}:")) {
+        *record = format!("{account}:{rest}");
+    } else if !without_options.contains(':') {
+        *record = format!("{account}:{record}");
+    }
 }
 
 /// Uses the new secrets of an account if they can update all of its names.
@@ -89,11 +110,13 @@ async fn replace_credentials(
     if secrets.is_empty() {
         return Ok(());
     }
+
     let mut replaced = PreparedEdit::new(edit.draft.clone());
     for (key, secret) in secrets {
         replaced.draft.set_secret(&["providers", account, key], &format!("{account}-{key}"), secret);
     }
     let mut replaced = login::with_new_credentials(replaced, account).await?;
+
     let (lines, notes) = match terminal.invocation.steps {
         StepMode::Apply => {
             let lock = terminal.lock(&replaced.draft).await?;
@@ -104,6 +127,7 @@ async fn replace_credentials(
         }
         StepMode::Show => (terminal.plan(&mut replaced).await?.lines, Vec::new()),
     };
+
     edit.note_all(lines.iter().map(Block::plain));
     edit.note(replaced.summary.to_string());
     edit.note_all(notes);
@@ -118,9 +142,17 @@ fn new_secrets<'n>(
     [section, name]: [&str; 2],
 ) -> Vec<(&'n str, &'n Secret)> {
     let saved = saved_secrets(draft);
-    let secret = |key| Some((key, &new.secret(new.file.get(&[section, name, key])?.as_str()?)?.1));
-    let secrets = new.file.keys(&[section, name]).into_iter().filter_map(secret);
-    secrets.filter(|(_, secret)| saved.iter().all(|text| text.trim() != secret.expose())).collect()
+    let mut secrets = Vec::new();
+    for key in new.file.keys(&[section, name]) {
+        if let Some(item) = new.file.get(&[section, name, key])
+            && let Some(reference) = item.as_str()
+            && let Some((_, secret)) = new.secret(reference)
+            && saved.iter().all(|text| text.trim() != secret.expose())
+        {
+            secrets.push((key, secret));
+        }
+    }
+    secrets
 }
 
 /// The contents of the files to which a draft refers.
@@ -142,12 +174,13 @@ pub(super) fn note_ignored_settings(draft: &ConfigDraft, new: &SeparatedConfig) 
     let mut given: Table = new.file.to_string().parse().ok()?;
     given.remove("records");
     let keys = differing_keys(&given, &draft.file.to_string().parse().ok()?, &is_same);
-    (!keys.is_empty()).then(|| {
-        format!(
-            "ignored {}, because the service keeps its settings; to change them, edit {SERVICE_CONFIG}",
-            quoted_list(keys.iter().map(String::as_str))
-        )
-    })
+    if keys.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "ignored {}, because the service keeps its settings; to change them, edit {SERVICE_CONFIG}",
+        quoted_list(keys.iter().map(String::as_str))
+    ))
 }
 
 /// The keys of `given`, with those of their tables, that are missing or different in `kept`.
@@ -174,7 +207,7 @@ fn copy_table(draft: &mut ConfigDraft, new: &SeparatedConfig, table: [&str; 2], 
     draft.file.copy_table_to(&copy, &table, &[table[0], new_name]);
 }
 
-/// Gives the secrets of `new` to which `file` refers files that nothing else uses, and refers to those.
+/// Adds each secret of `new` that `file` refers to as a new file of the draft, and updates the references in `file`.
 pub(super) fn add_secrets(draft: &mut ConfigDraft, file: &mut ConfigEditor, new: &SeparatedConfig) {
     let mut references = BTreeMap::new();
     for text in file.strings() {

@@ -23,6 +23,9 @@ use dynflare_install::service::{ConfigChange, has_additions};
 use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
 
+/// The last line of every error message.
+const NOT_CHANGED: &str = "the service was not changed";
+
 /// The names and accounts that the user has given.
 struct NewParts {
     source: ConfigSource,
@@ -49,7 +52,7 @@ pub fn change_config(
     environment: &Environment,
     output: &Output,
 ) -> Result<ConfigChange, Exit> {
-    let report = |error: EditError| error.report("the service was not changed", output);
+    let report = |error: EditError| error.report(NOT_CHANGED, output);
     let mut change = ConfigChange::default();
     let new = read_new_parts(invocation, environment, &mut change.notes);
     let Some(new) = new.map_err(|errors| report(EditError::Invalid(errors)))? else { return Ok(change) };
@@ -61,23 +64,30 @@ pub fn change_config(
             let draft = until_interrupted(Box::pin(draft)).await;
             terminal.adapters.close().await;
             draft
-        });
-        let draft = draft?.map_err(report)?;
+        })?;
+        let draft = draft.map_err(report)?;
 
-        if !service_environment.is_for_service() {
+        if service_environment.is_for_service() {
+            change.steps.extend(save(&draft, invocation.steps, output)?);
+        } else {
             change.draft = Some(draft);
-            return Ok(change);
         }
-        let mut verb = "write";
-        if invocation.steps == StepMode::Apply {
-            let lock = lock(&draft, output)?;
-            draft.settings(SecretsToRead::None).and_then(|_| draft.save(&lock)).map_err(report)?;
-            verb = "wrote";
-        }
-        change.steps.extend(draft.files().iter().map(|file| format!("{verb} {}", file.path.display())));
         Ok(change)
     };
     with_service_rights(prepare).map_err(|problem| output.fail(&problem, Exit::Failed))?
+}
+
+/// Saves the draft unless the steps are only shown. Returns a line for each file.
+fn save(draft: &ConfigDraft, mode: StepMode, output: &Output) -> Result<Vec<String>, Exit> {
+    if mode == StepMode::Apply {
+        let report = |error: EditError| error.report(NOT_CHANGED, output);
+        let lock = lock(draft, output)?;
+        draft.settings(SecretsToRead::None).map_err(report)?;
+        draft.save(&lock).map_err(report)?;
+    }
+
+    let verb = if mode == StepMode::Apply { "wrote" } else { "write" };
+    Ok(draft.files().iter().map(|file| format!("{verb} {}", file.path.display())).collect())
 }
 
 /// `None` if the existing configuration is used as it is.
@@ -108,7 +118,10 @@ fn read_new_parts(
     }
 
     let is_empty = source == ConfigSource::Installed && records.is_empty() && config.secrets.is_empty();
-    Ok((!exists || !is_empty).then_some(NewParts { source, config, records }))
+    if exists && is_empty {
+        return Ok(None);
+    }
+    Ok(Some(NewParts { source, config, records }))
 }
 
 impl NewParts {
@@ -160,6 +173,7 @@ fn find_source(invocation: &Invocation, environment: &Environment) -> Result<Con
     let variable = |name: &str| environment.get(name);
     let selected =
         arguments.file().map(Path::to_owned).or_else(|| variable("DYNFLARE_CONFIG").map(PathBuf::from));
+
     if let Some(path) = selected {
         if has_names {
             let message = "`--config` cannot be combined with names";
@@ -170,6 +184,7 @@ fn find_source(invocation: &Invocation, environment: &Environment) -> Result<Con
         let is_installed = path == Path::new(SERVICE_CONFIG);
         return Ok(if is_installed { ConfigSource::Installed } else { ConfigSource::File(path) });
     }
+
     if has_names || variable("RECORDS").or_else(|| variable("DYNFLARE_RECORDS")).is_some() {
         return Ok(ConfigSource::CommandLine);
     }
@@ -198,16 +213,20 @@ fn ignored_settings(
     invocation: &Invocation,
     environment: &Environment,
 ) -> Vec<String> {
-    let is_ignored = |name: &&str| {
-        name.starts_with("DYNFLARE_") && !matches!(*name, "DYNFLARE_CONFIG" | "DYNFLARE_RECORDS")
-    };
-    let variables =
-        environment.setting_variables().into_iter().filter(is_ignored).map(|name| format!("${name}"));
-    let arguments = invocation.arguments.without_file_and_records();
-    let arguments = arguments.values().filter(|_| *source != ConfigSource::CommandLine);
-    let arguments = arguments.map(|(key, _)| format!("the argument for `{key}`"));
+    let mut origins = Vec::new();
+    for name in environment.setting_variables() {
+        if name.starts_with("DYNFLARE_") && !matches!(name, "DYNFLARE_CONFIG" | "DYNFLARE_RECORDS") {
+            origins.push(format!("${name}"));
+        }
+    }
+    if *source != ConfigSource::CommandLine {
+        for (key, _) in invocation.arguments.without_file_and_records().values() {
+            origins.push(format!("the argument for `{key}`"));
+        }
+    }
+
     let note = |origin| format!("the service does not use {origin}; write the setting into {SERVICE_CONFIG}");
-    variables.chain(arguments).map(note).collect()
+    origins.into_iter().map(note).collect()
 }
 
 /// The configuration in a file, and its records.
@@ -231,11 +250,17 @@ fn from_command_line(
     let load = |arguments: &ConfigArguments, secrets| {
         config::load_text(environment, arguments, (Path::new(SERVICE_CONFIG), "version = 1\n"), secrets)
     };
+
     let mut arguments = arguments.clone();
     let written = arguments.values().find(|(key, _)| *key == "records").map(|(_, records)| records.to_vec());
     // A record can name an account that only the installed configuration has.
-    let records = written
-        .map_or_else(|| load(&arguments, SecretsToRead::None).map(|(found, _)| record_texts(&found)), Ok)?;
+    let records = if let Some(records) = written {
+        records
+    } else {
+        let (settings, _) = load(&arguments, SecretsToRead::None)?;
+        record_texts(&settings)
+    };
+
     let in_variables = providers::in_variables(environment);
     if records.is_empty() {
         // Only the accounts of records are read.
@@ -249,6 +274,7 @@ fn from_command_line(
         };
         arguments.set_values("records", "--record", records.iter().filter(has_variables).cloned().collect());
     }
+
     let mut new = SeparatedConfig::default();
     match load(&arguments, SecretsToRead::Run) {
         Ok((settings, _)) => new.add_accounts(&settings.accounts, environment),

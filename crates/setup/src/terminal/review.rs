@@ -89,17 +89,21 @@ impl TerminalSession<'_> {
             self.confirm(consequence, &format!("{}. Continue?", capitalize(consequence))).await?;
         }
 
-        let mut kinds = planned.concerns.iter().map(|concern| &concern.kind);
+        let concerns = &planned.concerns;
+        let redirects = concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::Redirects));
+        let reveals_address =
+            concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::RevealsAddress));
+
         if planned.replaces_address {
             let question = "This replaces the address of an existing record. Continue?";
             self.confirm("an existing record would get another address", question).await?;
         } else if planned.deletes_records {
             self.confirm("a DNS record would be deleted", "This deletes a DNS record. Continue?").await?;
-        } else if self.is_interactive && kinds.clone().any(|kind| matches!(kind, ConcernKind::Redirects)) {
+        } else if self.is_interactive && redirects {
             require_yes("This replaces the address that visitors get now. Continue?").await?;
         }
 
-        if self.is_interactive && kinds.any(|kind| matches!(kind, ConcernKind::RevealsAddress)) {
+        if self.is_interactive && reveals_address {
             require_yes("This makes a hidden address public. Continue?").await?;
         }
         Ok(())

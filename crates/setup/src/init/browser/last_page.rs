@@ -17,12 +17,12 @@ use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::problem::Problem;
 use dynflare_report::words::capitalize;
-use maud::html;
+use maud::{Markup, html};
 
 /// The answers so far.
 pub(crate) struct LastPage<'t> {
-    /// The names and their account, with what the first update will do.
-    pub(crate) prepared: Option<(PreparedEdit, Result<DnsEffect, EditError>)>,
+    /// `None` until the earlier pages are answered.
+    pub(crate) prepared: Option<PlannedNames>,
     /// The answer of `--generate`.
     pub(crate) start: Option<StartMethod>,
     pub(crate) overwrites: bool,
@@ -30,29 +30,46 @@ pub(crate) struct LastPage<'t> {
     pub(crate) terminal: &'t TerminalSession<'t>,
 }
 
+/// The names and their account, with what the first update will do.
+pub(crate) struct PlannedNames {
+    edit: PreparedEdit,
+    planned: Result<DnsEffect, EditError>,
+}
+
+/// The response to a request, and whether the setup ends with it.
+pub(super) enum SetupResponse {
+    Continue(ServerResponse),
+    End(ServerResponse, Exit),
+}
+
 impl LastPage<'_> {
     /// Asks the provider what would change.
     pub(super) async fn prepare(&mut self, mut edit: PreparedEdit) {
         let planned = self.terminal.plan(&mut edit).await;
-        self.prepared = Some((edit, planned));
+        self.prepared = Some(PlannedNames { edit, planned });
     }
 
-    /// Returns the response, and the exit code if the setup has ended.
-    pub(super) async fn answer(&self, page: &FormPage) -> (ServerResponse, Option<Exit>) {
-        let Some((edit, planned)) = &self.prepared else {
-            return (layout::redirect(PageRoute::Add.address()), None);
+    /// Shows the form, or saves its answers and installs the service.
+    pub(super) async fn answer(&self, page: &FormPage) -> SetupResponse {
+        let Some(PlannedNames { edit, planned }) = &self.prepared else {
+            return SetupResponse::Continue(layout::redirect(PageRoute::Add.address()));
         };
         if !page.is_submitted {
-            return (self.render(page, edit, planned, &[]), None);
+            return SetupResponse::Continue(self.render(page, edit, planned, &[]));
         }
+
         let mut result = match self.save(edit.clone(), page).await {
             Ok(result) => result,
-            Err(error) => return (self.render(page, edit, planned, &error.problems()), None),
+            Err(error) => {
+                return SetupResponse::Continue(self.render(page, edit, planned, &error.problems()));
+            }
         };
+
         let install = |config| service::install_without_password(config, self.terminal.output);
         let service = result.service.take().map(install);
         let has_failed = matches!(service, Some(ServiceInstallation::Failed { .. }));
-        (render_result(page, &result, service), Some(if has_failed { Exit::Failed } else { Exit::Success }))
+        let exit = if has_failed { Exit::Failed } else { Exit::Success };
+        SetupResponse::End(render_result(page, &result, service), exit)
     }
 
     async fn save(&self, mut edit: PreparedEdit, page: &FormPage) -> Result<SetupResult, EditError> {
@@ -66,9 +83,12 @@ impl LastPage<'_> {
         if !form.text("notify").is_empty() && self.terminal.invocation.steps == StepMode::Apply {
             notification_fields::add_target(&mut edit, page).await?;
         }
-        let start = self.start.map_or_else(|| StartMethod::parse_answer(form.text("start")), Ok);
-        let start =
-            start.map_err(|reason| EditError::usage("cannot start Dynflare in this way", &reason, None))?;
+
+        let start = match self.start {
+            Some(start) => start,
+            None => StartMethod::parse_answer(form.text("start"))
+                .map_err(|reason| EditError::usage("cannot start Dynflare in this way", &reason, None))?,
+        };
         let choices = SetupChoices { edit, start, overwrites: self.overwrites };
         finish::write(&choices, self.starts_daemon, self.terminal).await
     }
@@ -83,6 +103,7 @@ impl LastPage<'_> {
         let offered = StartMethod::offered();
         let selected = page.form.get("start").map_or(offered[0].to_string(), str::to_owned);
         let hint = "with a password, you can see the status and change the names in a browser later";
+
         let fields = html! {
             h2 { "Changes to your records" }
             @match planned {
@@ -106,7 +127,7 @@ impl LastPage<'_> {
                 fieldset {
                     legend { h2 { "Start Dynflare automatically" } }
                     @for method in offered {
-                        (choice("radio", ("start", &method.to_string()), method.to_string() == selected, &capitalize(&method.description())))
+                        (choice("radio", "start", &method.to_string(), method.to_string() == selected, &capitalize(&method.description())))
                     }
                 }
             }
@@ -121,34 +142,38 @@ fn render_result(
     result: &SetupResult,
     service: Option<ServiceInstallation>,
 ) -> ServerResponse {
-    let (title, problem, body) = match service {
+    let respond = |title: &str, problems: &[Problem], content: Markup| {
+        let body = html! {
+            (content)
+            @for note in &result.notes { (layout::remark(note)) }
+            p { "You can close this page." }
+        };
+        page.respond(title, problems, &body)
+    };
+
+    match service {
         None => match &result.next_steps {
-            Some(steps) => ("Dynflare is set up", None, html! { pre { (steps) } }),
-            None => ("Nothing was written", None, html! {}),
+            Some(steps) => respond("Dynflare is set up", &[], html! { pre { (steps) } }),
+            None => respond("Nothing was written", &[], html! {}),
         },
-        Some(ServiceInstallation::Done) => (
-            "Dynflare is running",
-            None,
-            html! {
+        Some(ServiceInstallation::Done) => {
+            let content = html! {
                 p { "It updates your records whenever your address changes, and starts with this machine." }
                 p { "To see its status later, run this command on this machine:" }
                 pre { "sudo dynflare status" }
-            },
-        ),
-        Some(ServiceInstallation::Command(command)) => (
-            "One step is left",
-            None,
-            html! {
+            };
+            respond("Dynflare is running", &[], content)
+        }
+        Some(ServiceInstallation::Command(command)) => {
+            let content = html! {
                 p { "Run this command on this machine. It starts Dynflare now, and whenever the machine starts:" }
                 pre { (command) }
-            },
-        ),
-        Some(ServiceInstallation::Failed { errors }) => (
-            "The service could not be installed",
-            Some(Problem::error("the installation has failed").with_listing(errors)),
-            html! {},
-        ),
-    };
-    let body = html! { (body) @for note in &result.notes { (layout::remark(note)) } p { "You can close this page." } };
-    page.respond(title, problem.as_slice(), &body)
+            };
+            respond("One step is left", &[], content)
+        }
+        Some(ServiceInstallation::Failed { errors }) => {
+            let problem = Problem::error("the installation has failed").with_listing(errors);
+            respond("The service could not be installed", &[problem], html! {})
+        }
+    }
 }

@@ -24,7 +24,10 @@ use tokio::sync::{mpsc, oneshot};
 pub(super) const MAX_WRONG_KEYS: usize = 5;
 
 /// A request of the user, who receives the response.
-pub(super) type PageRequest = (FormPage, oneshot::Sender<ServerResponse>);
+pub(super) struct PageRequest {
+    pub(super) page: FormPage,
+    pub(super) reply: oneshot::Sender<ServerResponse>,
+}
 
 /// An event at the server.
 pub(super) enum SetupEvent {
@@ -66,7 +69,8 @@ impl LinkService {
         }
 
         let mut state = self.state.lock();
-        let (is_submitted, form) = (request.method == Method::POST, FormData::of(request));
+        let is_submitted = request.method == Method::POST;
+        let form = FormData::of(request);
         if let Some(token) = state.sessions.form_token(request, &self.key, now()) {
             return match (PageRoute::of(request.path), is_submitted) {
                 // This also removes the key from the address bar.
@@ -76,30 +80,41 @@ impl LinkService {
                 _ => Err(ServerResponse::text(404, "not found")),
             };
         }
+        Err(self.answer_without_session(request, &form, &mut state))
+    }
+
+    /// Starts a session if the request has the unused key, and denies access otherwise.
+    fn answer_without_session(
+        &self,
+        request: &IncomingRequest<'_>,
+        form: &FormData,
+        state: &mut State,
+    ) -> ServerResponse {
         // Programs that only check a link use HEAD. Once the key is used, other sites and devices cannot end the setup.
         let is_open =
             request.method == Method::GET && !state.is_key_used && state.wrong_keys < MAX_WRONG_KEYS;
-        match form.get("key").filter(|_| is_open) {
-            Some(key) if hash(&[key]) == hash(&[self.key.expose()]) => {
+        if is_open && let Some(key) = form.get("key") {
+            if hash(&[key]) == hash(&[self.key.expose()]) {
                 state.is_key_used = true;
-                return Err(layout::redirect(PageRoute::Add.address())
-                    .with_header(SET_COOKIE, state.sessions.start(request, &self.key, now())));
+                let cookie = state.sessions.start(request, &self.key, now());
+                return layout::redirect(PageRoute::Add.address()).with_header(SET_COOKIE, cookie);
             }
-            Some(_) => state.wrong_keys += 1,
-            None => {}
+            state.wrong_keys += 1;
         }
+
         if state.wrong_keys >= MAX_WRONG_KEYS {
             // Fails if the setup has already ended.
             self.events.try_send(SetupEvent::TooManyWrongKeys).ok();
         }
         let text = "Open the link that `dynflare` has printed. It works in one browser only: if another one has already \
                     used it, stop the setup with Ctrl-C and start it again.";
-        Err(layout::message(403, "This browser has no access", text))
+        layout::message(403, "This browser has no access", text)
     }
 
     async fn ask_setup(&self, page: FormPage) -> ServerResponse {
         let (sender, response) = oneshot::channel();
-        let _sent = self.events.send(SetupEvent::Request(Box::new((page, sender)))).await;
+        let _sent =
+            self.events.send(SetupEvent::Request(Box::new(PageRequest { page, reply: sender }))).await;
         response
             .await
             .unwrap_or_else(|_| layout::message(410, "The setup has ended", "You can close this page."))
@@ -108,8 +123,10 @@ impl LinkService {
 
 impl HttpService for LinkService {
     fn answer<'a>(&'a self, request: &'a IncomingRequest<'a>) -> EventualResponse<'a> {
-        self.check(request)
-            .map_or_else(Into::into, |page| EventualResponse::Later(Box::pin(self.ask_setup(page))))
+        match self.check(request) {
+            Ok(page) => EventualResponse::Later(Box::pin(self.ask_setup(page))),
+            Err(response) => response.into(),
+        }
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {

@@ -1,0 +1,209 @@
+//! Prints the result of an import, as text or JSON.
+
+use super::files::output_files;
+use super::{DEFAULT_DIR, ImportArgs, Outcome, display_path, failure_cause, secrets_folder, service};
+use dynflare_command::failure::report_errors;
+use dynflare_command::options::OutputFormat;
+use dynflare_command::output::Output;
+use dynflare_config::Diagnostic;
+use dynflare_import::{ExtractedSecret, ImportFinding, ImportFindingKind, ImportedConfig};
+use dynflare_report::shell::quote_path;
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+pub(super) fn print(
+    outcome: &Outcome,
+    imported: &ImportedConfig,
+    configuration: &str,
+    arguments: &ImportArgs,
+    output: &Output,
+) {
+    match (output.format, outcome) {
+        (OutputFormat::Json, _) => output.json(&json_result(imported, configuration, arguments, outcome)),
+        (OutputFormat::Text, Outcome::Complete) => {
+            print_result(imported, configuration, arguments, output);
+            print_next_hint(imported, arguments, output);
+        }
+        (OutputFormat::Text, Outcome::Incomplete(errors)) => {
+            print_result(imported, configuration, arguments, output);
+            print_remaining_errors(errors, arguments, output);
+        }
+        (OutputFormat::Text, Outcome::Failed) => print_failure(imported, configuration, arguments, output),
+    }
+}
+
+/// Prints the configuration to standard output and the report to standard error.
+fn print_result(imported: &ImportedConfig, configuration: &str, arguments: &ImportArgs, output: &Output) {
+    match &arguments.output {
+        None => output.line(configuration.trim_end()),
+        Some(path) => {
+            for file in output_files(path, configuration, imported, arguments) {
+                output.line(&format!("wrote {}", file.path.display()));
+            }
+        }
+    }
+    print_report(imported, arguments, output);
+    print_secrets(imported, arguments, output);
+    if let Some(next) = service_steps(imported, arguments) {
+        output.line(&format!("\n{next}"));
+    }
+
+    let is_lost =
+        |finding: &ImportFinding| finding.kind == ImportFindingKind::Lost && finding.affects_records;
+    if imported.findings.iter().any(is_lost) {
+        output.error("\nwarning: records may be missing or different; see \"Not imported\" above");
+    }
+}
+
+/// Lists the secrets that the import has not saved.
+fn print_secrets(imported: &ImportedConfig, arguments: &ImportArgs, output: &Output) {
+    let is_saved = arguments.output.is_some() || arguments.include_secrets;
+    let (existing, missing): (Vec<_>, Vec<_>) = imported
+        .secrets
+        .iter()
+        .filter(|secret| secret.expose().is_none() || !is_saved)
+        .partition(|secret| is_in_existing_file(secret, arguments));
+
+    for (heading, secrets) in [
+        ("Save these secrets to files that only you can read (mode 0600):", &missing),
+        ("These files already exist and will be used. Check that they contain these secrets:", &existing),
+    ] {
+        if !secrets.is_empty() {
+            output.error(&format!("\n{heading}"));
+        }
+        for secret in secrets {
+            let kind = if secret.expose().is_some() { "the value at " } else { "" };
+            output.error(&format!("  {}: {kind}{}", secret_path(secret, arguments).display(), secret.origin));
+        }
+    }
+    if missing.iter().any(|secret| secret.expose().is_some()) {
+        output.error("hint: use --output FILE to write these files, or --include-secrets to keep the secrets in the configuration");
+    }
+}
+
+/// The file from which the new configuration reads a secret.
+fn secret_path(secret: &ExtractedSecret, arguments: &ImportArgs) -> PathBuf {
+    match &arguments.output {
+        Some(path) if !arguments.include_secrets => secrets_folder(path).join(&secret.file),
+        Some(_) | None => Path::new(DEFAULT_DIR).join(&secret.file),
+    }
+}
+
+/// Whether the imported files lack a secret, but its file exists. It can be from an import of another account.
+fn is_in_existing_file(secret: &ExtractedSecret, arguments: &ImportArgs) -> bool {
+    secret.expose().is_none() && secret_path(secret, arguments).exists()
+}
+
+/// Prints the hint with the next commands. It only recommends the service if the user has nothing to correct.
+fn print_next_hint(imported: &ImportedConfig, arguments: &ImportArgs, output: &Output) {
+    let Some(path) = &arguments.output else { return };
+    if arguments.generate.is_some() {
+        return;
+    }
+    let config = format!("--config {}", quote_path(path));
+
+    let needs_action =
+        |finding: &ImportFinding| finding.affects_records || finding.kind == ImportFindingKind::Missing;
+    if imported.findings.iter().any(needs_action) {
+        output.error(&format!("hint: resolve the remarks above, then {}", check_advice(path)));
+        return;
+    }
+    output.error(&format!("hint: {}", check_advice(path)));
+    if cfg!(unix) {
+        output.error(&format!("hint: to start the service, run `sudo dynflare service install {config}`"));
+    }
+}
+
+fn check_advice(path: &Path) -> String {
+    let config = format!("--config {}", quote_path(path));
+    format!("run `dynflare check {config}` and `dynflare plan {config}`")
+}
+
+/// Prints what the user must still do before the result passes `dynflare check`.
+fn print_remaining_errors(errors: &[Diagnostic], arguments: &ImportArgs, output: &Output) {
+    output.error("\nThe configuration is not complete yet:");
+    report_errors(errors, output.format);
+
+    if let Some(path) = &arguments.output {
+        output.error(&format!(
+            "hint: the files were kept; complete them as described above, then {}",
+            check_advice(path)
+        ));
+    }
+}
+
+/// Prints why the import has failed. Without `--output`, it prints the configuration, so that the user can correct it.
+fn print_failure(imported: &ImportedConfig, configuration: &str, arguments: &ImportArgs, output: &Output) {
+    if arguments.output.is_none() {
+        output.line(configuration.trim_end());
+    }
+    print_report(imported, arguments, output);
+
+    output.error(&format!("\nerror: {}, so no file was written", failure_cause(imported)));
+    if imported.records > 0 && arguments.output.is_some() {
+        output.error(
+            "hint: correct the other client's file, or print the result without `--output` and correct that",
+        );
+    }
+}
+
+fn print_report(imported: &ImportedConfig, arguments: &ImportArgs, output: &Output) {
+    let report = if arguments.report.is_some() { imported.report() } else { imported.short_report() };
+    if !report.is_empty() {
+        output.error(&format!("\n{}", report.trim_end()));
+    }
+}
+
+/// The instructions for the service.
+fn service_steps(imported: &ImportedConfig, arguments: &ImportArgs) -> Option<String> {
+    match &arguments.output {
+        Some(path) if arguments.generate.is_some() => Some(service::next_steps(path, imported)),
+        Some(_) | None => None,
+    }
+}
+
+fn json_result(
+    imported: &ImportedConfig,
+    configuration: &str,
+    arguments: &ImportArgs,
+    outcome: &Outcome,
+) -> Value {
+    let finding_json = |finding: &ImportFinding| {
+        let given_path = arguments.files.get(finding.place.file).map(|path| display_path(path));
+        json!({
+            "kind": finding.kind.as_str(),
+            "file": given_path.as_ref().unwrap_or(&imported.files[finding.place.file]),
+            "line": finding.place.line,
+            "setting": finding.setting,
+            "why": finding.reason,
+        })
+    };
+    let secret_json = |secret: &ExtractedSecret| {
+        json!({
+            "file": secret.file,
+            "used": secret.config_key,
+            "from": secret.origin,
+            "there": secret.expose().is_some(),
+            "uses_existing_file": is_in_existing_file(secret, arguments),
+        })
+    };
+    let errors = match outcome {
+        Outcome::Incomplete(errors) => errors.as_slice(),
+        Outcome::Complete | Outcome::Failed => &[],
+    };
+    let next = match outcome {
+        Outcome::Complete | Outcome::Incomplete(_) => service_steps(imported, arguments),
+        Outcome::Failed => None,
+    };
+
+    json!({
+        "from": imported.tools.iter().flatten().map(|tool| tool.word()).collect::<Vec<_>>(),
+        "configuration": configuration,
+        "records": imported.records,
+        "secrets": imported.secrets.iter().map(secret_json).collect::<Vec<_>>(),
+        "findings": imported.findings.iter().map(finding_json).collect::<Vec<_>>(),
+        "remaining": errors.iter().map(Diagnostic::to_json).collect::<Vec<_>>(),
+        "next": next,
+        "exit": outcome.exit().code(),
+    })
+}

@@ -1,0 +1,102 @@
+//! The questions that `dynflare init` asks at the terminal.
+
+use super::choices::StartMethod;
+use crate::manage::{self, page};
+use crate::prompt;
+use crate::terminal::TerminalSession;
+use dynflare_config::ConfigEditor;
+use dynflare_config::record::full_name;
+use dynflare_edit::EditError;
+use dynflare_edit::entries::split_records;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_report::problem::ProblemLevel;
+use dynflare_report::words::join_some;
+use std::path::Path;
+
+/// Fails unless the user agrees to replace a file with this text.
+pub(super) async fn confirm_overwriting(
+    path: &Path,
+    text: &str,
+    terminal: &TerminalSession<'_>,
+) -> Result<(), EditError> {
+    let records = ConfigEditor::parse(text).unwrap_or_default().records();
+    if !records.is_empty() {
+        let names = join_some(&records.iter().map(|record| full_name(record)).collect::<Vec<_>>());
+        terminal.say(&format!(
+            "A new configuration no longer updates {names}. To keep them, use `dynflare add NAME`."
+        ));
+    }
+
+    let is_confirmed = prompt::confirm(&format!("{} already exists. Overwrite it?", path.display())).await?;
+    if is_confirmed { Ok(()) } else { Err(EditError::Cancelled) }
+}
+
+/// The given names, or the answer.
+pub(super) async fn ask_names(
+    given: &[String],
+    terminal: &TerminalSession<'_>,
+) -> Result<Vec<String>, EditError> {
+    let mut names = given.to_vec();
+    while names.is_empty() {
+        terminal.require_user("the name", "--name")?;
+        let answer = prompt::line("Names to update, such as home.example.org: ").await?;
+        names = split_records(answer.split_whitespace());
+        if let Some(short) = names.iter().find(|name| !name.contains('.')) {
+            terminal.say(&format!("`{short}` is not a full name; enter a name such as {short}.example.org"));
+            names.clear();
+        }
+    }
+    Ok(names)
+}
+
+/// Adds a notification target if the user enters one.
+pub(super) async fn offer_notifications(
+    edit: PreparedEdit,
+    terminal: &TerminalSession<'_>,
+) -> Result<PreparedEdit, EditError> {
+    terminal.say(
+        "\nDynflare can notify you about problems, for example on your phone with ntfy://A-SECRET-TOPIC.",
+    );
+    loop {
+        let url = prompt::line("Notification URL [none]: ").await?;
+        if url.trim().is_empty() {
+            return Ok(edit);
+        }
+        match manage::add_notifications(edit.clone(), &url, terminal).await {
+            Ok(extended) => return Ok(extended),
+            Err(error) => terminal.say(&error.text(ProblemLevel::Error)),
+        }
+    }
+}
+
+/// Turns on changes in the browser if the user enters a password.
+pub(super) async fn offer_page(
+    edit: &mut PreparedEdit,
+    terminal: &TerminalSession<'_>,
+) -> Result<(), EditError> {
+    terminal.say(
+        "\nWith a password, you can see the status and change the names in a browser in your own network.",
+    );
+    let password = page::ask_password("Password for this page (not shown) [no page]: ", terminal).await?;
+    if !password.is_empty() {
+        page::turn_on(edit, &password)?;
+    }
+    Ok(())
+}
+
+pub(super) async fn ask_start(terminal: &TerminalSession<'_>) -> Result<StartMethod, EditError> {
+    let offered = StartMethod::offered();
+    terminal.output.error("");
+    for method in &offered {
+        terminal.say(&format!("  {:10}  {}", method.to_string(), method.description()));
+    }
+
+    let default = offered[0].to_string();
+    loop {
+        let answer = prompt::line(&format!("Start Dynflare automatically with [{default}]: ")).await?;
+        match StartMethod::parse_answer(if answer.trim().is_empty() { &default } else { &answer }) {
+            Ok(method) => return Ok(method),
+            Err(reason) => terminal.say(&reason),
+        }
+    }
+}
