@@ -6,6 +6,7 @@
 //! certainly has no address.
 
 use crate::address::{DetectedAddress, Family};
+use crate::name::DomainName;
 use crate::quorum::AddressPart;
 use crate::record::{
     RecordAttributes, RecordType, RrSetKey, are_contents_exclusive, comparison_form, presentation_form,
@@ -396,7 +397,7 @@ pub enum DesiredRrSetOutcome {
     Absent(Family),
 }
 
-/// The values that one name and type should have. Only a [`RecordTemplate`] creates it.
+/// The values that one name and type should have. It can only be created from known addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DesiredRrSet {
@@ -418,6 +419,20 @@ pub struct DesiredRrSet {
 }
 
 impl DesiredRrSet {
+    /// An A or AAAA record with this address. An existing record keeps its attributes.
+    pub fn for_address(name: DomainName, address: IpAddr) -> Self {
+        let family = Family::of(address);
+        Self {
+            key: RrSetKey { name, rtype: family.into() },
+            values: [address.to_string()].into(),
+            attributes: RecordAttributes::default(),
+            on_drift: DriftPolicy::Leave,
+            takeover: TakeoverPolicy::Allowed,
+            owner: OwnerMark::unnamed(),
+            templates: [ContentTemplate::address(family)].into(),
+        }
+    }
+
     /// Whether `content` equals one of the values, regardless of notation.
     pub fn contains_value(&self, content: &str) -> bool {
         let content = comparison_form(self.key.rtype, content);

@@ -1,4 +1,4 @@
-//! The decisions of Dynflare, without any side effects.
+//! The decisions of Dynflare, without any side effects. `examples/minimal` in the repository is a small client that uses them.
 //!
 //! The modules in the order in which a round uses them:
 //!
