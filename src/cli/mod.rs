@@ -278,13 +278,7 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
             let confine = |settings: &Settings| drop(context.confine(settings, SandboxUse::Inspection));
             block_on(
                 format,
-                doctor::run(
-                    *arguments,
-                    (invocation, environment),
-                    &context.machine,
-                    confine,
-                    consent_prompt(),
-                ),
+                doctor::run(*arguments, invocation, environment, &context.machine, confine, consent_prompt()),
             )
         }
         #[cfg(feature = "setup")]

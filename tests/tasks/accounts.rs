@@ -1,6 +1,6 @@
 //! Tasks choose the right account, and one that fails or waits leaves the other names alone.
 
-use crate::page::tasks::wait_until;
+use crate::page::tasks::{log_in, start_with_password, wait_until};
 use crate::support::lab::{TOKEN, program};
 use crate::tasks::everyday::{ADDRESS, Home, NEW_TOKEN, ORG_TOKEN};
 use crate::tasks::init::{of_world, world};
@@ -174,4 +174,16 @@ async fn init_refuses_a_token_that_can_only_read() {
         assert_says(&ran, "but cannot change it");
         assert!(!lab.folder.path().join("new").exists());
     }
+}
+
+#[tokio::test]
+async fn a_refusal_among_names_of_two_providers_names_the_refused_one() {
+    let (home, server) = home_with_noip().await;
+    server.require_other_key("typo.example.com");
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    let result = visitor.submit(&page, "/add", "names=nas.example.org+typo.example.com").await;
+    result.shows(&["Which name", "Cannot update typo.example.com"]);
+    assert!(home.record("nas.example.org").is_none());
 }

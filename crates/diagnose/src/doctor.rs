@@ -86,7 +86,7 @@ impl LoadedConfig {
 }
 
 /// The findings for the page of a daemon, which shows its own problems elsewhere.
-pub async fn check_configuration((environment, arguments): (&Environment, &ConfigArguments)) -> Vec<Finding> {
+pub async fn check_configuration(environment: &Environment, arguments: &ConfigArguments) -> Vec<Finding> {
     sorted(LoadedConfig::load(environment, arguments).check(Args::default()).await)
 }
 
@@ -94,7 +94,8 @@ pub async fn check_configuration((environment, arguments): (&Environment, &Confi
 /// `ask` asks for consent, if there is a terminal.
 pub async fn run(
     arguments: Args,
-    (invocation, environment): (&Invocation, &Environment),
+    invocation: &Invocation,
+    environment: &Environment,
     machine: &MachineReport,
     confine: impl FnOnce(&Settings),
     ask: Option<impl AsyncFn(&str) -> bool>,

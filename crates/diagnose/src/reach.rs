@@ -80,7 +80,12 @@ impl VisitorPath {
         } else {
             format!("{} has no {} record", facts.key.name, facts.key.rtype)
         };
-        outcomes.resize(VisitorLink::VARIANTS.len(), LinkOutcome::not_tested(skip_reason));
+        let skipped = LinkOutcome::not_tested(skip_reason);
+        // Only the first skipped link is shown, because the others have the same reason.
+        if outcomes.len() < VisitorLink::VARIANTS.len() {
+            outcomes.push(skipped.clone());
+        }
+        outcomes.resize(VisitorLink::VARIANTS.len(), skipped.concerning(LinkRelevance::Nobody));
 
         // Later links often fail because of the first broken one, so their hints would mislead.
         if let Some(first_broken) = outcomes.iter().position(|outcome| outcome.state == LinkState::Broken) {

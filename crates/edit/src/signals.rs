@@ -59,8 +59,9 @@ pub fn wait_for_interrupt() -> impl Future<Output = ()> {
     }
 }
 
+/// Completes on Ctrl-C.
 #[cfg(not(unix))]
-pub(crate) async fn wait_for_interrupt() {
+pub async fn wait_for_interrupt() {
     if tokio::signal::ctrl_c().await.is_err() {
         std::future::pending::<()>().await;
     }

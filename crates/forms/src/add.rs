@@ -23,6 +23,7 @@ use dynflare_provider::registry::{self, FieldRequirement, FieldVisibility, Provi
 use dynflare_report::cause::Explanation;
 use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::problem::Problem;
+use itertools::Itertools as _;
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 
@@ -102,8 +103,8 @@ async fn ask_for_account(
     }
 
     // A further domain is a normal step, and not a problem.
-    let refusal =
-        options.needs_new_account.then(|| format!("The saved credentials may not change {}.", missing.name));
+    let names = missing.names.iter().join(" or ");
+    let refusal = options.needs_new_account.then(|| format!("The saved credentials may not change {names}. Check the spelling, and whether the name exists at the provider."));
     let similar = add::similar_name(draft, &missing.name)
         .map(|similar| format!("Did you mean `{similar}`? Then correct the name below, and continue."));
     let notes = html! {

@@ -22,7 +22,7 @@ pub(super) async fn answer(
         return layout::redirect(PageRoute::Diagnosis.address());
     }
 
-    let mut findings = doctor::check_configuration((environment, arguments)).await;
+    let mut findings = doctor::check_configuration(environment, arguments).await;
     findings.sort_by_key(|finding| Reverse(finding.level));
     let with_level =
         |levels: &[FindingLevel]| findings.iter().filter(|finding| levels.contains(&finding.level)).collect();

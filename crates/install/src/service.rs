@@ -99,7 +99,6 @@ pub fn init_system_kind() -> Option<DeploymentKind> {
 }
 
 /// A configuration that `dynflare init` has written for the service.
-#[cfg_attr(not(unix), expect(dead_code, reason = "no init system of this system is supported"))]
 pub struct NewServiceConfig {
     /// The configuration file.
     pub path: PathBuf,
@@ -113,7 +112,6 @@ pub struct NewServiceConfig {
 
 /// What [`install_without_password`] has done.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[cfg_attr(not(unix), expect(dead_code, reason = "no init system of this system is supported"))]
 pub enum ServiceInstallation {
     /// The service is running.
     Done,
@@ -135,7 +133,7 @@ pub use tasks::{apply_saved_config, check_page_is_possible, let_page_save, share
 #[cfg(not(unix))]
 pub use unsupported::upgrade_before_task;
 #[cfg(not(unix))]
-pub(crate) use unsupported::{
+pub use unsupported::{
     add_names, apply_saved_config, check_page_is_possible, install_new_config, install_without_password,
     let_page_save,
 };
@@ -146,7 +144,7 @@ pub use upgrade::upgrade_before_task;
 
 /// The same functions for systems without a supported init system, where the setup never offers a service.
 #[cfg(not(unix))]
-#[expect(clippy::unnecessary_wraps, reason = "the same interface as on Unix")]
+#[expect(missing_docs, reason = "the same interface as on Unix")]
 mod unsupported {
     use super::{Environment, Exit, Invocation, NewServiceConfig, Output, ServiceInstallation};
     use dynflare_command::output_file::WrittenFiles;
@@ -160,7 +158,7 @@ mod unsupported {
         Ok(())
     }
 
-    pub(crate) use check_page_is_possible as let_page_save;
+    pub use check_page_is_possible as let_page_save;
 
     pub fn add_names(_: &[String], _: &Output) -> Exit {
         Exit::Failed

@@ -353,6 +353,12 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<String> {
         return None;
     }
     let names = join_some(&failures.iter().map(|(source, _)| source.id.as_str()).collect::<Vec<_>>());
+    if detection.detection.has_no_route() {
+        let family = detection.family();
+        return Some(format!(
+            "this machine has no {family} connection to the Internet; check its network, or do not use {family} for this name"
+        ));
+    }
     if detection.is_silent() {
         return Some(format!(
             "check the Internet connection, and whether your network blocks {names}; you can add other services to `pool`"

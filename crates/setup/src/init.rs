@@ -128,6 +128,10 @@ async fn add_to_service(arguments: &Args, terminal: &TerminalSession<'_>) -> Res
     terminal.say(&format!(
         "{SERVICE_CONFIG} exists, so the names are added to it. To start again, use `--force`."
     ));
+    if !arguments.name.is_empty() || arguments.zone.is_some() || arguments.generate.is_some() {
+        terminal.say("note: `--name`, `--zone` and `--generate` only apply to a new configuration");
+    }
+
     let names = until_interrupted(ask_names(&arguments.names, terminal)).await?;
     if !dynflare_command::privileges::sandbox::is_root() && !terminal.environment.is_for_service() {
         return Ok(service::add_names(&names, terminal.output));

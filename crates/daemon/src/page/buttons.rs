@@ -35,8 +35,10 @@ impl PageButton {
         Self::new("Add a name", PageRoute::Add, Request::Link)
     }
 
-    pub(super) fn check_now() -> Self {
-        Self::new("Check now", PageRoute::Check, Request::Form(Vec::new()))
+    /// During a problem, the check also tries the records that wait after a refusal.
+    pub(super) fn check_now(has_problems: bool) -> Self {
+        let fields = if has_problems { vec![("retry", "true".to_owned())] } else { Vec::new() };
+        Self::new("Check now", PageRoute::Check, Request::Form(fields))
     }
 
     /// Runs the checks of `dynflare doctor`.

@@ -34,7 +34,7 @@ pub(super) fn render_detection(page: PageContent<'_>, address: &AddressStatus, i
     ballots.sort_by_key(|ballot| (!ballot.is_opinion(), ballot.took_ms));
     let rows = html! { @for ballot in ballots { (render_answer(ballot)) } };
     html! {
-        details id=(id) {
+        details id=(id) open[address.verdict != AddressVerdict::Agreed] {
             summary id=(title) { "Services for " (address.label()) span.quiet { (summarize_answers(address)) } }
             (table(&title, &columns, &rows))
             @if address.panel > 0 {

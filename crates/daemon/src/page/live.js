@@ -57,7 +57,7 @@
   let events = null;
 
   function showDisconnected() {
-    show("Disconnected: Dynflare does not respond, so this page may be out of date");
+    show("Disconnected: Dynflare does not respond, so this page may be out of date. Check that it runs.");
     document.body.classList.add("disconnected");
     document.title = "Disconnected · Dynflare";
     status = null;

@@ -80,7 +80,7 @@ pub(super) fn render_overview(
                 @if state == OverallStatus::AddressGone { p.quiet { "Its record stays for now, because the address may return." } }
                 p.quiet { (render_checks(page)) }
                 @if let Some(lease) = &page.status.lease { p.quiet { (capitalize(&text(&lease.description()))) } }
-                (page.frame.buttons(&[PageButton::add_name(), PageButton::check_now()]))
+                (page.frame.buttons(&[PageButton::add_name(), PageButton::check_now(!problems.is_empty())]))
             }
         }
     }

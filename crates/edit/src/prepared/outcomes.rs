@@ -33,10 +33,12 @@ impl PreparedEdit {
             return Ok(lines);
         }
 
+        // One further account cannot replace several.
+        let has_one_account = events.iter().all(|event| event.account == events[0].account);
         let problems = task_errors(&lines);
         if events.iter().any(|event| self.rejects_new_credentials(event)) {
             Err(EditError::Denied(problems))
-        } else if events.iter().any(|event| self.rejects_new_name(event)) {
+        } else if has_one_account && events.iter().any(|event| self.rejects_new_name(event)) {
             Err(EditError::NameNotAllowed(problems))
         } else {
             Err(EditError::Failed(problems, exit))

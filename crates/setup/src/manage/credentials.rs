@@ -121,7 +121,8 @@ impl CredentialArgs {
 
     /// The values of `--credential` as they were written, by key.
     pub(crate) fn fields(&self) -> BTreeMap<String, String> {
-        let pairs = self.credential.iter().filter_map(|text| text.split_once('='));
+        // Of several values for a key, the first one counts.
+        let pairs = self.credential.iter().rev().filter_map(|text| text.split_once('='));
         pairs.map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned())).collect()
     }
 
