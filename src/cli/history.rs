@@ -10,12 +10,13 @@ use dynflare_command::{status, terminal};
 use dynflare_config::{RecordSelector, Settings};
 use dynflare_net::suggest::nearest;
 use dynflare_report::clean::Cleaner;
-use dynflare_report::history::{self, HistoryContents};
+use dynflare_report::history::{self};
 use dynflare_report::history_event::{HistoryEvent, RecordIdentity};
 use dynflare_report::problem::Problem;
 use dynflare_report::status::text::record_problems;
 use dynflare_report::time_format::TimeFormatter;
-use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::io;
 use std::path::Path;
 
 /// The options of `dynflare history`.
@@ -51,43 +52,49 @@ pub(super) async fn run(
     };
 
     let folders = StateDirs::of(&settings.state_dir);
-    let Some(folder) = folders.all.first() else {
+    let Some(folder) = newest_folder(&folders) else {
         let hint = "set `state_dir` or the variable HOME";
         let problem =
             Problem::error("cannot show the history").with_cause("no state directory is set").with_hint(hint);
         return output.fail(&problem, Exit::Usage);
     };
-    let history = match history::read(folder) {
-        Ok(history) => history,
-        Err(error) => {
-            let problem = Problem::error("cannot read the history").with_cause(error);
-            return output.fail(&problem, Exit::Failed);
-        }
-    };
-
-    let others = folders.all.iter().skip(1);
-    let others = others.filter_map(|folder| Some((folder, history::read(folder).ok()?)));
-    // The system service may have continued where single runs ended.
-    let mut histories: Vec<_> = std::iter::once((folder, history)).chain(others).collect();
-    // The sort is stable: without events, the configured directory counts.
-    histories.sort_by_key(|(_, history)| Reverse(history.events.last().map(|event| event.at)));
-    let (folder, history) = &histories[0];
 
     let names = arguments.only.iter().chain(&arguments.names);
     let filter = Filter { since, selectors: names.map(|name| RecordSelector::parse(name)).collect() };
-    show(history, &filter, verbosity, folder, output);
+    if let Err(error) = show(folder, &filter, verbosity, output) {
+        return output.fail(&Problem::error("cannot read the history").with_cause(error), Exit::Failed);
+    }
 
     if output.format == OutputFormat::Text && verbosity > Verbosity::Quiet {
-        let mut status = status::current(&folders, folder, settings).await;
-        status
-            .records
-            .retain(|record| record.condition().is_failure() && filter.matches_record(&record.record));
+        let mut status = status::failures(&folders, folder, settings).await;
+        status.records.retain(|record| filter.matches_record(&record.record));
         for problem in record_problems(&status, dynflare_engine::now(), output.detail) {
             output.error(&problem);
         }
         folders.show_service_hint("history", output);
     }
     Exit::Success
+}
+
+/// The directory with the newest event: the system service may have continued where single runs ended. The configured one
+/// counts if there is no newer event, or if it cannot be read.
+fn newest_folder(folders: &StateDirs) -> Option<&Path> {
+    let (configured, others) = folders.all.split_first()?;
+    let mut newest = configured;
+    for other in others {
+        if let Ok(time @ Some(_)) = last_event_time(other)
+            && last_event_time(newest).is_ok_and(|known| known < time)
+        {
+            newest = other;
+        }
+    }
+    Some(newest)
+}
+
+fn last_event_time(folder: &Path) -> io::Result<Option<u64>> {
+    let mut last = None;
+    history::read_each(folder, |event| last = Some(event.at))?;
+    Ok(last)
 }
 
 struct Filter {
@@ -106,56 +113,74 @@ impl Filter {
     }
 }
 
-fn show(history: &HistoryContents, filter: &Filter, verbosity: Verbosity, folder: &Path, output: &Output) {
-    let events: Vec<&HistoryEvent> = history.events.iter().filter(|event| filter.matches(event)).collect();
-    print_events(&events, verbosity, output);
+fn show(folder: &Path, filter: &Filter, verbosity: Verbosity, output: &Output) -> io::Result<()> {
+    let mut printer = EventPrinter { output, verbosity, formatter: TimeFormatter::local(), rows: Vec::new() };
+    let mut has_events = false;
+    let mut has_matches = false;
+    let skipped = history::read_each(folder, |event| {
+        has_events = true;
+        if filter.matches(&event) {
+            has_matches = true;
+            printer.print(&event);
+        }
+    })?;
+    printer.finish();
     if verbosity == Verbosity::Quiet {
-        return;
+        return Ok(());
     }
 
-    if history.skipped > 0 {
-        let lines = dynflare_report::words::pluralize(history.skipped, "line");
+    if skipped > 0 {
+        let lines = dynflare_report::words::pluralize(skipped, "line");
         output.error(&format!("note: skipped {lines} of the history that could not be read"));
     }
 
-    if output.format == OutputFormat::Text && history.events.is_empty() {
+    if output.format == OutputFormat::Text && !has_events {
         output.error(&format!("no events are recorded in {}", folder.display()));
         output.error("hint: changes will appear here; `dynflare status` shows the current state");
-    } else if output.format == OutputFormat::Text && events.is_empty() {
+    } else if output.format == OutputFormat::Text && !has_matches {
         let hint =
-            suggestion(history, filter).map_or_else(String::new, |name| format!("; did you mean `{name}`?"));
+            suggestion(folder, filter).map_or_else(String::new, |name| format!("; did you mean `{name}`?"));
         output.error(&format!("no matching events are recorded in {}{hint}", folder.display()));
     }
+    Ok(())
 }
 
-fn print_events(events: &[&HistoryEvent], verbosity: Verbosity, output: &Output) {
-    let formatter = TimeFormatter::local();
-    let ballots = |event: &HistoryEvent| ballot_lines(event, verbosity, &output.cleaner);
+/// Prints each event at once, except at a terminal, whose table needs all rows.
+struct EventPrinter<'p> {
+    output: &'p Output,
+    verbosity: Verbosity,
+    formatter: TimeFormatter,
+    rows: Vec<Vec<String>>,
+}
 
-    match output.format {
-        OutputFormat::Json => {
-            for event in events {
-                output
-                    .json_line(&serde_json::to_value(event).expect("invariant: the event can be serialized"));
+impl EventPrinter<'_> {
+    fn print(&mut self, event: &HistoryEvent) {
+        let output = self.output;
+        let ballots = ballot_lines(event, self.verbosity, &output.cleaner);
+
+        match output.format {
+            OutputFormat::Json => {
+                output.json_line(&serde_json::to_value(event).expect("invariant: an event is JSON"));
             }
-        }
-        OutputFormat::Text if events.is_empty() => {}
-        OutputFormat::Text if terminal::is_terminal() => {
-            let rows = events.iter().flat_map(|event| {
-                let row = row(event, &formatter, &output.cleaner);
-                let continuation_row = |ballot| vec![String::new(), String::new(), String::new(), ballot];
-                std::iter::once(row).chain(ballots(event).into_iter().map(continuation_row))
-            });
-            output.line(&table(&["time", "name", "type", "event"], rows.collect()));
-        }
-        OutputFormat::Text => {
-            for event in events {
+            OutputFormat::Text if terminal::is_terminal() => {
+                self.rows.push(row(event, &self.formatter, &output.cleaner));
+                for ballot in ballots {
+                    self.rows.push(vec![String::new(), String::new(), String::new(), ballot]);
+                }
+            }
+            OutputFormat::Text => {
                 let sentence = output.cleaner.clean(&event.sentence());
-                output.line(&format!("{}  {sentence}", formatter.format(event.at)));
-                for ballot in ballots(event) {
+                output.line(&format!("{}  {sentence}", self.formatter.format(event.at)));
+                for ballot in ballots {
                     output.line(&format!("  {ballot}"));
                 }
             }
+        }
+    }
+
+    fn finish(self) {
+        if !self.rows.is_empty() {
+            self.output.line(&table(&["time", "name", "type", "event"], self.rows));
         }
     }
 }
@@ -181,10 +206,12 @@ fn row(event: &HistoryEvent, formatter: &TimeFormatter, cleaner: &Cleaner) -> Ve
 }
 
 /// The recorded name that is most similar to an unknown one.
-fn suggestion<'p>(history: &'p HistoryContents, filter: &Filter) -> Option<&'p str> {
-    let records = || history.events.iter().flat_map(HistoryEvent::records);
+fn suggestion(folder: &Path, filter: &Filter) -> Option<String> {
+    let mut records = BTreeSet::new();
+    history::read_each(folder, |event| records.extend(event.records().cloned())).ok()?;
+
     let unmatched =
-        filter.selectors.iter().find(|selector| !records().any(|record| selector.matches(record)))?;
-    nearest(&unmatched.name, records().map(|record| record.name.as_str()))
-        .filter(|name| *name != unmatched.name)
+        filter.selectors.iter().find(|selector| !records.iter().any(|record| selector.matches(record)))?;
+    let similar = nearest(&unmatched.name, records.iter().map(|record| record.name.as_str()))?;
+    (similar != unmatched.name).then(|| similar.to_owned())
 }

@@ -9,7 +9,7 @@ use dynflare_config::{self as config, Environment, RecordSelector, RecordSetting
 use dynflare_engine::state_file::{self, LoadedState, StateFileWarning};
 use dynflare_net::suggest::nearest;
 use dynflare_report::history;
-use dynflare_report::history_event::RecordIdentity;
+use dynflare_report::history_event::{HistoryEvent, RecordIdentity};
 use dynflare_report::human::DetailLevel;
 use dynflare_report::problem::Problem;
 use dynflare_report::shell::quote;
@@ -18,6 +18,7 @@ use dynflare_report::status::{DaemonStatus, text};
 use dynflare_report::style::Style;
 use dynflare_report::words::join_and;
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// What to do if the service is installed but does not run.
@@ -102,9 +103,27 @@ fn records_of(settings: &Settings) -> ConfiguredRecords {
     }
 }
 
-/// The status of the first daemon that answers, or what the last run has saved in `last_run`.
-pub async fn current(folders: &StateDirs, last_run: &Path, settings: &Settings) -> DaemonStatus {
-    of_daemon(folders).await.unwrap_or_else(|| of_last_run(last_run, settings))
+/// The failing records of the first daemon that answers, or those that the last run has saved in `last_run`.
+pub async fn failures(folders: &StateDirs, last_run: &Path, settings: &Settings) -> DaemonStatus {
+    let mut status = of_daemon(folders).await.unwrap_or_else(|| of_saved_records(last_run, settings));
+    status.records.retain(|record| record.condition().is_failure());
+    status
+}
+
+/// The status without the records that only the history has. They can be many, and none of them is failing.
+fn of_saved_records(folder: &Path, settings: &Settings) -> DaemonStatus {
+    let state = state_file::load_read_only(folder).saved_state;
+    let keys = state.entries().map(|(key, _)| key).chain(state.troubles.all().map(|(key, _)| key));
+    let saved: BTreeSet<RecordIdentity> = keys.map(RecordIdentity::from).collect();
+
+    let mut events = Vec::new();
+    let keep = |event: HistoryEvent| {
+        if event.records().any(|record| saved.contains(record)) {
+            events.push(HistoryEvent { ballots: Vec::new(), ..event });
+        }
+    };
+    history::read_each(folder, keep).ok();
+    LastRunRecords::new(&state, events, Some(&records_of(settings))).status(None)
 }
 
 /// What the last run has saved in a state directory.

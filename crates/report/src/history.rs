@@ -21,7 +21,7 @@ mod read;
 mod tests;
 
 pub use changes::unreported_changes;
-pub use read::{HistoryContents, ends_with_invalid_config, read};
+pub use read::{HistoryContents, ends_with_invalid_config, read, read_each};
 
 /// The name of the current file.
 pub const FILE_NAME: &str = "history.jsonl";

@@ -87,7 +87,7 @@ impl HistoryEvent {
 }
 
 /// A record as identified in events.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct RecordIdentity {
     /// The account name in the configuration.
     pub account: String,

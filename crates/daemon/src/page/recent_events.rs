@@ -45,11 +45,12 @@ impl RecentEvents {
         if let Some(folder) = &self.folder
             && let version = file_version(&folder.join(history::FILE_NAME))
             && version != *known_version
-            && let Ok(history) = history::read(folder)
         {
-            let newest = &history.events[history.events.len().saturating_sub(MAX_EVENTS)..];
-            *self.events.lock() = newest.iter().map(without_votes).collect();
-            *known_version = version;
+            let newest = Self::default();
+            if history::read_each(folder, |event| newest.add(&event)).is_ok() {
+                *self.events.lock() = newest.events.into_inner();
+                *known_version = version;
+            }
         }
 
         self.events.lock().iter().cloned().collect()

@@ -8,7 +8,8 @@ use dynflare_net::rotating_file::rotated_path;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::{self, ErrorKind, Read};
+use std::hash::{BuildHasher, RandomState};
+use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 use std::path::Path;
 
 /// The content of a history.
@@ -42,30 +43,53 @@ pub fn ends_with_invalid_config(folder: &Path) -> bool {
 /// Reads the history in `folder`. Without files, it is empty. Fails at the first file that exists but cannot
 /// be read, and names it in the error.
 pub fn read(folder: &Path) -> io::Result<HistoryContents> {
-    let files = open_files(folder)?;
-    let mut history = HistoryContents::default();
-    let (mut changes, mut last_written) = (BTreeSet::new(), BTreeMap::new());
-    for file in files.into_iter().rev() {
-        for line in read_file(file)?.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
-            let Ok(event) = serde_json::from_slice::<HistoryEvent>(line) else {
-                history.skipped += 1;
-                continue;
-            };
-            // A process that was killed after saving a change does not know that, so the next one saves it again,
-            // without the answers of the sources. If it has found the change at the provider, the time differs, too.
-            if let HistoryEventDetails::Changed { to, .. } = &event.details {
-                let is_known = !changes.insert((event.at, event.record.clone(), to.clone()));
-                let previous = last_written.remove(&event.record);
-                if !event.ballots.is_empty() {
-                    last_written.insert(event.record.clone(), to.clone());
-                } else if is_known || previous.as_ref() == Some(to) {
-                    continue;
-                }
+    let mut events = Vec::new();
+    let skipped = read_each(folder, |event| events.push(event))?;
+    Ok(HistoryContents { events, skipped })
+}
+
+/// Like [`read`], but passes on one event at a time. Returns the number of invalid lines.
+pub fn read_each(folder: &Path, mut receive: impl FnMut(HistoryEvent)) -> io::Result<usize> {
+    let mut changes = SeenChanges::default();
+    let mut skipped = 0;
+    for file in open_files(folder)?.into_iter().rev() {
+        for line in BufReader::new(file.take(MAX_READ_SIZE)).split(b'\n') {
+            let line = line?;
+            match serde_json::from_slice(&line) {
+                Ok(event) if changes.is_repeated(&event) => {}
+                Ok(event) => receive(event),
+                Err(_) if line.is_empty() => {}
+                Err(_) => skipped += 1,
             }
-            history.events.push(event);
         }
     }
-    Ok(history)
+    Ok(skipped)
+}
+
+/// The changes that were read so far, as hashes to save memory.
+#[derive(Default)]
+struct SeenChanges {
+    hasher: RandomState,
+    all: BTreeSet<u64>,
+    /// The values of each record's last change, if that has the answers of the sources.
+    last_written: BTreeMap<u64, u64>,
+}
+
+impl SeenChanges {
+    /// A process that was killed after saving a change does not know that, so the next one saves it again, without the
+    /// answers of the sources. If it has found the change at the provider, the time differs, too.
+    fn is_repeated(&mut self, event: &HistoryEvent) -> bool {
+        let HistoryEventDetails::Changed { to, .. } = &event.details else { return false };
+        let record = self.hasher.hash_one(&event.record);
+        let values = self.hasher.hash_one(to);
+        let is_known = !self.all.insert(self.hasher.hash_one((event.at, record, values)));
+
+        if event.ballots.is_empty() {
+            return self.last_written.remove(&record) == Some(values) || is_known;
+        }
+        self.last_written.insert(record, values);
+        false
+    }
 }
 
 fn read_file(file: File) -> io::Result<Vec<u8>> {
