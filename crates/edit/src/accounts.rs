@@ -1,9 +1,10 @@
 //! Lists and adds the accounts of a draft.
 
-use super::EditError;
-use super::draft::ConfigDraft;
-use super::file_edit::{FileEdit, provider_of};
-use super::prepared::PreparedEdit;
+use crate::EditError;
+use crate::config_keys::provider_of;
+use crate::draft::ConfigDraft;
+use crate::file_edit::FileEdit;
+use crate::prepared::PreparedEdit;
 use dynflare_command::output_file::unused_name;
 use dynflare_config::{SecretsToRead, secret_from_variables};
 use dynflare_core::record_notation::split_options;
@@ -113,4 +114,29 @@ pub fn add(
 
     edit.new_credentials = Some(name.clone());
     Ok(name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::file_edit::tests::draft;
+
+    #[test]
+    fn the_two_apis_of_a_provider_share_their_records() {
+        let may_share = |first, second| may_share_records(&draft(""), first, second);
+
+        assert!(may_share("desec", "desec-dyndns"));
+        assert!(may_share("namecheap-dynamic", "namecheap"));
+        assert!(may_share("ovh", "ovh-dynhost"));
+        assert!(!may_share("desec-dyndns", "dynu-dyndns"));
+        assert!(!may_share("ionos", "ionos-cloud"));
+    }
+
+    #[test]
+    fn finds_the_accounts_that_have_the_same_token() {
+        let draft = draft("[providers]\na.token = 'file:one'\nb.token = 'file:one'\nc.token = 'file:two'\n");
+
+        assert_eq!(with_same_secret(&draft, "a", "token"), ["b"]);
+        assert!(with_same_secret(&draft, "a", "password").is_empty());
+    }
 }

@@ -1,12 +1,12 @@
 //! The effects of a task on a whole name that the user may not expect. Each is a question, or a warning for scripts.
 
-use super::EditError;
-use super::dns_change::is_among;
-use super::file_edit::provider_of;
-use super::lookup::RecordPlace;
-use super::name_answer::{ADDRESS_TYPES, ANSWERING_TYPES, NameAnswer};
-use super::name_change::AnswerChange;
-use super::prepared::PreparedEdit;
+use crate::EditError;
+use crate::config_keys::provider_of;
+use crate::dns_change::is_among;
+use crate::lookup::RecordPlace;
+use crate::name_answer::{ADDRESS_TYPES, ANSWERING_TYPES, NameAnswer};
+use crate::name_change::AnswerChange;
+use crate::prepared::PreparedEdit;
 use dynflare_config::{RecordSettings, SecretsToRead};
 use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::name::DomainName;

@@ -1,9 +1,9 @@
 //! Chooses the values that `remove` deletes. Unlike an automatic deletion, it includes records that were taken over.
 
-use super::EditError;
-use super::dns_change::{has_content, write_only_fault};
-use super::entries::record_labels;
-use super::lookup::{self, FoundRecords, RecordPlace};
+use crate::EditError;
+use crate::dns_change::{has_content, write_only_fault};
+use crate::entries::record_labels;
+use crate::lookup::{self, FoundRecords, RecordPlace};
 use dynflare_config::Settings;
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::round_setup::{self, RoundSetup};

@@ -1,6 +1,6 @@
 //! The writes of a task that no check makes: deleting records, and undoing changes.
 
-use super::lookup::{self, FoundRecords, PARALLEL_REQUESTS, RecordPlace};
+use crate::lookup::{self, FoundRecords, PARALLEL_REQUESTS, RecordPlace};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{DEFAULT_TTL, PlanEffect, RecordChange, RrSetReplacement, Steps};
 use dynflare_core::record::{Record, RecordAttributes, RecordType, comparison_form};

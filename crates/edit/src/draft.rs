@@ -4,7 +4,7 @@ mod differences;
 mod saving;
 mod secrets;
 
-use super::EditError;
+use crate::EditError;
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{
     self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment, Installation,

@@ -1,7 +1,7 @@
 //! Finds the records that the user means, and the entries of the list `records` that they come from.
 
-use super::EditError;
-use super::entry_parts::{EntryEdit, EntryHead};
+use crate::EditError;
+use crate::entry_parts::{EntryEdit, EntryHead};
 use dynflare_command::status::missing_name_hint;
 use dynflare_config::{RecordSelector, RecordSettings, Settings, round_setup};
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};

@@ -3,9 +3,10 @@
 //! The browser can only cause these changes, and only those that pass [`FileEdit::check_for_browser`]. None of them can
 //! name a file or a program, or pair a saved secret with another server.
 
-use super::EditError;
-use super::draft::ConfigDraft;
-use super::entry_parts::{EntryEdit, EntryHead, EntryOptions};
+use crate::EditError;
+use crate::config_keys::{is_reference, notification_secret_keys, provider_of, secret_keys};
+use crate::draft::ConfigDraft;
+use crate::entry_parts::{EntryEdit, EntryHead, EntryOptions};
 use dynflare_config::record::{option_pairs, with_options};
 use dynflare_config::{ConfigEditor, account_keys};
 use dynflare_core::record_notation::split_options;
@@ -19,9 +20,6 @@ use toml_edit::Item;
 
 /// The options that the browser may set.
 const BROWSER_OPTIONS: [&str; 7] = ["comment", "enforce", "host_id", "paused", "proxied", "source", "ttl"];
-
-/// The beginnings of texts that make Dynflare read a file or a variable, run a program or open a local socket.
-const REFERENCES: [&str; 5] = ["cmd:", "credential:", "env:", "file:", "unix:"];
 
 /// The keys of accounts that describe a secret with another key: a global API key, or the secret of a TSIG key.
 const PARTS_OF_SECRETS: [&str; 3] = ["email", "key_algorithm", "key_name"];
@@ -52,16 +50,6 @@ pub(crate) enum FileEdit {
     AddNotification { name: String, kind: String, table: String },
     /// Removes the notification target with this name.
     RemoveNotification(String),
-}
-
-/// Whether a text refers to a secret instead of containing it.
-pub fn is_reference(text: &str) -> bool {
-    REFERENCES.iter().any(|prefix| text.trim().starts_with(prefix))
-}
-
-/// The provider of an account in this file.
-pub fn provider_of(file: &ConfigEditor, account: &str) -> Option<&'static ProviderInfo> {
-    registry::find(file.get(&["providers", account, "type"]).and_then(Item::as_str).unwrap_or(account))
 }
 
 /// The adapter with wildcards that can share the token of an account. The token of another server is not shared.
@@ -223,20 +211,6 @@ pub fn copy_connection_settings(file: &mut ConfigEditor, first: &str, further: &
     }
 }
 
-/// The keys of an account that can contain secrets.
-pub(super) fn secret_keys(info: &ProviderInfo) -> Vec<&'static str> {
-    let own_keys = account_keys(info).into_iter().filter(|key| key.visibility == FieldVisibility::Secret);
-    let fields = info.fields.iter().filter(|field| field.visibility == FieldVisibility::Secret);
-    let field_keys = fields.flat_map(|field| field.aliases.iter().copied().chain([field.key]));
-    own_keys.map(|key| key.name).chain(field_keys).collect()
-}
-
-/// The keys that contain a secret in at least one kind of notification target.
-pub(super) fn notification_secret_keys() -> Vec<&'static str> {
-    let fields = kinds::KINDS.iter().flat_map(|kind| kind.fields);
-    fields.filter(|field| field.kind.visibility() == FieldVisibility::Secret).map(|field| field.key).collect()
-}
-
 /// The provider of an account whose credentials can be entered. An existing account cannot get another provider.
 fn editable_provider(
     file: &ConfigEditor,
@@ -360,4 +334,4 @@ fn add_notification(draft: &mut ConfigDraft, name: &str, kind: &ChannelKind, tab
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

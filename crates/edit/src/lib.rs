@@ -14,6 +14,7 @@
 pub mod accounts;
 pub mod add;
 pub mod concerns;
+pub mod config_keys;
 mod deletion;
 mod dns_change;
 pub mod draft;
@@ -27,7 +28,6 @@ pub mod name_answer;
 mod name_change;
 mod nat_warning;
 pub mod notifications;
-mod option_notes;
 pub mod options;
 pub mod plan;
 pub mod prepared;

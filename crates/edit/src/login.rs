@@ -1,10 +1,10 @@
 //! Replaces the credentials of an account.
 
-use super::accounts::{self, NewAccount};
-use super::draft::ConfigDraft;
-use super::file_edit::FileEdit;
-use super::prepared::{PreparedEdit, TaskKind};
-use super::{EditError, lookup};
+use crate::accounts::{self, NewAccount};
+use crate::draft::ConfigDraft;
+use crate::file_edit::FileEdit;
+use crate::prepared::{PreparedEdit, TaskKind};
+use crate::{EditError, lookup};
 use dynflare_config::{Environment, Settings};
 use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};

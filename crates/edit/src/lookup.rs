@@ -1,8 +1,8 @@
 //! Reads zones and records at a provider, and finds the provider of a name. Nothing is changed.
 
-use super::EditError;
-use super::draft::ConfigDraft;
-use super::file_edit::provider_of;
+use crate::EditError;
+use crate::config_keys::provider_of;
+use crate::draft::ConfigDraft;
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{RecordSettings, SecretsToRead, Settings, round_setup};
 use dynflare_core::fault::{Fault, FaultClass};

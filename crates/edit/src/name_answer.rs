@@ -2,9 +2,9 @@
 //!
 //! Other types are not read. A name that only has those hides a wildcard (RFC 4592 §2.2.1), but counts as covered here.
 
-use super::draft::ConfigDraft;
-use super::file_edit::provider_of;
-use super::lookup::{self, PARALLEL_REQUESTS, RecordPlace};
+use crate::config_keys::provider_of;
+use crate::draft::ConfigDraft;
+use crate::lookup::{self, PARALLEL_REQUESTS, RecordPlace};
 use dynflare_config::{Settings, round_setup};
 use dynflare_core::decision::covering_keys;
 use dynflare_core::dns_finding::has_only_local_addresses;

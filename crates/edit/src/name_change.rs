@@ -1,11 +1,11 @@
 //! Compares what visitors get for each name of a task before and afterwards.
 
-use super::EditError;
-use super::deletion::RecordDeletion;
-use super::dns_change::is_among;
-use super::lookup::{self, RecordPlace};
-use super::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer, values_of};
-use super::prepared::{PreparedEdit, TaskKind};
+use crate::EditError;
+use crate::deletion::RecordDeletion;
+use crate::dns_change::is_among;
+use crate::lookup::{self, RecordPlace};
+use crate::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer, values_of};
+use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_config::SecretsToRead;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{PlanNote, RecordChange, Steps};

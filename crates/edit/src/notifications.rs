@@ -1,9 +1,9 @@
 //! Adds, tests and removes notification targets.
 
-use super::EditError;
-use super::draft::ConfigDraft;
-use super::file_edit::FileEdit;
-use super::prepared::PreparedEdit;
+use crate::EditError;
+use crate::draft::ConfigDraft;
+use crate::file_edit::FileEdit;
+use crate::prepared::PreparedEdit;
 use dynflare_command::exit::Exit;
 use dynflare_command::output_file::unused_name;
 use dynflare_config::{SecretsToRead, Settings, round_setup};

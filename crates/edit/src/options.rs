@@ -1,16 +1,18 @@
 //! Changes the options and the types of names. An option only goes to the entries that can have it.
 
 mod notation;
+pub(crate) mod notes;
 mod receivers;
 mod types;
 
-use super::draft::ConfigDraft;
-use super::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
-use super::entry_parts::{EntryEdit, EntryOptions};
-use super::file_edit::FileEdit;
-use super::prepared::{NamedRecord, PreparedEdit};
-use super::removal::RemovalKind;
-use super::{EditError, option_notes};
+use crate::EditError;
+use crate::draft::ConfigDraft;
+use crate::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
+use crate::entry_parts::{EntryEdit, EntryOptions};
+use crate::file_edit::FileEdit;
+use crate::long_ttl::LongTtl;
+use crate::prepared::{NamedRecord, PreparedEdit};
+use crate::removal::RemovalKind;
 use dynflare_config::{RecordSelector, SecretsToRead};
 use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::split_options;
@@ -128,7 +130,7 @@ pub(super) fn apply(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> Resu
         }
         note_named(edit, entry, options);
     }
-    edit.note_all(option_notes::before_update(&changes, edit.draft.is_for_browser));
+    edit.note_all(notes::before_update(&changes, edit.draft.is_for_browser));
 
     if !edits.is_empty() {
         edit.apply(&FileEdit::ChangeEntries(edits))?;
@@ -143,5 +145,17 @@ fn note_named(edit: &mut PreparedEdit, entry: &ConfigEntry<'_>, options: &EntryO
         let named = edit.named.entry(record.account_rrset_key()).or_insert_with(NamedRecord::existing);
         named.note_options(options);
         named.keeps_values &= has_same_values;
+    }
+}
+
+impl PreparedEdit {
+    /// Gives the records with a long TTL the recommended one.
+    pub fn shorten_ttls(&mut self) -> Result<(), EditError> {
+        let mut requests = Vec::new();
+        for LongTtl { selector, recommended, .. } in std::mem::take(&mut self.long_ttls) {
+            let options = EntryOptions::one("ttl", recommended);
+            requests.push(OptionRequest { selector, options, types: None });
+        }
+        apply(self, &requests)
     }
 }

@@ -1,15 +1,15 @@
 //! Asks the providers what a change would do to DNS. Nothing is written.
 
-use super::EditError;
-use super::concerns::{self, ConcernKind, DeletableRecords, NameConcern};
-use super::deletion::DeletionRequest;
-use super::dns_change::is_among;
-use super::entries::{ConfigEntries, list_names};
-use super::entry_parts::{EntryEdit, EntryOptions};
-use super::file_edit::FileEdit;
-use super::name_answer::{ANSWERING_TYPES, NameAnswer};
-use super::name_change::{self, AnswerChange};
-use super::prepared::{NamedRecord, PreparedEdit};
+use crate::EditError;
+use crate::concerns::{self, ConcernKind, DeletableRecords, NameConcern};
+use crate::deletion::DeletionRequest;
+use crate::dns_change::is_among;
+use crate::entries::{ConfigEntries, list_names};
+use crate::entry_parts::{EntryEdit, EntryOptions};
+use crate::file_edit::FileEdit;
+use crate::name_answer::{ANSWERING_TYPES, NameAnswer};
+use crate::name_change::{self, AnswerChange};
+use crate::prepared::{NamedRecord, PreparedEdit};
 use dynflare_config::{RecordSelector, SecretsToRead};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};

@@ -3,18 +3,16 @@
 mod outcomes;
 mod round;
 
-use super::EditError;
-use super::deletion::DeletionRequest;
-use super::draft::ConfigDraft;
-use super::entry_parts::EntryOptions;
-use super::file_edit::FileEdit;
-use super::long_ttl::LongTtl;
-use super::name_answer::NameAnswer;
-use super::options::{self, OptionRequest};
-use super::summary::TaskSummary;
+use crate::EditError;
+use crate::deletion::DeletionRequest;
+use crate::draft::ConfigDraft;
+use crate::entry_parts::EntryOptions;
+use crate::file_edit::FileEdit;
+use crate::long_ttl::LongTtl;
+use crate::name_answer::NameAnswer;
+use crate::summary::TaskSummary;
 use dynflare_config::record::removes_option;
-use dynflare_config::round_setup;
-use dynflare_config::{SecretsToRead, Settings};
+use dynflare_config::{SecretsToRead, Settings, round_setup};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_engine::event::RecordEvent;
@@ -114,16 +112,6 @@ impl PreparedEdit {
         edit.apply(&mut self.draft)?;
         self.planned = None;
         Ok(())
-    }
-
-    /// Gives the records with a long TTL the recommended one.
-    pub fn shorten_ttls(&mut self) -> Result<(), EditError> {
-        let mut requests = Vec::new();
-        for LongTtl { selector, recommended, .. } in std::mem::take(&mut self.long_ttls) {
-            let options = EntryOptions::one("ttl", recommended);
-            requests.push(OptionRequest { selector, options, types: None });
-        }
-        options::apply(self, &requests)
     }
 
     /// Whether Dynflare no longer manages some records afterwards.

@@ -1,15 +1,15 @@
 //! Removes names, and accounts without names.
 
-use super::EditError;
-use super::accounts::may_share_records;
-use super::deletion::DeletionRequest;
-use super::draft::ConfigDraft;
-use super::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
-use super::entry_parts::EntryEdit;
-use super::file_edit::FileEdit;
-use super::lookup::{self, RecordPlace};
-use super::prepared::PreparedEdit;
-use super::summary::TaskSummary;
+use crate::EditError;
+use crate::accounts::may_share_records;
+use crate::deletion::DeletionRequest;
+use crate::draft::ConfigDraft;
+use crate::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
+use crate::entry_parts::EntryEdit;
+use crate::file_edit::FileEdit;
+use crate::lookup::{self, RecordPlace};
+use crate::prepared::PreparedEdit;
+use crate::summary::TaskSummary;
 use dynflare_command::status;
 use dynflare_config::{RecordSelector, SecretsToRead, Settings, round_setup};
 use dynflare_core::name::DomainName;

@@ -1,6 +1,6 @@
 //! Lets a command complete its change or undo it after a signal.
 
-use super::EditError;
+use crate::EditError;
 use dynflare_engine::round::Interrupt;
 
 /// Ignores Ctrl-Z from now on. A suspended command would keep the lock, and the daemon could not update any record.

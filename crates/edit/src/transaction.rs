@@ -15,14 +15,14 @@ pub mod daemon;
 mod history;
 mod undo;
 
-use super::deletion::{DeletionRequest, RecordDeletion};
-use super::dns_change::{self, DnsChange, RrSetWrite};
-use super::draft::ConfigDraft;
-use super::lookup::RecordPlace;
-use super::plan::DnsEffect;
-use super::prepared::PreparedEdit;
-use super::signals::ignore_suspension;
-use super::{EditError, lookup, option_notes, write_test};
+use crate::deletion::{DeletionRequest, RecordDeletion};
+use crate::dns_change::{self, DnsChange, RrSetWrite};
+use crate::draft::ConfigDraft;
+use crate::lookup::RecordPlace;
+use crate::plan::DnsEffect;
+use crate::prepared::PreparedEdit;
+use crate::signals::ignore_suspension;
+use crate::{EditError, lookup, options, write_test};
 use dynflare_command::exit::Exit;
 use dynflare_command::output_file::{StagedFiles, WrittenFiles};
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead, Settings, round_setup};
@@ -236,7 +236,7 @@ impl<'t> Transaction<'t> {
         self.dns_changes = self.changes_in(&self.events, planned);
 
         self.result.lines = self.describe_round()?;
-        self.result.notes.extend(option_notes::after_update(edit, &self.events));
+        self.result.notes.extend(options::notes::after_update(edit, &self.events));
 
         if let Some(account) = &edit.new_credentials {
             let notes = write_test::run(account, &self.events, &settings, &edit.draft.adapters).await?;

@@ -1,7 +1,7 @@
 //! Finds out whether new credentials can write. Updating records that are already correct only reads them.
 
-use super::EditError;
-use super::lookup::{self, FoundRecords, LookupResult};
+use crate::EditError;
+use crate::lookup::{self, FoundRecords, LookupResult};
 use dynflare_config::open_adapters::OpenAdapters;
 use dynflare_config::{Settings, round_setup};
 use dynflare_core::fault::{Fault, FaultClass};

@@ -1,9 +1,9 @@
 //! The page of the accounts: their names, whether they work, and the forms for new credentials.
 
-use super::add::{credential_fields, read_credentials};
-use super::form::FormData;
-use super::layout::FormPage;
-use super::tasks::PageTask;
+use crate::add::{credential_fields, read_credentials};
+use crate::form::FormData;
+use crate::layout::FormPage;
+use crate::page_task::PageTask;
 use dynflare_config::SecretsToRead;
 use dynflare_daemon::page::{PageRoute, StatusIcon, text};
 use dynflare_edit::accounts::{self, NewAccount};

@@ -2,17 +2,17 @@
 //!
 //! Each form repeats the earlier answers in hidden fields, so the server keeps nothing between them.
 
-use super::address_fields::{TYPES, source_field};
-use super::form::FormData;
-use super::layout::{FormField, FormPage, choice, label, select};
+use crate::address_fields::{TYPES, source_field};
+use crate::form::FormData;
+use crate::layout::{FormField, FormPage, choice, label, select};
 use dynflare_config::{Environment, secret_from_prompt_answer};
 use dynflare_daemon::page::{hidden, prose};
 use dynflare_edit::EditError;
 use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::add::{self, AccountRefusal, AddError, AddOptions, MissingAccount};
+use dynflare_edit::config_keys::is_reference;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::entries::{parse_address_types, split_records};
-use dynflare_edit::file_edit::is_reference;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::providers::{self, asked_fields};
 use dynflare_net::encoding::percent;

@@ -1,6 +1,6 @@
 //! The fields that decide which addresses a name gets.
 
-use super::layout::select;
+use crate::layout::select;
 use dynflare_net::interfaces::network_snapshot;
 use maud::Markup;
 

@@ -1,6 +1,6 @@
 //! Waits for the next check of the daemon, so that the page after an action shows its result.
 
-use super::layout::FormPage;
+use crate::layout::FormPage;
 use dynflare_report::status::{DaemonStatus, RecordState};
 use std::sync::Arc;
 use std::time::Duration;

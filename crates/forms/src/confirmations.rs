@@ -1,7 +1,7 @@
 //! Leads the user back to where a task has started, and shows its result there once.
 
-use super::form::FormData;
-use super::{layout, sessions};
+use crate::form::FormData;
+use crate::{layout, sessions};
 use dynflare_daemon::page::StatusIcon;
 use dynflare_net::http_server::ServerResponse;
 use maud::{Markup, html};

@@ -1,6 +1,6 @@
 //! The page with the findings of `dynflare doctor`.
 
-use super::layout::{self, FormPage};
+use crate::layout::{self, FormPage};
 use dynflare_config::{ConfigArguments, Environment};
 use dynflare_core::quantity::pluralize;
 use dynflare_daemon::page::{PageButton, PageRoute, StatusIcon, paragraph};

@@ -2,7 +2,7 @@
 //!
 //! Secrets are never sent to the browser: after an error, only the other fields keep their values.
 
-use super::form::FormData;
+use crate::form::FormData;
 use dynflare_daemon::page::{PageBody, PageFrame, PageRoute, PageViewer, paragraph, prose};
 use dynflare_daemon::status_server::status_pages::StatusPageData;
 use dynflare_edit::concerns::NameConcern;

@@ -19,6 +19,7 @@ mod login;
 mod name;
 pub mod notification_fields;
 mod notifications;
+mod page_task;
 pub mod password;
 mod reach;
 mod second_click;

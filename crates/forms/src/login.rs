@@ -3,10 +3,10 @@
 //! Wrong passwords count for the address of the sender. A browser that has logged in before has a cookie, and a count of its
 //! own, so that a stranger behind the same proxy cannot lock it out. The guide has a filter of fail2ban for the log lines.
 
-use super::form::FormData;
-use super::layout::{self, FormPage};
-use super::sessions::{self, BrowserSessions, KNOWN_BROWSER, SESSION};
-use super::{PageLog, foreign_form, password};
+use crate::form::FormData;
+use crate::layout::{self, FormPage};
+use crate::sessions::{self, BrowserSessions, KNOWN_BROWSER, SESSION};
+use crate::{PageLog, foreign_form, password};
 use dynflare_config::Settings;
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer};

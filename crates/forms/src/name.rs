@@ -1,17 +1,17 @@
 //! The page of a name: its state, its settings, and the buttons that pause and remove it.
 
-use super::address_fields::{TYPES, source_field};
-use super::form::FormData;
-use super::layout::{FormField, FormPage, redirect, select};
-use super::reach;
-use super::tasks::PageTask;
+use crate::address_fields::{TYPES, source_field};
+use crate::form::FormData;
+use crate::layout::{FormField, FormPage, redirect, select};
+use crate::page_task::PageTask;
+use crate::reach;
 use dynflare_config::record::option_pairs;
 use dynflare_config::{RecordSettings, SecretsToRead};
 use dynflare_core::record_notation::split_options;
 use dynflare_daemon::page::{PageBody, PageRoute, hidden, name_address, name_page};
+use dynflare_edit::config_keys::provider_of;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::entries::{ConfigEntries, ConfigEntry};
-use dynflare_edit::file_edit::provider_of;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::removal::{self, RemovalKind};
 use dynflare_edit::{EditError, options};

@@ -1,6 +1,6 @@
 //! The fields for a new notification target.
 
-use super::layout::{FormField, FormPage, choice, label};
+use crate::layout::{FormField, FormPage, choice, label};
 use dynflare_config::{ConfigEditor, SecretsToRead};
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, notifications};

@@ -1,9 +1,9 @@
 //! The page of the notification targets.
 
-use super::confirmations::PendingConfirmations;
-use super::layout::{FormField, FormPage};
-use super::notification_fields;
-use super::tasks::{PageQuestion, PageTask};
+use crate::confirmations::PendingConfirmations;
+use crate::layout::{FormField, FormPage};
+use crate::notification_fields;
+use crate::page_task::{PageQuestion, PageTask};
 use dynflare_config::SecretsToRead;
 use dynflare_daemon::page::{PageRoute, text};
 use dynflare_edit::draft::ConfigDraft;

@@ -1,6 +1,6 @@
 //! The password of the page.
 
-use super::sessions;
+use crate::sessions;
 use dynflare_config::MIN_PASSWORD_LENGTH;
 use dynflare_edit::EditError;
 use dynflare_net::secret::Secret;

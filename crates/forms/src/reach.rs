@@ -1,6 +1,6 @@
 //! The form that checks whether visitors can reach a service at a name, and its result.
 
-use super::layout::{FormField, FormPage};
+use crate::layout::{FormField, FormPage};
 use dynflare_config::{RecordSelector, SecretsToRead};
 use dynflare_daemon::page::{PageRoute, StatusIcon, hidden, name_address, prose};
 use dynflare_diagnose::reach::link::{LinkOutcome, LinkState, VisitorLink};

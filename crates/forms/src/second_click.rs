@@ -1,7 +1,7 @@
 //! Recognizes a form that was sent twice. The browser only shows the second response, so that must be the first result.
 
-use super::form::FormData;
-use super::layout::FormPage;
+use crate::form::FormData;
+use crate::layout::FormPage;
 use dynflare_daemon::page::PageRoute;
 use dynflare_net::http_server::ServerResponse;
 use hyper::StatusCode;

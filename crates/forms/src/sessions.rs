@@ -3,7 +3,7 @@
 //! A browser has a random cookie. Only a hash of it and of the password is kept, so a new password ends all sessions. Each
 //! form contains a token that follows from the cookie, because other sites can send forms with the browser's cookies.
 
-use super::form::FormData;
+use crate::form::FormData;
 use dynflare_daemon::page::TOKEN_FIELD;
 use dynflare_net::atomic_file;
 use dynflare_net::encoding::hex;

@@ -2,9 +2,10 @@
 
 use super::NewEntry;
 use crate::accounts::may_share_records;
+use crate::config_keys::provider_of;
 use crate::entries::list_names;
 use crate::entry_parts::{EntryEdit, EntryHead, EntryOptions};
-use crate::file_edit::{FileEdit, provider_of};
+use crate::file_edit::FileEdit;
 use crate::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer};
 use crate::prepared::PreparedEdit;
 use crate::{EditError, lookup};

@@ -1,16 +1,15 @@
 //! Tests of the changes to the text, and of what the browser may not do.
 
 use super::*;
-use crate::accounts;
 use dynflare_config::{ConfigArguments, Environment};
 use dynflare_core::name::DomainName;
 use std::path::Path;
 
-fn draft(text: &str) -> ConfigDraft {
+pub(crate) fn draft(text: &str) -> ConfigDraft {
     draft_in(Path::new("/nonexistent"), text)
 }
 
-fn draft_in(directory: &Path, text: &str) -> ConfigDraft {
+pub(crate) fn draft_in(directory: &Path, text: &str) -> ConfigDraft {
     let path = directory.join("dynflare.toml");
     let mut draft = ConfigDraft::new(path, &Environment::default(), &ConfigArguments::default());
     draft.file = ConfigEditor::parse(text).expect("valid TOML");
@@ -138,23 +137,4 @@ fn an_account_for_wildcards_only_gets_a_token_of_the_same_server() {
     let edit = FileEdit::AddWildcardAccount { name: "desec".to_owned(), model: "desec-dyndns".to_owned() };
     assert!(edited(table, &edit).ends_with("[providers.desec]\ntoken = \"file:token\"\ntype = \"desec\"\n"));
     assert!(edit.apply(&mut draft(&format!("{table}base_url = \"https://dyn.example.org\"\n"))).is_err());
-}
-
-#[test]
-fn the_two_apis_of_a_provider_share_their_records() {
-    let may_share = |first, second| accounts::may_share_records(&draft(""), first, second);
-
-    assert!(may_share("desec", "desec-dyndns"));
-    assert!(may_share("namecheap-dynamic", "namecheap"));
-    assert!(may_share("ovh", "ovh-dynhost"));
-    assert!(!may_share("desec-dyndns", "dynu-dyndns"));
-    assert!(!may_share("ionos", "ionos-cloud"));
-}
-
-#[test]
-fn finds_the_accounts_that_have_the_same_token() {
-    let draft = draft("[providers]\na.token = 'file:one'\nb.token = 'file:one'\nc.token = 'file:two'\n");
-
-    assert_eq!(accounts::with_same_secret(&draft, "a", "token"), ["b"]);
-    assert!(accounts::with_same_secret(&draft, "a", "password").is_empty());
 }

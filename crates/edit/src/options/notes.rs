@@ -1,8 +1,8 @@
 //! Explains why an option does not have the effect that the user may expect.
 
-use super::entries::list_names;
-use super::options::{EntryChange, TYPE};
-use super::prepared::PreparedEdit;
+use crate::entries::list_names;
+use crate::options::{EntryChange, TYPE};
+use crate::prepared::PreparedEdit;
 use dynflare_config::record::removes_option;
 use dynflare_core::address::check_publishable;
 use dynflare_core::record::RecordType;
@@ -59,7 +59,7 @@ fn removed_attribute_note(changes: &[EntryChange<'_>], key: &str) -> Option<Stri
 }
 
 /// The notes that depend on the records at the provider.
-pub(super) fn after_update(edit: &PreparedEdit, events: &[RecordEvent]) -> Vec<Hint> {
+pub(crate) fn after_update(edit: &PreparedEdit, events: &[RecordEvent]) -> Vec<Hint> {
     let mut notes = Vec::new();
     for event in events {
         if let Some(named) = edit.named.get(&event.account_rrset_key())

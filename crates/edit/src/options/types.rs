@@ -3,9 +3,10 @@
 use super::receivers::require_one_account;
 use super::{OptionRequest, TYPE};
 use crate::EditError;
+use crate::config_keys::provider_of;
 use crate::entries::{ConfigEntries, ConfigEntry};
 use crate::entry_parts::EntryEdit;
-use crate::file_edit::{FileEdit, provider_of};
+use crate::file_edit::FileEdit;
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::removal::{self, RemovalKind};
 use dynflare_config::SecretsToRead;

@@ -5,7 +5,7 @@ use crate::prompt;
 use crate::terminal::TerminalSession;
 use dynflare_config::{ConfigArguments, secret_from_prompt_answer, secret_from_variables};
 use dynflare_edit::EditError;
-use dynflare_edit::file_edit::is_reference;
+use dynflare_edit::config_keys::is_reference;
 use dynflare_edit::providers::{self, asked_fields};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest::nearest;

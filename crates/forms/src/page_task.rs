@@ -1,0 +1,63 @@
+//! A change that a form has asked for, before the user confirms it.
+
+use dynflare_edit::concerns::ConcernKind;
+use dynflare_edit::plan::DnsEffect;
+use dynflare_edit::prepared::PreparedEdit;
+use dynflare_report::words::capitalize;
+
+/// A change that a form has asked for.
+pub(super) struct PageTask {
+    pub(super) edit: PreparedEdit,
+    /// What the user reads once it is made.
+    pub(super) confirmation: String,
+    /// The relative address of the page that shows this.
+    pub(super) return_address: String,
+    /// Set if the user must agree although DNS does not change.
+    pub(super) question: Option<PageQuestion>,
+}
+
+impl PageTask {
+    /// A task whose summary is its confirmation.
+    pub(super) fn new(edit: PreparedEdit, return_address: &str) -> Self {
+        let confirmation = capitalize(&edit.summary.to_string().replace('`', ""));
+        Self { edit, confirmation, return_address: return_address.to_owned(), question: None }
+    }
+
+    /// The most important question that the user must answer before this change, if there is any.
+    pub(super) fn required_question(&self, planned: &DnsEffect) -> Option<PageQuestion> {
+        let concerns = &planned.concerns;
+        let question = if concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::RevealsAddress)) {
+            PageQuestion::new("Make your address public?", "Make it public")
+        } else if planned.deletes_records {
+            PageQuestion::new("Delete these DNS records?", "Delete the records")
+        } else if planned.replaces_address {
+            PageQuestion::new("Replace the address of an existing record?", "Replace the address")
+        } else if concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::Redirects)) {
+            PageQuestion::new("Replace the address that visitors get?", "Replace the address")
+        } else if !concerns.is_empty() {
+            PageQuestion::new("This name has another address, too", "Save")
+        } else if let Some(question) = &self.question {
+            question.clone()
+        } else if !self.edit.consequences.is_empty() {
+            PageQuestion::new("Save the secret in a file?", "Save")
+        } else if !self.edit.long_ttls.is_empty() {
+            PageQuestion::new("Shorten the TTL?", "Save")
+        } else {
+            return None;
+        };
+        Some(question)
+    }
+}
+
+/// The heading of a page that asks for consent, and the text of the button that gives it.
+#[derive(Clone)]
+pub(super) struct PageQuestion {
+    pub(super) title: String,
+    pub(super) button: &'static str,
+}
+
+impl PageQuestion {
+    pub(super) fn new(title: &str, button: &'static str) -> Self {
+        Self { title: title.to_owned(), button }
+    }
+}
