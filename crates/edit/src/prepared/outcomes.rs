@@ -16,6 +16,7 @@ use dynflare_report::human::DetailLevel;
 use dynflare_report::outcome_text::step_lines;
 use dynflare_report::problem::{Problem, ProblemLevel};
 use dynflare_report::round_text::{self, RoundResults};
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 impl PreparedEdit {
@@ -34,7 +35,7 @@ impl PreparedEdit {
         }
 
         // One further account cannot replace several.
-        let has_one_account = events.iter().all(|event| event.account == events[0].account);
+        let has_one_account = self.named.keys().map(|key| &key.account).all_equal();
         let problems = task_errors(&lines);
         if events.iter().any(|event| self.rejects_new_credentials(event)) {
             Err(EditError::Denied(problems))
