@@ -79,11 +79,11 @@ fn the_example_configuration_of_every_provider_is_valid() {
 }
 
 #[test]
-fn the_readme_shows_the_compose_file_without_its_comments() {
-    let file = document("etc/container/compose.yaml");
-    let lines: Vec<&str> = file.lines().filter(|line| !line.trim_start().starts_with('#')).collect();
-
-    assert!(document("README.md").contains(&format!("```yaml\n{}\n```", lines.join("\n"))));
+fn the_compose_file_of_a_clone_has_all_settings_of_the_generated_one() {
+    let of_clone = document("compose.yaml");
+    for line in document("etc/container/compose.yaml").lines() {
+        assert!(of_clone.contains(line) || line.to_lowercase().contains("password"), "{line}");
+    }
 }
 
 #[test]

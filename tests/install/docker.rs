@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 const GUIDE: &str = include_str!("../../docs/guide/containers.md");
 const SERVICES_GUIDE: &str = include_str!("../../docs/guide/services.md");
+const GENERATED: &str = include_str!("../../etc/container/compose.yaml");
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
@@ -32,11 +33,11 @@ fn block(guide: &'static str, text: &str) -> String {
 
 /// The recommended file with a password.
 fn recommended() -> String {
-    block(GUIDE, "container_name").replace("PASSWORD: \"\"", "PASSWORD: \"correct-horse\"")
+    GENERATED.replace("PASSWORD: \"\"", "PASSWORD: \"correct-horse\"")
 }
 
 fn with_variables() -> String {
-    block(GUIDE, "container_name").replace(PASSWORD_LINE, &block(GUIDE, "      RECORDS"))
+    GENERATED.replace(PASSWORD_LINE, &block(GUIDE, "      RECORDS"))
 }
 
 struct Host {
@@ -138,7 +139,8 @@ fn build_image(docker: &DockerEngine, authority: &Path) {
     docker.succeed(&format!(
         "cd builder; mkdir -p bin image/usr/bin image/var/lib image/etc/ssl/certs; mkdir -m 1777 image/var/lib/dynflare; \
          strip -o image/usr/bin/dynflare '{program}'; cp '{}' image/etc/ssl/certs/ca-certificates.crt; \
-         for name in cargo rustc; do echo '#!/bin/sh' > bin/$name; chmod +x bin/$name; done",
+         for name in cargo rustc; do echo '#!/bin/sh' > bin/$name; chmod +x bin/$name; done; \
+         echo 'echo ran cargo $@' >> bin/cargo",
         authority.display()
     ));
     docker.import("builder", "builder", "sh");
@@ -146,11 +148,6 @@ fn build_image(docker: &DockerEngine, authority: &Path) {
 
     let file = format!("{ROOT}/etc/container/Containerfile");
     docker.succeed(&format!("mkdir empty; docker build --quiet --tag dynflare --build-arg BUILD_IMAGE=builder --file '{file}' empty"));
-}
-
-#[test]
-fn the_guide_shows_the_generated_file() {
-    assert_eq!(block(GUIDE, "container_name"), include_str!("../../etc/container/compose.yaml"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -267,7 +264,7 @@ async fn a_start_on_a_nas_works_or_its_first_lines_say_what_to_do() {
         quoted.expect(&log).to_owned()
     };
 
-    host.up(&block(GUIDE, "container_name"));
+    host.up(GENERATED);
     eprintln!("{}", host.wait_for_log("set the variable DYNFLARE_PAGE_PASSWORD"));
 
     docker.succeed("mkdir data");
@@ -322,4 +319,28 @@ fn home_assistant_keeps_the_configuration(host: &Host) {
     host.add_on_page("assistant");
     docker.succeed(start);
     docker.wait_for("docker exec dynflare dynflare status", "assistant.example.org");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn compose_builds_a_clone_and_reuses_the_compiled_dependencies() {
+    let Some(host) = Host::new() else { return };
+    let docker = &host.docker;
+    docker.succeed(&format!(
+        "docker rmi dynflare; docker tag builder rust:1; mkdir clone; \
+         tar -cC '{ROOT}' .dockerignore Cargo.toml compose.yaml etc/container src | tar -xC clone"
+    ));
+    let up = "cd clone; docker compose up --detach";
+    let (_, refusal) = docker.shell(up);
+    assert!(refusal.contains("into the file .env"), "{refusal}");
+
+    docker.write("clone/.env", "DYNFLARE_PAGE_PASSWORD='correct-horse'\n");
+    let builds = |log: String| log.matches("ran cargo build --profile quick").count();
+    assert_eq!(builds(docker.succeed(up)), 2);
+    host.add_on_page("home");
+    host.wait_for_record("home", "11.22.33.44");
+
+    docker.write("clone/src/new.rs", "");
+    assert_eq!(builds(docker.succeed(up)), 1);
+    docker.write("clone/.env", "DYNFLARE_PAGE_PASSWORD='battery-staple'\n");
+    assert_eq!(builds(docker.succeed(up)), 0);
 }

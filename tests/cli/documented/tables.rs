@@ -247,7 +247,13 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         Some(("tests/install/docker.rs", "block(GUIDE, \"docker run\")")),
     ),
     (
-        "docs/guide/containers.md",
+        "",
+        "echo \"DYNFLARE_PAGE_PASSWORD=",
+        "it needs Docker",
+        Some(("tests/install/docker.rs", "block(GUIDE, \"docker compose up\")")),
+    ),
+    (
+        "",
         "docker compose up --detach$",
         "it needs Docker",
         Some(("tests/install/docker.rs", "block(GUIDE, \"docker compose up\")")),
