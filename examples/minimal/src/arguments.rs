@@ -5,7 +5,8 @@ use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use std::env;
 
-pub(crate) const USAGE: &str = "usage: CLOUDFLARE_API_TOKEN=… dynflare-minimal -r cloudflare:ZONE:A:NAME";
+pub(crate) const USAGE: &str =
+    "usage: CLOUDFLARE_API_TOKEN=… dynflare-minimal -r cloudflare:ZONE:A|AAAA:NAME [-r …]";
 
 pub(crate) struct Arguments {
     pub(crate) records: Vec<WantedRecord>,
@@ -22,7 +23,7 @@ pub(crate) struct WantedRecord {
 impl Arguments {
     pub(crate) fn read() -> Result<Self> {
         let mut records = Vec::new();
-        let mut words = env::args().skip(1);
+        let mut words = env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
         while let Some(option) = words.next() {
             if option != "-r" {
                 return Err("the only option is `-r`".into());
@@ -58,7 +59,7 @@ impl WantedRecord {
             _ => return Err("the type must be A or AAAA".into()),
         };
 
-        let zone = DomainName::parse(zone)?;
+        let zone = DomainName::parse(zone).map_err(|error| format!("wrong zone: {error}"))?;
         Ok(Self { name: DomainName::parse_in(name, &zone)?, zone, family })
     }
 }

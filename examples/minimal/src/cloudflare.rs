@@ -24,8 +24,8 @@ impl CloudflareApi {
     }
 
     /// Returns the records of a name, except for unknown types.
-    pub(crate) fn list_records(&self, zone: &str, name: &DomainName) -> Result<Vec<Record>> {
-        let list = self.send("GET", &format!("zones/{zone}/dns_records?name={name}&per_page=5000"), "")?;
+    pub(crate) fn list_records(&self, zone_id: &str, name: &DomainName) -> Result<Vec<Record>> {
+        let list = self.send("GET", &format!("zones/{zone_id}/dns_records?name={name}&per_page=5000"), "")?;
 
         let mut records = Vec::new();
         for item in list.as_array().ok_or("Cloudflare has sent no list of records")? {
@@ -40,18 +40,18 @@ impl CloudflareApi {
         Ok(records)
     }
 
-    pub(crate) fn create(&self, zone: &str, key: &RrSetKey, ip: IpAddr, proxied: bool) -> Result<Value> {
+    pub(crate) fn create(&self, zone_id: &str, key: &RrSetKey, ip: IpAddr, proxied: bool) -> Result<Value> {
         // A TTL of 1 means "Auto".
         let body = json!({
             "name": key.name.as_str(), "type": key.rtype.to_string(), "content": ip, "proxied": proxied, "ttl": 1,
         });
-        self.send("POST", &format!("zones/{zone}/dns_records"), &body.to_string())
+        self.send("POST", &format!("zones/{zone_id}/dns_records"), &body.to_string())
     }
 
     /// The record keeps its TTL, proxy status and comment.
-    pub(crate) fn set_address(&self, zone: &str, record: &str, ip: IpAddr) -> Result<Value> {
+    pub(crate) fn set_address(&self, zone_id: &str, record_id: &str, ip: IpAddr) -> Result<Value> {
         let body = json!({ "content": ip });
-        self.send("PATCH", &format!("zones/{zone}/dns_records/{record}"), &body.to_string())
+        self.send("PATCH", &format!("zones/{zone_id}/dns_records/{record_id}"), &body.to_string())
     }
 
     /// Sends a request, and returns the field `result` of the response.

@@ -294,6 +294,13 @@ pub(super) mod tests {
     }
 
     #[test]
+    fn a_missing_route_does_not_look_like_blocked_services() {
+        let report = report_of(&["a", "b", "c"].map(|name| (name, FakeAnswer::NoRoute)), 2);
+        let hint = detection_hint(&report).unwrap_or_default();
+        assert!(hint.starts_with("this machine has no IPv4 connection"), "{hint}");
+    }
+
+    #[test]
     fn a_family_that_the_pool_cannot_detect_is_only_a_note() {
         for (answers, problem) in [
             (vec![], "no source in `pool` supports"),

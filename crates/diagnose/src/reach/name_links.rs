@@ -110,6 +110,7 @@ fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
     let current = if !facts.published.is_empty() {
         facts.addresses()
     } else if let Some(expected) = &facts.expected.addresses
+        && !expected.is_empty()
         && !facts.is_proxied()
     {
         expected.clone()

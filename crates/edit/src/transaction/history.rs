@@ -3,6 +3,7 @@
 use super::Transaction;
 use dynflare_config::Settings;
 use dynflare_config::round_setup::{self, RoundSetup};
+use dynflare_core::saved_state::SavedState;
 use dynflare_daemon::evaluate_single_run;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::history::History;
@@ -16,11 +17,23 @@ struct NameRecords {
     removed: Vec<RecordIdentity>,
 }
 
+/// What a regular check would save if it had the results of this task.
+struct CheckResults {
+    state: SavedState,
+    history: Vec<HistoryEvent>,
+}
+
 impl Transaction<'_> {
     pub(super) fn write_history(&mut self) {
         let now = dynflare_engine::now();
         let cleaner = Cleaner::new(self.settings.secrets());
-        let mut events = self.evaluate_round(now, &cleaner);
+
+        let mut events = Vec::new();
+        if !self.events.is_empty() {
+            let check = self.evaluate_like_a_check(now, &cleaner);
+            self.save_status_details(check.state);
+            events = changes_among(check.history);
+        }
 
         for change in &self.dns_changes {
             if self.edit.gives_up(&change.place.key) {
@@ -66,33 +79,44 @@ impl Transaction<'_> {
         by_name.into_iter().map(|(name, records)| event(&edit.summary.for_names(name), records)).collect()
     }
 
-    /// Notes what the status shows about the updated records, and returns their changes. These still count as unreported,
-    /// so that the next check sends the notifications. It writes the same events, which the history shows once.
-    fn evaluate_round(&self, now: u64, cleaner: &Cleaner) -> Vec<HistoryEvent> {
-        if self.events.is_empty() {
-            return Vec::new();
-        }
-
+    /// This works on a copy of the state, and changes nothing.
+    fn evaluate_like_a_check(&self, now: u64, cleaner: &Cleaner) -> CheckResults {
         let mut settings = Settings::clone(&self.settings);
         settings.records.retain(|record| self.edit.is_updated(&record.account_rrset_key()));
-        let setup =
-            RoundSetup::with_adapters(round_setup::network(&settings), &settings, &self.edit.draft.adapters);
+        let network = round_setup::network(&settings);
+        let setup = RoundSetup::with_adapters(network, &settings, &self.edit.draft.adapters);
 
-        let before = self.state.lock().clone();
-        let mut after = before.clone();
-        let mut events =
-            evaluate_single_run(&settings, &setup, &self.events, &mut after, now, cleaner).events;
-
-        // A task sends no notifications, so a difference in DNS must still be news for the next check.
-        for event in self.events.iter().filter(|event| event.dns_difference().is_some()) {
-            let key = event.account_rrset_key();
-            after.note_dns_finding(&key, before.dns_finding(&key).cloned());
-        }
-        self.state.lock().merge_details(&before, &after);
-
-        events.retain(|event| {
-            matches!(event.details, HistoryEventDetails::Changed { .. } | HistoryEventDetails::Options { .. })
-        });
-        events.into_iter().map(|event| HistoryEvent { ballots: Vec::new(), ..event }).collect()
+        let mut state = self.state.lock().clone();
+        let history = evaluate_single_run(&settings, &setup, &self.events, &mut state, now, cleaner).events;
+        CheckResults { state, history }
     }
+
+    /// Saves only what `dynflare status` shows, such as warnings.
+    ///
+    /// A task sends no notifications. It therefore leaves changes and new differences in DNS for the next check to report.
+    fn save_status_details(&self, mut evaluated: SavedState) {
+        let current = self.state.lock().clone();
+        for result in &self.events {
+            if result.dns_difference().is_some() {
+                let key = result.account_rrset_key();
+                let previous_finding = current.dns_finding(&key).cloned();
+                evaluated.note_dns_finding(&key, previous_finding);
+            }
+        }
+
+        self.state.lock().merge_details(&current, &evaluated);
+    }
+}
+
+/// The events about changed values and options, without the answers of the sources.
+///
+/// The next check writes the changes again in this form, and the history then shows each of them once.
+fn changes_among(events: Vec<HistoryEvent>) -> Vec<HistoryEvent> {
+    let mut changes = Vec::new();
+    for event in events {
+        if let HistoryEventDetails::Changed { .. } | HistoryEventDetails::Options { .. } = event.details {
+            changes.push(HistoryEvent { ballots: Vec::new(), ..event });
+        }
+    }
+    changes
 }
