@@ -23,6 +23,8 @@ jobs:
         run: |
           docker build --tag dynflare --file etc/container/Containerfile .
           docker run --rm dynflare --version
+          DYNFLARE_PAGE_PASSWORD=correct-horse docker compose up --detach
+          curl --fail --retry 5 --retry-connrefused --data password=correct-horse http://127.0.0.1:9153/login
       - name: check the builds with one feature
         run: |
           cargo clippy --locked --no-default-features --features serve -- -D warnings

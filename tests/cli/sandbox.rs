@@ -153,7 +153,7 @@ async fn a_single_run_cannot_read_the_home_directory_write_outside_its_state_or_
     let ran = home.run_with_attempts(probe, "update").await.exits(0);
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
     assert_attempts(&ran, "connecting", &FORBIDDEN, "denied");
-    assert_attempts(&ran, "connecting", &["create-state"], "allowed");
+    assert_attempts(&ran, "connecting", &["create-state", "read-random"], "allowed");
     if rustix::process::geteuid().is_root() {
         assert_attempts(&ran, "connecting", &["give-away"], "denied");
     }

@@ -40,6 +40,7 @@ static void try_everything(const char *thread) {
     report(thread, "write-home", can_open("HOME", "diary", O_WRONLY));
     report(thread, "create-home", can_open("HOME", thread, O_WRONLY | O_CREAT));
     report(thread, "create-state", can_open("STATE_DIRECTORY", thread, O_WRONLY | O_CREAT));
+    report(thread, "read-random", open("/dev/random", O_RDONLY) >= 0);
     pid_t child;
     char *arguments[] = {(char *)"/usr/bin/env", (char *)"-i", nullptr};
     errno = posix_spawn(&child, arguments[0], nullptr, nullptr, arguments, arguments + 2);

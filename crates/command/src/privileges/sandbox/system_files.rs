@@ -9,12 +9,14 @@ use dynflare_net::tls;
 use std::path::{Path, PathBuf};
 
 /// What every run may read. The last four are those of NixOS, Guix and Entware.
-const READABLE: [&str; 10] = [
+const READABLE: [&str; 11] = [
     "/etc",
     "/usr",
     "/lib",
     "/lib64",
     "/proc/sys",
+    // With a static glibc, as in the container image, the crate `getrandom` needs both.
+    "/dev/random",
     "/dev/urandom",
     "/nix/store",
     "/gnu/store",
