@@ -18,7 +18,7 @@ services:
     security_opt: ["no-new-privileges:true"]
     environment:
       # The password for the page at port 9153, with at least 8 characters.
-      DYNFLARE_PAGE_PASSWORD: "${DYNFLARE_PAGE_PASSWORD:?choose a password, and write DYNFLARE_PAGE_PASSWORD='YOUR-PASSWORD' into the file .env}"
+      DYNFLARE_PAGE_PASSWORD: "${DYNFLARE_PAGE_PASSWORD:?choose a password, and write DYNFLARE_PAGE_PASSWORD='...' into the file .env}"
     volumes:
       - dynflare:/var/lib/dynflare
 
