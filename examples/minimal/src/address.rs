@@ -21,7 +21,8 @@ pub(crate) fn services(family: Family) -> [String; 5] {
 /// Asks all services at once, and returns the address on which three of them agree.
 pub(crate) fn detect(family: Family, services: &[String]) -> Result<IpAddr> {
     let mut requests = Vec::new();
-    for url in services.iter().cloned() {
+    for url in services {
+        let url = url.clone();
         requests.push(thread::spawn(move || ask(&url, family)));
     }
 

@@ -8,7 +8,7 @@
 //!
 //! It only prints changes and errors. It exits with 1 if a record has failed, and with 2 for wrong arguments.
 
-#![expect(clippy::print_stdout, clippy::print_stderr, reason = "this is the output of the program")]
+#![expect(clippy::print_stdout, clippy::print_stderr, clippy::disallowed_methods, reason = "a small program")]
 
 mod address;
 mod arguments;

@@ -416,7 +416,7 @@ fn a_command_stays_visible_if_no_button_replaces_it() {
 
 #[test]
 fn check_now_also_retries_while_there_is_a_problem() {
-    let refused = explained(Hint::command("log in", HintAction::LogIn("work".into())));
+    let refused = explained(Hint::from("wait").and_command("log in", HintAction::LogIn("work".into())));
     let healthy = checked(vec![up_to_date("a")]);
     assert_eq!(
         [refused, healthy].map(|status| shown_to_owner(&status).contains("name=\"retry\"")),
