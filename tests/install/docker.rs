@@ -344,3 +344,19 @@ async fn compose_builds_a_clone_and_reuses_the_compiled_dependencies() {
     docker.write("clone/.env", "DYNFLARE_PAGE_PASSWORD='battery-staple'\n");
     assert_eq!(builds(docker.succeed(up)), 0);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_hint_leads_from_variables_to_the_page() {
+    let Some(host) = Host::new() else { return };
+    host.up(&with_variables());
+    host.wait_for_log("created");
+
+    let init = "docker compose run --rm dynflare init";
+    host.up(&recommended());
+    host.wait_for_log(init);
+    host.docker
+        .succeed(&format!("echo {TOKEN} | {init} home.example.org --provider cloudflare --token-file -"));
+
+    host.up(&recommended());
+    host.add_on_page("nas");
+}

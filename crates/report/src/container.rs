@@ -12,6 +12,10 @@ pub const CONTAINER_VARIABLE: &str = "DYNFLARE_IN_CONTAINER";
 pub const FIRST_STEP: &str = "set the variable DYNFLARE_PAGE_PASSWORD, and add your names in a browser at port 9153; or set \
     RECORDS and the credentials of your provider, such as CLOUDFLARE_API_TOKEN";
 
+/// How to create a configuration while the container cannot start.
+pub const NEW_CONFIG: &str =
+    "restore the configuration, or create a new one with `docker compose run --rm dynflare init`";
+
 /// Why this machine may seem to have no IPv6.
 pub const HOST_NETWORK: &str =
     "a container usually only has IPv6 in the network of its host: set `network_mode: host`";

@@ -248,12 +248,6 @@ pub(crate) const FOREIGN: &[Foreign] = &[
     ),
     (
         "",
-        "echo \"DYNFLARE_PAGE_PASSWORD=",
-        "it needs Docker",
-        Some(("tests/install/docker.rs", "block(GUIDE, \"docker compose up\")")),
-    ),
-    (
-        "",
         "docker compose up --detach$",
         "it needs Docker",
         Some(("tests/install/docker.rs", "block(GUIDE, \"docker compose up\")")),

@@ -126,7 +126,7 @@ impl ConfigDraft {
                 "mount a volume or a folder there: no single file, and without `:ro`"
             }
             (Some(_), Obstacle::Variables) => {
-                "to make changes with commands or in a browser, start the container with DYNFLARE_PAGE_PASSWORD in place of RECORDS"
+                "to make changes with commands or in a browser, set DYNFLARE_PAGE_PASSWORD in place of RECORDS, and run `docker compose run --rm dynflare init`"
             }
             (None, _) if self.is_for_browser && self.is_of_service() => {
                 "let the service save changes with `sudo dynflare service install`"

@@ -14,6 +14,7 @@ use dynflare_config::{self as config, Environment, Installation, SETUP_LISTEN, d
 use dynflare_edit::draft::{ConfigDraft, RECORDS_VARIABLES};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::state_file;
+use dynflare_report::container;
 use dynflare_report::problem::Problem;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -103,7 +104,7 @@ fn find_request(invocation: &Invocation, environment: &Environment) -> Result<Op
             path.display(),
             directory.display()
         );
-        return fail(&cause, "restore the configuration, or create a new one with `dynflare init`");
+        return fail(&cause, missing_config_hint());
     }
 
     match address.map(str::parse::<SocketAddr>).transpose() {
@@ -112,5 +113,12 @@ fn find_request(invocation: &Invocation, environment: &Environment) -> Result<Op
             &format!("${SETUP_LISTEN} is not an address with a port"),
             "write it like 127.0.0.1:9154, or 0.0.0.0:9154 for all networks",
         ),
+    }
+}
+
+fn missing_config_hint() -> &'static str {
+    match Installation::current().container() {
+        Some(_) => container::NEW_CONFIG,
+        None => "restore the configuration, or create a new one with `dynflare init`",
     }
 }
