@@ -85,7 +85,7 @@ impl VisitorPath {
         if outcomes.len() < VisitorLink::VARIANTS.len() {
             outcomes.push(skipped.clone());
         }
-        outcomes.resize(VisitorLink::VARIANTS.len(), skipped.concerning(LinkRelevance::Nobody));
+        outcomes.resize(VisitorLink::VARIANTS.len(), skipped.concerning(LinkRelevance::Unused));
 
         // Later links often fail because of the first broken one, so their hints would mislead.
         if let Some(first_broken) = outcomes.iter().position(|outcome| outcome.state == LinkState::Broken) {
@@ -106,7 +106,7 @@ impl VisitorPath {
 
     /// The same without those that do not apply.
     pub fn used_links(&self) -> impl Iterator<Item = (VisitorLink, &LinkOutcome)> {
-        self.links().filter(|(_, outcome)| outcome.relevance != LinkRelevance::Nobody)
+        self.links().filter(|(_, outcome)| outcome.relevance != LinkRelevance::Unused)
     }
 
     /// The link at which a visitor is stopped.

@@ -80,11 +80,11 @@ impl LinkState {
     }
 }
 
-/// Whom the result for a link concerns.
+/// The visitors that the result for a link concerns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LinkRelevance {
-    /// Nobody uses the link, so only `--json` lists it.
-    Nobody,
+    /// The link does not apply, so only `--json` lists it.
+    Unused,
     /// The visitors who use this link.
     OwnVisitors,
     /// The likely cause also stops those who use another link.

@@ -141,7 +141,7 @@ fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
     if facts.addresses().is_empty() {
         LinkOutcome::not_tested("no address of the name is known")
     } else if !facts.is_proxied() {
-        LinkOutcome::ok("the name does not use Cloudflare's proxy").concerning(LinkRelevance::Nobody)
+        LinkOutcome::ok("the name does not use Cloudflare's proxy").concerning(LinkRelevance::Unused)
     } else if target.protocol == PortProtocol::Tcp && PROXY_PORTS.contains(&target.port) {
         LinkOutcome::ok(format!("Cloudflare's proxy passes {port}, for web traffic only"))
     } else {
