@@ -344,7 +344,11 @@ pub(crate) async fn keeps_the_record_of_another_line(fake: This) {
     .await;
     let of_line = || world.records(NAME, "A").into_iter().find(|record| record.line == line);
     let before = of_line();
+    assert!(!world.adapter.has_routing_lines(&key(NAME, A)), "nothing was read yet");
     assert_eq!(world.get(&key(NAME, A)).await.values, ["192.0.2.1"]);
+    world.get(&key("other.example.org", A)).await;
+    assert!(world.adapter.has_routing_lines(&key(NAME, A)));
+    assert!(!world.adapter.has_routing_lines(&key("other.example.org", A)));
     world.change(&key(NAME, A), &["192.0.2.2"]).await.expect("the default record is changed");
     assert_eq!(world.values(NAME, "A"), ["192.0.2.2", "192.0.2.50"]);
     assert_eq!(of_line(), before);
@@ -357,6 +361,10 @@ pub(crate) async fn keeps_the_record_of_another_line(fake: This) {
     world.change(&key(NAME, A), &[]).await.expect("the default record is deleted");
     assert_eq!(world.values(NAME, "A"), ["192.0.2.50"]);
     assert_eq!(of_line(), before);
+
+    world.state.lock().expect("the mutex is not poisoned").store.records.retain(|record| record.line != line);
+    world.get(&key(NAME, A)).await;
+    assert!(!world.adapter.has_routing_lines(&key(NAME, A)), "only the last read counts");
 }
 
 /// For APIs where a name on several lines has no record on the default line.

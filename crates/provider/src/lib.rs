@@ -177,6 +177,12 @@ pub trait RrSetAdapter: Send + Sync {
         false
     }
 
+    /// Whether the last read of this record showed an active record on a line other than the default one (weights,
+    /// failover, geography). The name servers can then return other values to some clients.
+    fn has_routing_lines(&self, _key: &RrSetKey) -> bool {
+        false
+    }
+
     /// Replaces one RRset in one step. If the RRset no longer has the expected values, it stays unchanged and
     /// the fault is `Unconfirmed`, so that the caller reads it again.
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault>;

@@ -18,7 +18,7 @@ use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_net::BoxFuture;
 use futures_util::future::join_all;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of names and types in one request. All of them are read first, which must not take long.
 const MAX_BULK: usize = 20;
@@ -29,11 +29,18 @@ pub(super) struct RestAdapter {
     pub(super) zones: RestZoneCache,
     /// The minimum TTL of each zone that was asked for it.
     min_ttls: tokio::sync::Mutex<BTreeMap<ProviderZone, u32>>,
+    /// The records that had routing lines when they were last read.
+    routed_records: parking_lot::Mutex<BTreeSet<RrSetKey>>,
 }
 
 impl RestAdapter {
     pub(super) fn new(client: ApiClient) -> Self {
-        Self { client, zones: RestZoneCache::default(), min_ttls: tokio::sync::Mutex::default() }
+        Self {
+            client,
+            zones: RestZoneCache::default(),
+            min_ttls: tokio::sync::Mutex::default(),
+            routed_records: parking_lot::Mutex::default(),
+        }
     }
 
     fn query<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> RecordQuery<'a> {
@@ -56,7 +63,19 @@ impl RestAdapter {
                 ZoneEntry::Other(value) => rest.push(value),
             }
         }
-        Ok((CurrentRecords::new(row, &query, records), rest))
+
+        let current = CurrentRecords::new(row, &query, records);
+        self.note_routing_lines(key, &current);
+        Ok((current, rest))
+    }
+
+    fn note_routing_lines(&self, key: &RrSetKey, current: &CurrentRecords) {
+        let mut routed = self.routed_records.lock();
+        if current.has_routing_lines() {
+            routed.insert(key.clone());
+        } else {
+            routed.remove(key);
+        }
     }
 
     /// The minimum TTL of a new RRset in this zone, if it differs between zones.
@@ -155,6 +174,10 @@ impl RrSetAdapter for RestAdapter {
 
     fn has_public_zones(&self) -> bool {
         self.client.info.has_public_zones()
+    }
+
+    fn has_routing_lines(&self, key: &RrSetKey) -> bool {
+        self.routed_records.lock().contains(key)
     }
 
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {

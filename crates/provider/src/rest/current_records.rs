@@ -161,6 +161,13 @@ impl CurrentRecords {
         Some(alias.value.trim_end_matches('.').to_owned())
     }
 
+    /// Whether an active record is on a line other than the default one.
+    pub(super) fn has_routing_lines(&self) -> bool {
+        self.records
+            .iter()
+            .any(|one| one.record.state == RecordWritability::Active && one.record.line.is_some())
+    }
+
     pub(super) fn first(&self, state: RecordWritability) -> Option<&CurrentRecord> {
         self.records.iter().find(|one| one.record.state == state)
     }
@@ -352,6 +359,14 @@ mod tests {
         let step = RrSetReplacement { expect, values: Vec::new(), ttl: 600 };
         let edits = visible.edits(&step, |ttl| ttl).expect("the records are unchanged");
         assert!(!edits.is_changed() && edits.obstacle.is_some(), "nothing is deleted on other lines");
+    }
+
+    #[test]
+    fn a_disabled_record_is_no_routing_line() {
+        assert!(current(&[record("192.0.2.1"), on_line("192.0.2.50")]).has_routing_lines());
+        assert!(
+            !current(&[record("192.0.2.1"), on_line("192.0.2.50").disabled_if(true)]).has_routing_lines()
+        );
     }
 
     #[test]
