@@ -18,7 +18,7 @@ use tokio::time::Instant;
 pub(crate) const NEW: &str = "203.0.113.7";
 pub(crate) const OLD: &str = "203.0.113.6";
 const ZONE: &str = "example.org";
-const HOME: &str = "home.example.org";
+pub(crate) const HOME: &str = "home.example.org";
 
 pub(crate) fn name(text: &str) -> DomainName {
     DomainName::parse(text).expect("a name")
@@ -92,6 +92,12 @@ pub(crate) fn delegation(message: &[u8]) -> Vec<u8> {
     octets
 }
 
+pub(crate) fn server_failure(message: &[u8]) -> Vec<u8> {
+    let mut octets = answer(message, &[]);
+    octets[3] |= 2;
+    octets
+}
+
 pub(crate) fn wire_name(text: &str) -> Vec<u8> {
     let labels = text
         .split('.')
@@ -139,8 +145,20 @@ impl Place {
 
     /// Starts the resolver.
     pub(crate) async fn resolver(&self) -> SocketAddr {
+        self.resolver_with(|_| None).await
+    }
+
+    /// Starts a resolver that prefers the responses of `exception`.
+    async fn resolver_with(
+        &self,
+        exception: impl Fn(&[u8]) -> Option<Vec<Vec<u8>>> + Send + Sync + 'static,
+    ) -> SocketAddr {
         let names = Arc::clone(&self.names);
         let play = move |message: &[u8], _| {
+            if let Some(responses) = exception(message) {
+                return responses;
+            }
+
             let names = names.lock().expect("the mutex is not poisoned");
             let records = match asked(message) {
                 (zone, 2) if zone == ZONE => {
@@ -159,6 +177,14 @@ impl Place {
 
     pub(crate) async fn confirming(&self) -> Confirmer {
         confirming(self.resolver().await, self.port)
+    }
+
+    /// A confirmer whose resolver prefers the responses of `exception`.
+    pub(crate) async fn confirming_with(
+        &self,
+        exception: impl Fn(&[u8]) -> Option<Vec<Vec<u8>>> + Send + Sync + 'static,
+    ) -> Confirmer {
+        confirming(self.resolver_with(exception).await, self.port)
     }
 }
 
@@ -202,7 +228,7 @@ async fn serve(at: SocketAddr, play: Arc<Play>) -> SocketAddr {
     at
 }
 
-fn right(message: &[u8], _: bool) -> Vec<Vec<u8>> {
+pub(crate) fn right(message: &[u8], _: bool) -> Vec<Vec<u8>> {
     vec![answer(message, &[a(NEW)])]
 }
 
@@ -562,9 +588,7 @@ async fn retries_a_failing_resolver_and_uses_the_others() {
         "127.0.0.1:0".parse().expect("an address"),
         Arc::new(move |message: &[u8], _| {
             count.fetch_add(1, Ordering::Relaxed);
-            let mut octets = answer(message, &[]);
-            octets[3] |= 2;
-            vec![octets]
+            vec![server_failure(message)]
         }),
     )
     .await;

@@ -3,7 +3,7 @@
 use super::Confirmer;
 use super::ask::query_server;
 use super::origin::{check_origin, is_resolver};
-use super::servers::{ServerSearchOutcome, addresses};
+use super::servers::{ServerList, ServerSearchOutcome, ServerSearchScope, addresses};
 use async_trait::async_trait;
 use domain::base::Message;
 use dynflare_core::address::Family;
@@ -12,17 +12,19 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_net::NetError;
 use dynflare_net::dns::{answer_values, delegated_zone, encode_name};
-use dynflare_net::local_address::is_available;
 use itertools::Itertools;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
-/// How many servers are asked for a record.
+/// How many servers should answer for a record.
 const SAMPLE_SIZE: usize = 3;
 
-/// How long they may take to answer.
+/// After this time, further servers are asked in place of those that have not answered.
+const REPLACEMENT_DELAY: Duration = Duration::from_millis(500);
+
+/// How long all of them may take to answer.
 const ANSWER_TIME: Duration = Duration::from_secs(2);
 
 /// How long the others may take once a server has returned the expected values.
@@ -66,22 +68,24 @@ pub enum ZoneResponse {
     Referral(DomainName),
 }
 
-/// The running queries, each with its server.
-type Queries = JoinSet<Result<(SocketAddr, Message<Vec<u8>>), NetError>>;
+/// A response with its server.
+type QueryOutcome = Result<(SocketAddr, Message<Vec<u8>>), NetError>;
+
+/// The running queries.
+type Queries = JoinSet<QueryOutcome>;
 
 #[async_trait]
 impl NameServers for Confirmer {
     async fn look_up(&self, question: DnsQuestion<'_>) -> DnsAnswers {
         let closest = question.zone.unwrap_or(&question.key.name);
-        let delegated = match self.ask_zone(closest, question).await {
-            ZoneResponse::Answers(answers) => return answers,
-            ZoneResponse::Referral(zone) => zone,
-        };
+        let mut response = self.ask_zone(closest, question).await;
 
-        match self.ask_zone(&delegated, question).await {
-            ZoneResponse::Answers(answers) => answers,
-            // The resolver hides the servers of a zone that exists.
-            ZoneResponse::Referral(_) => Err(DnsObstacle::LocalAnswer),
+        // Each referral is to a longer part of the name, so the loop ends.
+        loop {
+            match response {
+                ZoneResponse::Answers(answers) => return answers,
+                ZoneResponse::Referral(zone) => response = self.follow_referral(&zone, question).await,
+            }
         }
     }
 
@@ -92,7 +96,8 @@ impl NameServers for Confirmer {
         key: &RrSetKey,
         deadline: Instant,
     ) -> Option<DomainName> {
-        let servers = timeout_at(deadline, self.search(zone)).await.ok()?.into_servers()?;
+        let servers =
+            timeout_at(deadline, self.search(zone, ServerSearchScope::Sample)).await.ok()?.into_servers()?;
         let mut queries = self.query_all(servers, key);
         while let Ok(Some(response)) = timeout_at(deadline, queries.join_next()).await {
             let Ok(Ok((_, message))) = response else { continue };
@@ -108,18 +113,60 @@ impl NameServers for Confirmer {
 impl Confirmer {
     /// Asks the servers of the zone that contains `closest`.
     pub async fn ask_zone(&self, closest: &DomainName, question: DnsQuestion<'_>) -> ZoneResponse {
-        let Ok(Some((zone, servers))) = timeout_at(question.deadline, self.find_zone(closest.clone())).await
-        else {
-            return ZoneResponse::Answers(Err(DnsObstacle::NoServers));
+        let search = async {
+            match question.zone {
+                Some(_) => self.find_zone(closest.clone()).await,
+                None => self.find_enclosing_zone(closest.clone()).await,
+            }
         };
 
+        match timeout_at(question.deadline, search).await {
+            Ok(Some((zone, servers))) => self.ask_sample(&zone, servers, question).await,
+            Ok(None) | Err(_) => ZoneResponse::Answers(Err(DnsObstacle::NoServers)),
+        }
+    }
+
+    /// Asks the servers of a zone that its parent has delegated.
+    async fn follow_referral(&self, zone: &DomainName, question: DnsQuestion<'_>) -> ZoneResponse {
+        match timeout_at(question.deadline, self.search(zone, ServerSearchScope::Sample)).await {
+            Ok(ServerSearchOutcome::Found(servers) | ServerSearchOutcome::Incomplete(servers, _)) => {
+                self.ask_sample(zone, servers, question).await
+            }
+            // The resolver hides the servers of a zone that exists.
+            Ok(ServerSearchOutcome::NoServers(_)) => ZoneResponse::Answers(Err(DnsObstacle::LocalAnswer)),
+            Ok(ServerSearchOutcome::Failed(_)) | Err(_) => ZoneResponse::Answers(Err(DnsObstacle::NoServers)),
+        }
+    }
+
+    /// Asks a few servers of a zone. Others replace those that fail or are slow, until one returns the expected values.
+    async fn ask_sample(
+        &self,
+        zone: &DomainName,
+        servers: ServerList,
+        question: DnsQuestion<'_>,
+    ) -> ZoneResponse {
         let mut deadline = question.deadline.min(Instant::now() + ANSWER_TIME);
-        let mut queries = self.query_all(self.sample(servers), question.key);
+        let mut unasked = self.one_address_each(servers);
+        let mut next_start = Instant::now();
+        let mut queries = Queries::new();
+
+        let mut missing = SAMPLE_SIZE;
         let mut answers = Vec::new();
         let mut obstacle = DnsObstacle::Silence;
-        while let Ok(Some(response)) = timeout_at(deadline, queries.join_next()).await {
-            let Ok(Ok((server, message))) = response else { continue };
-            if let Some(delegated) = delegated_zone(&message, &zone, &question.key.name) {
+        while missing > 0 && Instant::now() < deadline {
+            if queries.is_empty() || Instant::now() >= next_start {
+                for (server, _) in unasked.drain(..missing.min(unasked.len())) {
+                    queries.spawn(self.query(server, question.key));
+                }
+                next_start = Instant::now() + REPLACEMENT_DELAY;
+            }
+
+            let (server, message) = match timeout_at(deadline.min(next_start), queries.join_next()).await {
+                Ok(Some(Ok(Ok(response)))) => response,
+                Ok(None) => break,
+                Ok(Some(_)) | Err(_) => continue,
+            };
+            if let Some(delegated) = delegated_zone(&message, zone, &question.key.name) {
                 return ZoneResponse::Referral(delegated);
             }
 
@@ -127,23 +174,24 @@ impl Confirmer {
                 Ok(answer) => {
                     if answer.contains_all(question.expected) {
                         deadline = deadline.min(Instant::now() + EXTRA_TIME);
+                        unasked.clear();
                     }
                     answers.push(answer);
                 }
+                Err(DnsObstacle::Silence) => continue,
                 Err(found) => obstacle = obstacle.min(found),
             }
+            missing -= 1;
         }
         ZoneResponse::Answers(if answers.is_empty() { Err(obstacle) } else { Ok(answers) })
     }
 
-    /// One address each of a few servers, in a family that this machine has.
-    fn sample(&self, mut servers: Vec<(SocketAddr, String)>) -> Vec<(SocketAddr, String)> {
-        let binding = self.network.socket_binding();
-        let families: Vec<Family> =
-            Family::BOTH.into_iter().filter(|family| is_available(*family, binding)).collect();
+    /// One address of each server. Those in a family that this machine has come first.
+    fn one_address_each(&self, mut servers: ServerList) -> ServerList {
+        let families = self.available_families();
 
         servers.sort_by_key(|(server, _)| !families.contains(&Family::of(server.ip())));
-        servers.into_iter().unique_by(|(_, name)| name.clone()).take(SAMPLE_SIZE).collect()
+        servers.into_iter().unique_by(|(_, name)| name.clone()).collect()
     }
 
     /// The records in a response, if visitors get the same.
@@ -168,7 +216,7 @@ impl Confirmer {
 
     /// The addresses of a name at each public name server that answers before the deadline. A server may return none.
     pub async fn look_up_addresses(&self, key: &RrSetKey, deadline: Instant) -> Vec<Vec<IpAddr>> {
-        let zone = timeout_at(deadline, self.find_zone(key.name.clone())).await.ok().flatten();
+        let zone = timeout_at(deadline, self.find_enclosing_zone(key.name.clone())).await.ok().flatten();
         let mut answers = self.query_all(zone.map(|(_, servers)| servers).unwrap_or_default(), key);
         let mut found = Vec::new();
         while let Ok(Some(answer)) = timeout_at(deadline, answers.join_next()).await {
@@ -181,26 +229,14 @@ impl Confirmer {
     }
 
     /// Sends one query to each server.
-    fn query_all(&self, servers: Vec<(SocketAddr, String)>, key: &RrSetKey) -> Queries {
-        let binding = self.network.socket_binding();
-        let query = |(server, _)| {
-            let key = key.clone();
-            async move { Ok((server, query_server(server, binding, &key).await?)) }
-        };
-        servers.into_iter().map(query).collect()
+    fn query_all(&self, servers: ServerList, key: &RrSetKey) -> Queries {
+        servers.into_iter().map(|(server, _)| self.query(server, key)).collect()
     }
 
-    /// The closest zone that contains the name, and its servers with their names. Records at write-only providers often
-    /// have no configured zone.
-    pub async fn find_zone(&self, name: DomainName) -> Option<(DomainName, Vec<(SocketAddr, String)>)> {
-        let mut zone = name;
-        loop {
-            match self.search(&zone).await {
-                ServerSearchOutcome::Found(servers) => return Some((zone, servers)),
-                ServerSearchOutcome::NoServers(_) => zone = zone.parent()?,
-                ServerSearchOutcome::Failed(_) => return None,
-            }
-        }
+    fn query(&self, server: SocketAddr, key: &RrSetKey) -> impl Future<Output = QueryOutcome> + use<> {
+        let binding = self.network.socket_binding();
+        let key = key.clone();
+        async move { Ok((server, query_server(server, binding, &key).await?)) }
     }
 }
 

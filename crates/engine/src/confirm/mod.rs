@@ -29,7 +29,7 @@ pub use confirmation::{Confirmation, ConfirmationState};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::Network;
-use servers::{RecentSearches, ServerSearchOutcome};
+use servers::{RecentSearches, ServerSearchOutcome, ServerSearchScope};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -193,6 +193,7 @@ impl Confirmer {
             match timeout_at(deadline, messages.recv()).await {
                 Ok(Some(TaskMessage::Answer(index, answer))) => confirmations.note_answer(index, answer),
                 Ok(Some(TaskMessage::Servers(outcome))) => {
+                    // With an incomplete list, a change would be confirmed before all servers have it.
                     if let ServerSearchOutcome::Found(servers) = &outcome {
                         for (server, name) in servers {
                             add_server(&mut confirmations, *server, Some(name.clone()));
@@ -223,8 +224,8 @@ async fn watch(probe: ConfirmationProbe, index: usize, messages: UnboundedSender
 /// Searches for the servers of the zone until a search succeeds, or finds that there are none.
 async fn search(confirmer: Confirmer, zone: DomainName, messages: UnboundedSender<TaskMessage>) {
     for pause in pauses() {
-        let outcome = confirmer.search(&zone).await;
-        let is_final = !matches!(outcome, ServerSearchOutcome::Failed(_));
+        let outcome = confirmer.search(&zone, ServerSearchScope::Complete).await;
+        let is_final = outcome.is_final();
         if messages.send(TaskMessage::Servers(outcome)).is_err() || is_final {
             return;
         }

@@ -6,7 +6,16 @@ use domain::base::Rtype;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::dns::encode_name;
+use futures_util::{StreamExt, stream};
 use std::net::IpAddr;
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// How many names are tested at the same time, because the resolvers of home routers are slow.
+const MAX_TESTS: usize = 8;
+
+/// How long the tests of all names may take.
+const TEST_TIME: Duration = Duration::from_secs(5);
 
 /// The answer of the resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,7 +32,8 @@ impl Confirmer {
     /// Asks the system's resolvers for the addresses of a name. The error is a clause.
     pub async fn resolve(&self, key: &RrSetKey) -> Result<ResolverAnswer, String> {
         let rtype = Rtype::from_int(key.rtype.code());
-        let message = self.ask_resolvers(&encode_name(&key.name), rtype).await?;
+        let message =
+            self.ask_resolvers(&encode_name(&key.name), rtype).await.map_err(|error| error.reason)?;
         let name = message.canonical_name().and_then(|name| DomainName::parse(&name.to_string()).ok());
         // The TTL of an answer without addresses is that of the SOA record (RFC 2308 §5).
         let records = message.iter().flatten().map(|(record, _)| record);
@@ -34,5 +44,32 @@ impl Confirmer {
             addresses: addresses(&message),
             ttl: ttls.max().unwrap_or_default().as_secs(),
         })
+    }
+
+    /// The names for which the resolvers return SERVFAIL although they work for other domains, in alphabetical order.
+    pub async fn find_failing_names(&self, keys: &[RrSetKey]) -> Vec<DomainName> {
+        let mut tests = Vec::new();
+        for key in keys {
+            tests.push(async move { self.is_failing(key).await.then(|| key.name.clone()) });
+        }
+
+        let results = stream::iter(tests).buffer_unordered(MAX_TESTS).take_until(sleep(TEST_TIME));
+        let mut names: Vec<DomainName> = results.collect::<Vec<_>>().await.into_iter().flatten().collect();
+        names.sort();
+        names
+    }
+
+    async fn is_failing(&self, key: &RrSetKey) -> bool {
+        let response = self.ask_resolvers(&encode_name(&key.name), Rtype::from_int(key.rtype.code())).await;
+        if !response.is_err_and(|error| error.is_server_failure) {
+            return false;
+        }
+
+        // A resolver without a connection still answers from its cache, so the other domain is a new one each time.
+        let top_level = key.name.as_str().rsplit('.').next().unwrap_or_default();
+        let Ok(other) = DomainName::parse(&format!("dynflare-test-{}.{top_level}", crate::now())) else {
+            return false;
+        };
+        self.ask_resolvers(&encode_name(&other), Rtype::A).await.is_ok()
     }
 }

@@ -6,17 +6,21 @@ use domain::base::iana::{Class, Rcode};
 use domain::base::name::{FlattenInto, ToName};
 use domain::base::{Message, Rtype};
 use domain::rdata::{A, Aaaa, Ns};
+use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
-use dynflare_net::ConnectionRoute;
 use dynflare_net::dns::exchange::{DnsTimeouts, ask};
 use dynflare_net::dns::{CaseMatching, DnsLookup, DnsQuery, EncodedName, PAYLOAD, Recursion, encode_name};
+use dynflare_net::local_address::is_available;
+use dynflare_net::{BoxFuture, ConnectionRoute};
+use futures_util::{StreamExt, stream};
 use itertools::Itertools;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout, timeout_at};
 
 /// Longer limits, because a resolver may have to ask many other servers first.
 const TIMEOUTS: DnsTimeouts =
@@ -26,35 +30,126 @@ const TIMEOUTS: DnsTimeouts =
 /// causing many queries.
 const MAX_SERVERS: usize = 32;
 
+/// How many addresses of servers are looked up at the same time: both families for nine servers.
+const MAX_ADDRESS_LOOKUPS: usize = 18;
+
+/// How long a search for some servers waits for further addresses once it has a usable one.
+const EXTRA_ADDRESS_TIME: Duration = Duration::from_millis(500);
+
+/// How long the search for the servers of a name may take before that for its parent starts.
+const PARENT_DELAY: Duration = Duration::from_secs(1);
+
+/// The addresses of servers, with their names.
+pub(super) type ServerList = Vec<(SocketAddr, String)>;
+
 /// The results of searches by zone, with their times.
 pub(super) type RecentSearches = Arc<Mutex<BTreeMap<DomainName, (Instant, ServerSearchOutcome)>>>;
+
+/// Which servers a search waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ServerSearchScope {
+    /// All servers, as a confirmation needs them.
+    Complete,
+    /// Those whose addresses arrive soon.
+    Sample,
+}
 
 /// The result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ServerSearchOutcome {
-    /// The servers with their names. There is at least one.
-    Found(Vec<(SocketAddr, String)>),
+    /// All servers. There is at least one.
+    Found(ServerList),
+    /// At least one server, and why others may be missing.
+    Incomplete(ServerList, String),
     /// The zone has no servers, for this reason. Another search would soon have the same result.
     NoServers(String),
-    /// The search failed, for this reason.
-    Failed(String),
+    /// The search failed.
+    Failed(ResolverError),
+}
+
+/// Why no resolver has answered a query.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ResolverError {
+    /// A clause.
+    pub(super) reason: String,
+    /// Whether a resolver has returned SERVFAIL.
+    pub(super) is_server_failure: bool,
+}
+
+impl ResolverError {
+    fn new(reason: impl Into<String>) -> Self {
+        Self { reason: reason.into(), is_server_failure: false }
+    }
 }
 
 impl ServerSearchOutcome {
-    pub(super) fn into_servers(self) -> Option<Vec<(SocketAddr, String)>> {
-        if let Self::Found(servers) = self { Some(servers) } else { None }
+    /// The servers that were found, even if others are missing.
+    pub(super) fn into_servers(self) -> Option<ServerList> {
+        match self {
+            Self::Found(servers) | Self::Incomplete(servers, _) => Some(servers),
+            Self::NoServers(_) | Self::Failed(_) => None,
+        }
+    }
+
+    /// Whether another search would soon have the same result.
+    pub(super) fn is_final(&self) -> bool {
+        matches!(self, Self::Found(_) | Self::NoServers(_))
     }
 }
 
 impl Confirmer {
+    /// The closest zone that contains the name, and some of its servers with their names.
+    pub async fn find_zone(&self, name: DomainName) -> Option<(DomainName, Vec<(SocketAddr, String)>)> {
+        let mut zone = name;
+        loop {
+            match self.search(&zone, ServerSearchScope::Sample).await {
+                ServerSearchOutcome::NoServers(_) => zone = zone.parent()?,
+                outcome => return Some((zone, outcome.into_servers()?)),
+            }
+        }
+    }
+
+    /// Like [`Self::find_zone`], but skips names for which the resolver fails or is slow, as some are for the NS records
+    /// of a name at Duck DNS. A skipped name may be a zone, so the servers may respond with a referral.
+    pub(super) fn find_enclosing_zone(
+        &self,
+        name: DomainName,
+    ) -> BoxFuture<'_, Option<(DomainName, ServerList)>> {
+        Box::pin(async move {
+            let mut own_search = pin!(self.search(&name, ServerSearchScope::Sample));
+            let mut parent_search = pin!(async { self.find_enclosing_zone(name.parent()?).await });
+            let own_zone = |outcome: ServerSearchOutcome| Some((name.clone(), outcome.into_servers()?));
+
+            let outcome = match timeout(PARENT_DELAY, &mut own_search).await {
+                Ok(outcome) => outcome,
+                Err(_) => tokio::select! {
+                    biased;
+                    outcome = &mut own_search => outcome,
+                    parent = &mut parent_search => {
+                        return if parent.is_some() { parent } else { own_zone(own_search.await) };
+                    }
+                },
+            };
+
+            // A resolver that has answered neither search until now is silent, and is not waited for any longer.
+            match outcome {
+                ServerSearchOutcome::NoServers(_)
+                | ServerSearchOutcome::Failed(ResolverError { is_server_failure: true, .. }) => {
+                    parent_search.await
+                }
+                outcome => own_zone(outcome),
+            }
+        })
+    }
+
     /// Searches once for the servers of a zone, unless there is a recent result.
-    pub(super) async fn search(&self, zone: &DomainName) -> ServerSearchOutcome {
+    pub(super) async fn search(&self, zone: &DomainName, scope: ServerSearchScope) -> ServerSearchOutcome {
         let is_recent = |time: &Instant| time.elapsed() < self.reuse_time;
         if let Some((_, outcome)) = self.searches.lock().get(zone).filter(|(time, _)| is_recent(time)) {
             return outcome.clone();
         }
-        let outcome = self.find_servers(zone).await;
-        if !matches!(outcome, ServerSearchOutcome::Failed(_)) {
+        let outcome = self.find_servers(zone, scope).await;
+        if outcome.is_final() {
             let mut recent = self.searches.lock();
             recent.retain(|_, (time, _)| is_recent(time));
             recent.insert(zone.clone(), (Instant::now(), outcome.clone()));
@@ -62,36 +157,38 @@ impl Confirmer {
         outcome
     }
 
-    async fn find_servers(&self, zone: &DomainName) -> ServerSearchOutcome {
+    async fn find_servers(&self, zone: &DomainName, scope: ServerSearchScope) -> ServerSearchOutcome {
         let encoded = encode_name(zone);
         let names = match self.ask_resolvers(&encoded, Rtype::NS).await {
             Ok(message) => names(&message, &encoded),
-            Err(reason) => return ServerSearchOutcome::Failed(reason),
+            Err(error) => return ServerSearchOutcome::Failed(error),
         };
         if names.is_empty() {
             return ServerSearchOutcome::NoServers(format!(
                 "the resolver returned no name servers for {zone}"
             ));
         }
+
+        let questions =
+            names.iter().take(MAX_SERVERS).cartesian_product([Rtype::A, Rtype::AAAA]).collect_vec();
+        let results = self.find_addresses(&questions, scope).await;
+
         let mut servers = Vec::new();
         let mut failure = None;
-        for name in &names {
-            let (v4, v6) =
-                tokio::join!(self.ask_resolvers(name, Rtype::A), self.ask_resolvers(name, Rtype::AAAA));
+        for ((name, _), result) in questions.iter().zip(results) {
             // Compressed names repeat the random letter case of the query.
             let label = name.to_string().to_lowercase();
             let server = |address| (SocketAddr::new(address, self.options.port), label.clone());
-            for message in [v4, v6] {
-                match message {
-                    Ok(message) => servers.extend(addresses(&message).into_iter().map(server)),
-                    Err(reason) => failure = Some(reason),
-                }
+            match result {
+                Ok(addresses) => servers.extend(addresses.into_iter().map(server)),
+                Err(error) => failure = Some(error),
             }
         }
         servers.truncate(MAX_SERVERS);
+
         match failure {
-            // With an incomplete list, a change would be confirmed before all servers have it.
-            Some(reason) => ServerSearchOutcome::Failed(reason),
+            Some(error) if servers.is_empty() => ServerSearchOutcome::Failed(error),
+            Some(error) => ServerSearchOutcome::Incomplete(servers, error.reason),
             None if servers.is_empty() => {
                 ServerSearchOutcome::NoServers(format!("the name servers of {zone} have no addresses"))
             }
@@ -99,12 +196,50 @@ impl Confirmer {
         }
     }
 
+    /// Looks up addresses in parallel. Returns one result per question, in order.
+    async fn find_addresses(
+        &self,
+        questions: &[(&EncodedName, Rtype)],
+        scope: ServerSearchScope,
+    ) -> Vec<Result<Vec<IpAddr>, ResolverError>> {
+        let mut lookups = Vec::new();
+        for (index, &(name, rtype)) in questions.iter().enumerate() {
+            lookups.push(async move { (index, self.ask_resolvers(name, rtype).await) });
+        }
+        let mut lookups = stream::iter(lookups).buffer_unordered(MAX_ADDRESS_LOOKUPS);
+
+        let families = self.available_families();
+        let mut results =
+            vec![Err(ResolverError::new("the resolver did not answer in time")); questions.len()];
+        let mut deadline = None;
+        loop {
+            let next = match deadline {
+                Some(deadline) => timeout_at(deadline, lookups.next()).await.unwrap_or_default(),
+                None => lookups.next().await,
+            };
+            let Some((index, response)) = next else { return results };
+            results[index] = response.map(|message| addresses(&message));
+
+            let is_usable =
+                results[index].iter().flatten().any(|address| families.contains(&Family::of(*address)));
+            if is_usable && scope == ServerSearchScope::Sample {
+                deadline.get_or_insert(Instant::now() + EXTRA_ADDRESS_TIME);
+            }
+        }
+    }
+
+    /// The address families in which this machine can ask servers.
+    pub(super) fn available_families(&self) -> Vec<Family> {
+        let binding = self.network.socket_binding();
+        Family::BOTH.into_iter().filter(|family| is_available(*family, binding)).collect()
+    }
+
     /// Asks the resolvers in order until one answers.
     pub(super) async fn ask_resolvers(
         &self,
         name: &EncodedName,
         rtype: Rtype,
-    ) -> Result<Message<Vec<u8>>, String> {
+    ) -> Result<Message<Vec<u8>>, ResolverError> {
         let lookup = DnsLookup {
             name,
             rtype,
@@ -115,14 +250,17 @@ impl Confirmer {
             payload: Some(PAYLOAD),
         };
         let route = ConnectionRoute { binding: self.network.socket_binding(), ..ConnectionRoute::default() };
-        let mut failure = "no resolver is configured".to_owned();
-        for resolver in self.options.resolvers.addresses().await? {
+        let mut failure = ResolverError::new("no resolver is configured");
+        for resolver in self.options.resolvers.addresses().await.map_err(ResolverError::new)? {
             match ask(resolver, route, &DnsQuery::new(&lookup), TIMEOUTS).await {
                 Ok(message) => match message.header().rcode() {
                     Rcode::NOERROR | Rcode::NXDOMAIN => return Ok(message),
-                    rcode => failure = format!("the resolver {} returned {rcode}", resolver.ip()),
+                    rcode => {
+                        failure.reason = format!("the resolver {} returned {rcode}", resolver.ip());
+                        failure.is_server_failure |= rcode == Rcode::SERVFAIL;
+                    }
                 },
-                Err(error) => failure = format!("cannot query the resolver: {error}"),
+                Err(error) => failure.reason = format!("cannot query the resolver: {error}"),
             }
         }
         Err(failure)

@@ -44,12 +44,8 @@ impl ServerConfirmations {
 
     /// Whether the result is final before the deadline.
     pub(super) fn is_complete(&self) -> bool {
-        match self.search {
-            None | Some(ServerSearchOutcome::Failed(_)) => false,
-            Some(ServerSearchOutcome::NoServers(_) | ServerSearchOutcome::Found(_)) => {
-                self.relevant_servers().all(|server| server.confirmed_at.is_some())
-            }
-        }
+        self.search.as_ref().is_some_and(ServerSearchOutcome::is_final)
+            && self.relevant_servers().all(|server| server.confirmed_at.is_some())
     }
 
     /// The servers that this machine can ask. If it can ask none of them, all are returned, because then the
@@ -102,9 +98,10 @@ impl ServerConfirmations {
             return match &self.search {
                 None => Some("the zone's name servers are not known yet".to_owned()),
                 Some(ServerSearchOutcome::Found(_)) => None,
-                Some(ServerSearchOutcome::NoServers(reason) | ServerSearchOutcome::Failed(reason)) => {
+                Some(ServerSearchOutcome::NoServers(reason) | ServerSearchOutcome::Incomplete(_, reason)) => {
                     Some(reason.clone())
                 }
+                Some(ServerSearchOutcome::Failed(error)) => Some(error.reason.clone()),
             };
         };
         let others = match unconfirmed.count() {
