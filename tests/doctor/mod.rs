@@ -2,5 +2,6 @@
 
 mod findings;
 mod reach;
+mod resolution;
 #[cfg(unix)]
 mod write;

@@ -4,6 +4,7 @@
 mod local;
 mod network;
 mod providers;
+mod resolution;
 
 use super::Args;
 use crate::findings::FindingSubject::{self, Configuration, Credential, Record};
@@ -90,6 +91,7 @@ async fn check_with_accounts(
     findings.extend(last_run::judge_outdated(&events, &saved_state));
     findings.extend(record::judge(&events, cleaner));
     findings.extend(providers::check_skipped_families(settings, &events, cleaner).await);
+    findings.extend(resolution::check_resolution(settings, &events, network).await);
 
     let past_events = match &history {
         Ok(history) => history.events.as_slice(),

@@ -14,6 +14,7 @@ pub mod offline;
 pub mod other_clients;
 pub mod quorum;
 pub mod record;
+pub mod resolution;
 pub mod resolver;
 pub mod sources;
 pub mod trust;
