@@ -6,6 +6,7 @@ mod cluster;
 mod daemon;
 mod dns;
 mod home;
+mod name_servers;
 mod page;
 mod probe;
 mod reaction;
@@ -110,13 +111,17 @@ const LOCAL_CASES: [BenchCase; 2] = [
 
 /// Builds the program, measures it, prints the figures and writes the page.
 pub(crate) fn run() -> Result<(), String> {
-    let root = root()?;
-    let program = build(root)?;
-    let size = std::fs::metadata(&program).map_err(|error| format!("{}: {error}", program.display()))?.len();
-    let (probe, remote, local) = measured(&program)?;
-    println!("{}", page::section(&probe, &remote, &local, Some(size)));
-    page::update(&root.join("docs/performance.md"), &page::rows(&remote, &local, size))?;
+    let program = build(root()?)?;
+    name_servers::run_in_lab(&["measure-runs", &program.display().to_string(), "update"])?;
     home(&program)
+}
+
+/// Measures single runs on the host of the lab, prints the figures and writes the page.
+pub(crate) fn update_single_runs(program: &str) -> Result<(), String> {
+    let size = std::fs::metadata(program).map_err(|error| format!("{program}: {error}"))?.len();
+    let (probe, remote, local) = measured(Path::new(program))?;
+    println!("{}", page::section(&probe, &remote, &local, Some(size)));
+    page::update(&root()?.join("docs/performance.md"), &page::rows(&remote, &local, size))
 }
 
 /// Measures with an existing program what visitors see and how much traffic it causes, and updates the page.
@@ -126,6 +131,11 @@ pub(crate) fn home(program: &Path) -> Result<(), String> {
 
 /// Measures an existing program and prints the figures.
 pub(crate) fn run_on(program: &str) -> Result<(), String> {
+    name_servers::run_in_lab(&["measure-runs", program])
+}
+
+/// Measures single runs on the host of the lab, and prints the figures.
+pub(crate) fn print_single_runs(program: &str) -> Result<(), String> {
     let (probe, remote, local) = measured(Path::new(program))?;
     println!("{}", page::section(&probe, &remote, &local, None));
     Ok(())
@@ -178,13 +188,13 @@ fn root() -> Result<&'static Path, String> {
 
 /// Measures the servers alone, runs with distant servers, and runs with servers on this machine.
 fn measured(program: &Path) -> Result<(probe::Probe, Vec<BenchOutcome>, Vec<BenchOutcome>), String> {
-    let runtime = tokio::runtime::Runtime::new().map_err(|error| format!("cannot start: {error}"))?;
-    runtime.block_on(async {
-        let probe = Box::pin(probe::measure(ROUND_TRIP)).await?;
-        let remote = measure(program, ROUND_TRIP, &REMOTE_CASES, 25).await?;
-        let local = measure(program, Duration::ZERO, &LOCAL_CASES, 100).await?;
-        Ok((probe, remote, local))
-    })
+    // Each part has its own runtime, whose end frees port 53.
+    let runtime = || tokio::runtime::Runtime::new().map_err(|error| format!("cannot start: {error}"));
+
+    let probe = runtime()?.block_on(Box::pin(probe::measure(ROUND_TRIP)))?;
+    let remote = runtime()?.block_on(measure(program, ROUND_TRIP, &REMOTE_CASES, 25))?;
+    let local = runtime()?.block_on(measure(program, Duration::ZERO, &LOCAL_CASES, 100))?;
+    Ok((probe, remote, local))
 }
 
 /// Builds the program with the release profile.
@@ -206,12 +216,19 @@ async fn measure(
     cases: &[BenchCase],
     count: usize,
 ) -> Result<Vec<BenchOutcome>, String> {
-    let servers = BenchServers::new(away).await;
+    let servers = BenchServers::new(away).await?;
+    let looks_at_dns = servers.check_name_servers(program).await?;
+    if !looks_at_dns {
+        println!("The program does not compare records with DNS.");
+    }
+
     let mut outcomes: Vec<BenchOutcome> = cases.iter().map(|case| outcome(case, away)).collect();
     for round in 0..=count {
         for (case, outcome) in cases.iter().zip(&mut outcomes) {
-            let (run, requests) =
-                servers.run(program, case).await.map_err(|error| format!("{}: {error}", case.title))?;
+            let (run, requests) = servers
+                .run(program, case, looks_at_dns)
+                .await
+                .map_err(|error| format!("{}: {error}", case.title))?;
             if round > 0 {
                 outcome.runs.push(run);
                 outcome.requests = outcome.requests.max(requests);

@@ -24,6 +24,9 @@ fn main() -> ExitCode {
         ["measure-confirm", program, count] => {
             bench::confirm_for_parent(program, count).map(|figures| println!("{figures}"))
         }
+        // `bench` starts this process in the lab.
+        ["measure-runs", program] => bench::print_single_runs(program),
+        ["measure-runs", program, "update"] => bench::update_single_runs(program),
         ["reaction", program] => bench::react(program),
         ["scale", program] => bench::scale(program, ""),
         ["scale", program, filter] => bench::scale(program, filter),

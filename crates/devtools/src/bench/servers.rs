@@ -1,7 +1,8 @@
-//! The servers for single runs: five echo sources of five operators and a fake Cloudflare, all with the same
-//! simulated round trip.
+//! The servers for single runs: five echo sources of five operators, a fake Cloudflare and DNS for its zones, all with the
+//! same simulated round trip.
 
 use super::child::{self, RunMeasurement};
+use super::name_servers::BenchZones;
 use super::{BenchCase, BenchRecords};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
@@ -9,6 +10,7 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::slow::{self, Latency};
 use dynflare_testkit::tls::CertificateAuthority;
+use serde_json::Value;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Duration;
@@ -20,10 +22,12 @@ pub(super) enum InitialRecords {
     Correct,
     /// An outdated address.
     Stale,
-    /// The current address, as read by an earlier run, which has saved its state.
+    /// The current address, as in a cron job: earlier runs have read it, seen it in DNS, and saved their state.
     Known,
 }
 
+const CONFIG_FILE: &str = "dynflare.toml";
+const STATE_FOLDER: &str = "state";
 const ADDRESS: &str = "203.0.113.7";
 const STALE: &str = "203.0.113.200";
 const TOKEN: &str = "cfut_loopbackTokenOfTheBenchmark0123456789abcdefghijk";
@@ -31,6 +35,9 @@ const ZONE: &str = "example.org";
 const ZONES: [&str; 5] = ["a.example", "b.example", "c.example", "d.example", "e.example"];
 /// Built-in sources of five operators that answer with the bare address.
 const SOURCES: [&str; 5] = ["amazon", "desec", "hetzner", "ipify", "ipinfo"];
+
+/// How many runs precede a repeated one. A run that changes a record may leave the look at DNS to the next one.
+const EARLIER_RUNS: usize = 2;
 
 pub(super) struct BenchServers {
     cloudflare: FakeCloudflare,
@@ -42,7 +49,7 @@ pub(super) struct BenchServers {
 }
 
 impl BenchServers {
-    pub(super) async fn new(away: Duration) -> Self {
+    pub(super) async fn new(away: Duration) -> Result<Self, String> {
         let authority = CertificateAuthority::new();
         let identity = authority.loopback();
         let cloudflare = FakeCloudflare::new();
@@ -66,7 +73,16 @@ impl BenchServers {
                 FakeEcho::https(&identity, answer).await
             });
         }
-        Self { cloudflare, api, sources, authority, zone_id, folder: Folder::new() }
+
+        let names = zones().map(|(zone, _)| zone).collect();
+        BenchZones { names, cloudflare: cloudflare.clone() }.serve(away).await?;
+        Ok(Self { cloudflare, api, sources, authority, zone_id, folder: Folder::new() })
+    }
+
+    /// Checks that the program finds its records in DNS. Returns `false` for an old version that does not look there.
+    pub(super) async fn check_name_servers(&self, program: &Path) -> Result<bool, String> {
+        self.prepare(InitialRecords::Correct, BenchRecords::Hundred)?;
+        self.has_dns_agreement(program, "plan").await
     }
 
     /// Resets the records, runs the program once, and also returns the number of API requests.
@@ -74,33 +90,68 @@ impl BenchServers {
         &self,
         program: &Path,
         case: &BenchCase,
+        looks_at_dns: bool,
     ) -> Result<(RunMeasurement, usize), String> {
-        self.restore(case.start);
-        let config = self.folder.path().join("dynflare.toml");
-        let state = self.folder.path().join("state");
-        // Earlier cases have left saved state.
-        let _absent = std::fs::remove_dir_all(&state);
-        std::fs::write(&config, self.config(case.records))
-            .map_err(|error| format!("cannot write {}: {error}", config.display()))?;
-        let arguments = vec!["--config".to_owned(), config.display().to_string()];
-        let variables = vec![
-            ("CLOUDFLARE_API_TOKEN", TOKEN.to_owned()),
-            ("SSL_CERT_FILE", self.authority.file().display().to_string()),
-            ("STATE_DIRECTORY", state.display().to_string()),
-        ];
-        let run_program = async || {
-            let (program, arguments, variables) = (program.to_owned(), arguments.clone(), variables.clone());
-            tokio::task::spawn_blocking(move || child::run(&program, &arguments, &variables))
-                .await
-                .map_err(|error| error.to_string())?
-        };
+        self.prepare(case.start, case.records)?;
         if case.start == InitialRecords::Known {
-            run_program().await?;
+            let mut has_agreement = false;
+            for _ in 0..EARLIER_RUNS {
+                has_agreement |= self.has_dns_agreement(program, "update").await?;
+            }
+            if looks_at_dns && !has_agreement {
+                return Err("the earlier runs have not looked at DNS".to_owned());
+            }
             self.cloudflare.clear_log();
         }
-        let run = run_program().await?;
+
+        let (program, arguments, variables) = (program.to_owned(), self.arguments(), self.variables());
+        let run = tokio::task::spawn_blocking(move || child::run(&program, &arguments, &variables));
+        let run = run.await.map_err(|error| error.to_string())??;
+
         self.check(case)?;
         Ok((run, self.cloudflare.log().len()))
+    }
+
+    /// Runs a command, and returns whether DNS has agreed with a record. Any other finding is an error.
+    async fn has_dns_agreement(&self, program: &Path, command: &str) -> Result<bool, String> {
+        let mut process = tokio::process::Command::new(program);
+        process.args([command, "--json"]).args(self.arguments()).env_clear().envs(self.variables());
+        let output =
+            process.output().await.map_err(|error| format!("cannot run {}: {error}", program.display()))?;
+
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        let records = report["records"].as_array();
+        let records = records
+            .ok_or_else(|| format!("`{command}` failed: {}", String::from_utf8_lossy(&output.stderr)))?;
+
+        let findings: Vec<&Value> =
+            records.iter().map(|record| &record["dns"]).filter(|dns| !dns.is_null()).collect();
+        match findings.iter().find(|finding| finding["result"] != "agrees") {
+            Some(finding) => Err(format!("the name servers do not agree in `{command}`: {finding}")),
+            None => Ok(!findings.is_empty()),
+        }
+    }
+
+    /// Resets the records, deletes the saved state, and writes the configuration.
+    fn prepare(&self, start: InitialRecords, records: BenchRecords) -> Result<(), String> {
+        self.restore(start);
+        let _absent = std::fs::remove_dir_all(self.folder.path().join(STATE_FOLDER));
+
+        let config = self.folder.path().join(CONFIG_FILE);
+        std::fs::write(&config, self.config(records))
+            .map_err(|error| format!("cannot write {}: {error}", config.display()))
+    }
+
+    fn arguments(&self) -> Vec<String> {
+        vec!["--config".to_owned(), self.folder.path().join(CONFIG_FILE).display().to_string()]
+    }
+
+    fn variables(&self) -> Vec<(&'static str, String)> {
+        vec![
+            ("CLOUDFLARE_API_TOKEN", TOKEN.to_owned()),
+            ("SSL_CERT_FILE", self.authority.file().display().to_string()),
+            ("STATE_DIRECTORY", self.folder.path().join(STATE_FOLDER).display().to_string()),
+        ]
     }
 
     fn restore(&self, start: InitialRecords) {
