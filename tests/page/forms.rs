@@ -160,3 +160,22 @@ async fn every_form_survives_a_wrong_value_going_back_and_a_double_click() {
     set_field(browser, "ntfy.topic", &topic).await;
     double_click(browser, "Test and save", "Added the notification target").await;
 }
+
+#[tokio::test]
+async fn the_form_and_the_buttons_of_hints_set_confirm_and_the_type() {
+    let home = Home::new().await;
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+    let name = "name=cloudflare:home.example.org";
+    visitor.get(&format!("/name?{name}")).await.shows(&["Compare with public DNS"]);
+
+    for (fields, result, entry) in [
+        ("shown.confirm=false&confirm=true", "comparison with public DNS is on", "?confirm=true"),
+        ("confirm=false", "comparison with public DNS is off", "?confirm=false"),
+        ("type=A", "Only IPv4 is on", ":A:home"),
+    ] {
+        visitor.submit(&page, "/name", &format!("{name}&{fields}")).await.shows(&[result]);
+        let text = home.read("dynflare.toml");
+        assert!(text.contains(entry), "{text}");
+    }
+}

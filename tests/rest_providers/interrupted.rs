@@ -282,6 +282,7 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         provider_uplink: None,
         addresses: AddressInput::Given(AgreedAddresses::new(address, DetectedAddress::NoAddress)),
         up_to_date_rrset: None,
+        is_compared_with_dns: false,
         policy: RecordPolicy { on_no_address: CleanupPolicy::Delete, grace: 0, ..RecordPolicy::default() },
     };
     let detection = DetectionSetup {

@@ -322,6 +322,8 @@ pub(crate) struct Play {
     pub(crate) by_uplink: Option<RecordType>,
     /// Asks the name servers of the records.
     pub(crate) name_servers: Option<Confirmer>,
+    /// The records with `confirm=false`.
+    pub(crate) not_compared: Vec<RrSetKey>,
     pub(crate) is_forced: bool,
     pub(crate) review: ReviewSetup,
 }
@@ -345,6 +347,7 @@ impl Play {
             settled: Vec::new(),
             by_uplink: None,
             name_servers: None,
+            not_compared: Vec::new(),
             is_forced: false,
             review: ReviewSetup::default(),
         }
@@ -415,6 +418,7 @@ impl Play {
             up_to_date_rrset: self.settled.iter().find(|desired| desired.key == *key).cloned(),
             addresses: self.addresses.clone(),
             policy: self.conditions,
+            is_compared_with_dns: !self.not_compared.contains(key),
         };
         let allow = ["203.0.113.0/24", "198.51.100.0/24", "2001:db8::/32"];
         let allow = allow.map(|block| block.parse().expect("a prefix")).to_vec();

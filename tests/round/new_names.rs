@@ -57,3 +57,15 @@ async fn explains_that_the_zone_delegates_a_new_name() {
     assert_eq!(notes(|message| answer(message, &[])).await, []);
     assert_eq!(notes(|message| answer(message, &[a("203.0.113.1")])).await, []);
 }
+
+#[tokio::test(start_paused = true)]
+async fn does_not_look_for_the_delegation_of_a_name_that_is_not_compared_with_dns() {
+    let mut place = Place::anywhere();
+    place.play(|message, _| vec![delegation(message)]).await;
+    let name_servers = Some(place.confirming().await);
+
+    let play = Play { name_servers, not_compared: both().to_vec(), ..Play::new(&Account::default()) };
+    let finished = play.sets(&both()[..1]).await;
+    assert_eq!(outcomes(&finished), ["changed"]);
+    assert_eq!(finished.records[0].notes, []);
+}

@@ -391,3 +391,21 @@ async fn a_dry_run_of_remove_asks_nothing() {
     );
     assert_eq!(home.everything(), before);
 }
+
+#[tokio::test]
+async fn a_name_can_override_confirm() {
+    let home = Home::new().await;
+    let text =
+        home.read("dynflare.toml").replace("\"home.example.org\"", "{ record = \"home.example.org\" }");
+    home.lab.folder.file("dynflare.toml", &text);
+    let asks_name_servers =
+        async || home.run(&["check", "-v"]).await.exits(0).stdout.contains("the name servers of your zones");
+
+    home.run(&["add", "nas.example.org", "confirm=false"]).await.exits(0);
+    assert!(home.run(&["config"]).await.exits(0).stdout.contains("nas.example.org?confirm=false"));
+    assert!(!asks_name_servers().await);
+
+    home.run(&["set", "home.example.org", "confirm=true"]).await.exits(0);
+    assert!(home.read("dynflare.toml").contains("confirm = true }"));
+    assert!(asks_name_servers().await);
+}

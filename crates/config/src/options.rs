@@ -40,6 +40,12 @@ pub const OPTIONS: &[RecordOption] = &[
         set: |options, value| store(&mut options.comment, parse_comment(value)),
     },
     RecordOption {
+        key: "confirm",
+        description: "`true` or `false`: whether the record is compared with public DNS; overrides the setting with the \
+                      same name",
+        set: |options, value| store(&mut options.confirm, value.boolean()),
+    },
+    RecordOption {
         key: "content",
         description: "template of the content, such as `v=spf1 ip4:{ipv4} -all`; `{{` and `}}` are braces; can be \
                       repeated",
@@ -163,6 +169,7 @@ pub(super) struct RecordOptions {
     pub(super) on_stop: Option<CleanupPolicy>,
     pub(super) refresh_after: Option<u64>,
     comment: Option<String>,
+    pub(super) confirm: Option<bool>,
     content: Vec<(ContentTemplate, ConfigLocation)>,
     enforce: Option<bool>,
     host_id: Vec<HostId>,

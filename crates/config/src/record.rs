@@ -57,6 +57,8 @@ pub struct RecordSettings {
     pub service: Option<ServiceRequest>,
     /// Whether the record is left as it is.
     pub is_paused: bool,
+    /// Whether the public name servers are asked for the record: its option `confirm`, or else the setting.
+    pub is_compared_with_dns: bool,
     /// The options as written.
     pub(super) options: Arc<RecordOptions>,
 }
@@ -99,8 +101,9 @@ impl RecordSettings {
 
     /// Whether both have the same settings, regardless of their origin.
     pub fn is_equivalent(&self, other: &Self) -> bool {
-        let policies =
-            |Self { options, .. }: &Self| (options.on_no_address, options.on_stop, options.refresh_after);
+        let policies = |Self { options, .. }: &Self| {
+            (options.confirm, options.on_no_address, options.on_stop, options.refresh_after)
+        };
         self.account == other.account
             && (&self.zone, &self.zone_id) == (&other.zone, &other.zone_id)
             && self.family_requirement == other.family_requirement
@@ -179,6 +182,7 @@ pub(super) fn parse_record_settings(
                     policy: RecordPolicy::default(),
                     service: None,
                     is_paused: options.paused == Some(true),
+                    is_compared_with_dns: true,
                     uplink_selection: options.uplink_selection.clone(),
                     source: None,
                     account: fields.account.map_or("", |account| account.text).to_owned(),

@@ -1,6 +1,6 @@
 //! When Dynflare deletes its records, and when it reads or writes records that are up to date.
 //!
-//! A record can set `on_no_address`, `on_stop` and `refresh_after`. The defaults of the first two are
+//! A record can set `confirm`, `on_no_address`, `on_stop` and `refresh_after`. The defaults of the first three are
 //! top-level settings, the default of the last is in the account.
 
 use super::diagnostic::{ConfigNotice, Diagnostic};
@@ -34,6 +34,7 @@ pub(super) fn apply_to_records(
             on_stop: record.options.on_stop.unwrap_or(general.on_stop.value),
             refresh_after: record.options.refresh_after.or(account_default),
         };
+        record.is_compared_with_dns = record.options.confirm.unwrap_or(general.confirm.value);
     }
 }
 

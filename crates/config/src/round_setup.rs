@@ -116,6 +116,7 @@ pub fn managed_record(settings: &Settings, record: &RecordSettings) -> ManagedRe
         template: template_with_supported_ttl(settings, record),
         text: Some(record.text.as_str().into()),
         family_requirement: record.family_requirement,
+        is_compared_with_dns: record.is_compared_with_dns,
     }
 }
 
@@ -214,7 +215,8 @@ impl RoundSetup {
         mode: RoundMode,
     ) -> Round {
         let detection = detection_setup(settings, &self.network, &state.lock());
-        let dns = settings.general.confirm.value.then(|| DnsAccess {
+        let needs_dns = records.iter().any(|record| record.is_compared_with_dns);
+        let dns = needs_dns.then(|| DnsAccess {
             name_servers: Arc::new(Confirmer::new(self.network.clone(), ConfirmationSettings::default())),
             views: settings
                 .accounts

@@ -119,6 +119,7 @@ impl DiscoveryDomain {
             let Some(example) = self.examples.iter().find(of_type) else { continue };
             record.family_requirement = example.family_requirement;
             record.policy = example.policy;
+            record.is_compared_with_dns = record.options.confirm.unwrap_or(example.is_compared_with_dns);
             record.is_paused = need == ServiceNeed::Stopped;
             if need == ServiceNeed::Ended {
                 // The grace period is over.

@@ -85,13 +85,13 @@ impl Confirmations {
 }
 
 /// The query that confirms a change of a record. If name servers cannot show the change, the result is the
-/// final confirmation instead. `None` if nothing has changed or the user has disabled confirmation.
+/// final confirmation instead. `None` if nothing has changed. The caller skips records with `confirm=false`.
 pub fn confirmation_request(
     settings: &Settings,
     event: &RecordEvent,
 ) -> Option<Result<ConfirmationRequest, Confirmation>> {
     let RecordOutcome::Changed(_, effect) = &event.outcome else { return None };
-    let (Some(zone), true) = (&event.zone, settings.general.confirm.value) else { return None };
+    let zone = event.zone.as_ref()?;
     let account = settings.accounts.get(&event.account);
     let is_dns = account.is_none_or(AccountSettings::has_dns_records);
     // Name servers return the addresses of the proxy.

@@ -440,6 +440,7 @@ impl Daemon {
             let RecordNews { is_new, changes, warnings } =
                 self.recorder.note_result(record, &event, &mut self.state.lock(), now, &self.cleaner);
             if !changes.is_empty()
+                && self.setup.records[record].is_compared_with_dns
                 && self.setup.is_in_dns(&self.setup.records[record])
                 && let Some(result) = self.confirmations.start(&self.settings, self.setup.network(), &event)
             {

@@ -19,7 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::Item;
 
 /// The options that the browser may set.
-const BROWSER_OPTIONS: [&str; 7] = ["comment", "enforce", "host_id", "paused", "proxied", "source", "ttl"];
+const BROWSER_OPTIONS: [&str; 8] =
+    ["comment", "confirm", "enforce", "host_id", "paused", "proxied", "source", "ttl"];
 
 /// The keys of accounts that describe a secret with another key: a global API key, or the secret of a TSIG key.
 const PARTS_OF_SECRETS: [&str; 3] = ["email", "key_algorithm", "key_name"];

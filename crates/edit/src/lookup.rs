@@ -35,6 +35,8 @@ pub struct RecordPlace {
     pub(crate) zone_id: Option<String>,
     /// `None` if the account was not read.
     pub(crate) adapter: Option<Adapter>,
+    /// Whether the public name servers may be asked for it.
+    pub(crate) is_compared_with_dns: bool,
 }
 
 impl RecordPlace {
@@ -84,6 +86,7 @@ pub fn places<'r>(
             zone: record.zone.clone(),
             zone_id: record.zone_id.clone(),
             adapter: adapters.get(settings, &record.account, uplink.as_deref(), &network),
+            is_compared_with_dns: record.is_compared_with_dns,
         }
     };
     records.into_iter().map(place).collect()

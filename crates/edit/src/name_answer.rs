@@ -213,14 +213,10 @@ pub async fn read_from_dns(
     places: &[RecordPlace],
     settings: &Settings,
 ) -> BTreeMap<AccountRrSetKey, ExistingValues> {
-    if !settings.general.confirm.value {
-        return BTreeMap::new();
-    }
-
     let confirmer = Confirmer::new(round_setup::network(settings), ConfirmationSettings::default());
     let deadline = Instant::now() + DNS_TIMEOUT;
     let mut lookups = Vec::new();
-    for RecordPlace { key, adapter, .. } in places {
+    for RecordPlace { key, adapter, .. } in places.iter().filter(|place| place.is_compared_with_dns) {
         if matches!(adapter, Some(Adapter::Push(adapter)) if adapter.is_in_dns(&key.key.name)) {
             lookups.push(async { Some((key.clone(), look_up(&confirmer, &key.key, deadline).await?)) });
         }

@@ -143,6 +143,7 @@ fn remove_leftovers(
         let (adapter, settings) = lookup::open(&edit.draft, account)?;
         let siblings = settings.all_records().filter(|record| record.account == *account);
         let zones = siblings.filter_map(|record| record.zone.clone()).unique().collect_vec();
+        let is_compared_with_dns = settings.general.confirm.value;
 
         let deletion = edit.deletion.get_or_insert_with(|| DeletionRequest::new(settings));
         for key in keys {
@@ -152,6 +153,7 @@ fn remove_leftovers(
                 zone,
                 zone_id: None,
                 adapter: adapter.clone(),
+                is_compared_with_dns,
             });
         }
     }

@@ -26,8 +26,10 @@ use maud::{Markup, html};
 const PROXY_CHOICES: [(&str, &str); 3] =
     [("", "As set at Cloudflare"), ("true", "On, which hides your address"), ("false", "Off")];
 
+const CONFIRM_CHOICES: [(&str, &str); 2] = [("true", "On"), ("false", "Off")];
+
 /// The keys of the settings.
-const KEYS: [&str; 4] = ["proxied", "source", "ttl", "type"];
+const KEYS: [&str; 5] = ["confirm", "proxied", "source", "ttl", "type"];
 
 /// The value of a setting in which the entries of a name differ.
 const MIXED: &str = "differs between its records";
@@ -41,7 +43,7 @@ struct ConfiguredName {
     has_paused_entries: bool,
     has_active_entries: bool,
     /// The values for the [`KEYS`], as the configuration has them.
-    saved: [String; 4],
+    saved: [String; 5],
 }
 
 impl ConfiguredName {
@@ -65,6 +67,7 @@ impl ConfiguredName {
                 .unwrap_or_else(|_| MIXED.to_owned())
         };
         let saved = [
+            common(|record| record.is_compared_with_dns.to_string()),
             common(|record| record.attributes.proxied.iter().join("")),
             common(source_option),
             common(|record| record.attributes.ttl.iter().join("")),
@@ -99,6 +102,7 @@ impl ConfiguredName {
                 }
             }
             @if self.supports(AttributeKind::Ttl) { (page.field(&ttl, false)) }
+            (select("confirm", "Compare with public DNS", &CONFIRM_CHOICES, page.form.text("confirm")))
         }
     }
 }
@@ -181,7 +185,7 @@ fn render_forms(configured: &ConfiguredName, page: &FormPage) -> Markup {
     let can_delete = configured.provider.is_none_or(|info| info.adapter != AdapterKind::Push);
 
     html! {
-        @if !fields.0.is_empty() && configured.has_active_entries {
+        @if configured.has_active_entries {
             h2 { "Settings" }
             div.card.panel { (form(html! { div.fields { (fields) } (shown) button.primary name="task" value="options" { "Save" } })) }
         }
@@ -239,6 +243,9 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
 /// The effect of an option, as a clause.
 fn describe_option(option: (&str, &str)) -> String {
     let text = match option {
+        ("confirm", "") => "the comparison with public DNS follows the general setting",
+        ("confirm", "true") => "the comparison with public DNS is on",
+        ("confirm", _) => "the comparison with public DNS is off",
         ("paused", "true") => "updates are paused",
         ("paused", _) => "updates are on again",
         ("proxied", "") => "the proxy stays as set at Cloudflare",

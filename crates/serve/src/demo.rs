@@ -167,6 +167,7 @@ impl DemoEnvironment {
                 up_to_date_rrset: None,
                 addresses: AddressInput::Pool,
                 policy: RecordPolicy::default(),
+                is_compared_with_dns: false,
             }],
             accounts: Arc::new(BTreeMap::from([(
                 ACCOUNT.to_owned(),

@@ -63,7 +63,8 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
         let server = vec![Resource::host("the API server of the cluster")];
         add("`lease`, only by the daemon", "the saved state, with your address and your records", server);
     }
-    if general.confirm.value {
+    // The label of a service can turn `confirm` on.
+    if settings.records.iter().any(|record| record.is_compared_with_dns) || settings.discovery.is_some() {
         let servers = vec![Resource::host("the name servers of your zones")];
         add("`confirm`", "your address and your names", servers);
     }

@@ -155,7 +155,7 @@ fn set_key(table: &mut dyn TableLike, key: &str, values: &[&str]) {
     let items = values.iter().flat_map(|value| value.split(move |character| is_list && character == ','));
     let items = items.map(from_form).collect_vec();
     let new = match (key, items.as_slice()) {
-        ("enforce" | "paused" | "proxied", [text]) => {
+        ("confirm" | "enforce" | "paused" | "proxied", [text]) => {
             text.parse::<bool>().map_or_else(|_| text.into(), Value::from)
         }
         ("prefix_len" | "ttl", [text]) => text.parse::<i64>().map_or_else(|_| text.into(), Value::from),

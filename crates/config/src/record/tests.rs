@@ -136,6 +136,7 @@ fn the_target_of_a_record_can_be_an_internationalised_name() {
 fn recognises_equal_records_in_different_notations() {
     let (first, second) = (wishes("c:example.org:A:home"), wishes("c:Example.org:a:home.example.org"));
     assert!(first[0].is_equivalent(&second[0]));
+    assert!(!wishes("c:a.example.org")[0].is_equivalent(&wishes("c:a.example.org?confirm=false")[0]));
     assert!(!first[0].is_equivalent(&wishes("c:example.org:A:home?ttl=60")[0]));
 }
 
@@ -259,7 +260,7 @@ const BAD: &[(&str, &str, &str, &str)] = &[
         "c:example.org:A:a?colour=red",
         "unknown option `colour`",
         "colour",
-        "valid options are `comment`, `content`, `enforce`, `host_id`, `on_no_address`, `on_stop`, `paused`, `prefix_len`, `proxied`, `refresh_after`, `source`, `tags`, `ttl`, `uplink` and `zone_id`",
+        "valid options are `comment`, `confirm`, `content`, `enforce`, `host_id`, `on_no_address`, `on_stop`, `paused`, `prefix_len`, `proxied`, `refresh_after`, `source`, `tags`, `ttl`, `uplink` and `zone_id`",
     ),
     (
         "c:auto:A:a.example.org?zone_id=0123",

@@ -212,3 +212,17 @@ fn only_names_that_services_can_request_are_remembered() {
     assert_eq!(retained(&format!("{configured}{DOCKER}")), ["configured.example.org", "web.example.org"]);
     assert!(retained(configured).is_empty(), "no platform is observed any more");
 }
+
+#[test]
+fn the_label_confirm_overrides_the_setting() {
+    for (setting, labels, expected) in [
+        (true, &[][..], true),
+        (false, &[], false),
+        (true, &[("confirm", "false")], false),
+        (false, &[("confirm", "true")], true),
+    ] {
+        let mut settings = load(&format!("confirm = {setting}\n{DOCKER}"), &[]).expect("valid");
+        let (records, _) = records(&mut settings, "web.example.org", request(ServiceNeed::Running, labels));
+        assert_eq!(records[0].is_compared_with_dns, expected, "{setting} {labels:?}");
+    }
+}

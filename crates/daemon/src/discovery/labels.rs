@@ -13,7 +13,7 @@ const MAX_LENGTH: usize = 300;
 const OWN: &str = "dynflare.";
 
 /// The record options that have a label.
-const OPTIONS: [&str; 4] = ["enforce", "proxied", "source", "ttl"];
+const OPTIONS: [&str; 5] = ["confirm", "enforce", "proxied", "source", "ttl"];
 
 /// The prefixes of the annotations of external-dns: the default since its version 0.22, which has priority, and the one before.
 const EXTERNAL_DNS: [&str; 2] = ["external-dns.kubernetes.io/", "external-dns.alpha.kubernetes.io/"];
@@ -71,7 +71,7 @@ fn read_with_hosts<'l>(
             let known = || OPTIONS.into_iter().chain(["name"]);
             let hint = match suggest::nearest(option, known()) {
                 Some(word) => format!("did you mean `{OWN}{word}`?"),
-                None => "the labels are `dynflare.name`, `dynflare.proxied`, `dynflare.source`, `dynflare.ttl` and `dynflare.enforce`".to_owned(),
+                None => "the labels are `dynflare.name`, `dynflare.proxied`, `dynflare.source`, `dynflare.ttl`, `dynflare.enforce` and `dynflare.confirm`".to_owned(),
             };
             service.problems.push(format!("unknown label `{}`; {hint}", shorten(key)));
         }
@@ -133,6 +133,12 @@ mod tests {
         assert_eq!(service.names, ["home.example.org", "www.example.org"]);
         assert_eq!((option(&service, "proxied"), option(&service, "ttl")), (Some("true"), None));
         assert!(service.problems.is_empty());
+    }
+
+    #[test]
+    fn reads_the_label_confirm() {
+        let service = service(&[("dynflare.name", "home.example.org"), ("dynflare.confirm", "false")]);
+        assert_eq!(option(&service, "confirm"), Some("false"));
     }
 
     #[test]

@@ -8,7 +8,7 @@ use itertools::Itertools as _;
 use maud::{Markup, html};
 
 /// The options that the page of a name can set.
-const PAGE_OPTIONS: [&str; 4] = ["paused", "proxied", "ttl", "type"];
+const PAGE_OPTIONS: [&str; 5] = ["confirm", "paused", "proxied", "ttl", "type"];
 
 /// A button.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,6 +73,7 @@ impl PageButton {
 
         let name = selector.rsplit(':').next().unwrap_or_default();
         let label = match fields.iter().map(|(key, value)| (*key, value.as_str())).collect_vec()[..] {
+            [("confirm", "false")] => format!("Stop comparing {name} with public DNS"),
             [("paused", "false")] => format!("Resume {name}"),
             [("proxied", "true")] => format!("Turn the proxy on for {name}"),
             [("proxied", "false")] => format!("Turn the proxy off for {name}"),

@@ -385,6 +385,11 @@ fn the_action_of_a_hint_decides_about_the_button_whatever_its_words_are() {
     for (action, button) in [
         (HintAction::LogIn("work".into()), "Replace the credentials"),
         (HintAction::set("work:a.example.org", "proxied", true), "Turn the proxy on for a.example.org"),
+        (
+            HintAction::set("work:a.example.org", "confirm", false),
+            "Stop comparing a.example.org with public DNS",
+        ),
+        (HintAction::set("work:a.example.org", "type", "A"), "Only publish IPv4 for a.example.org"),
         (HintAction::ShowAnswers, "Show the answers"),
     ] {
         for words in ["type something; then press Enter", "run `dynflare add b.example.org`"] {

@@ -102,6 +102,11 @@ impl<'a> ScratchRecord<'a> {
         self.record.template.key().name.to_string()
     }
 
+    /// Whether the configured record next to it has `confirm` on.
+    pub(super) fn is_compared_with_dns(&self) -> bool {
+        self.record.is_compared_with_dns
+    }
+
     /// Deletes a record that an earlier test has left.
     pub(super) async fn prepare(&mut self) -> Result<(), Fault> {
         self.delete_once().await?;

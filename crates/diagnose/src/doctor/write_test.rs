@@ -193,7 +193,7 @@ impl<'a> WriteTests<'a> {
         results.note("create", &format!("cannot create {name}"), record.write(first).await)?;
         self.stop_if_interrupted()?;
         let change = results.note("change", &format!("cannot change {name}"), record.write(second).await)?;
-        self.unless_interrupted(self.ask_name_servers(&change, results)).await
+        self.unless_interrupted(self.ask_name_servers(record, &change, results)).await
     }
 
     /// `None` after an interruption.
@@ -201,9 +201,16 @@ impl<'a> WriteTests<'a> {
         if *self.is_interrupted.borrow() { None } else { Some(()) }
     }
 
-    async fn ask_name_servers(&self, change: &RecordEvent, results: &mut AccountResults<'_>) {
+    async fn ask_name_servers(
+        &self,
+        record: &ScratchRecord<'_>,
+        change: &RecordEvent,
+        results: &mut AccountResults<'_>,
+    ) {
         let request = match dynflare_daemon::confirmation_request(self.settings, change) {
-            Some(Ok(request)) if results.provider.has_public_zones() => request,
+            Some(Ok(request)) if record.is_compared_with_dns() && results.provider.has_public_zones() => {
+                request
+            }
             _ => return results.steps.push("name servers not asked".to_owned()),
         };
 

@@ -113,6 +113,7 @@ impl AccountTrial<'_> {
                     zone: zone.clone(),
                     zone_id: zone_id.cloned(),
                     adapter: adapter.cloned(),
+                    is_compared_with_dns: entry.record.is_compared_with_dns,
                 });
             }
         }

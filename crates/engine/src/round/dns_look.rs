@@ -56,7 +56,8 @@ impl Round {
     /// Where a record appears, or why it is not looked up.
     pub(super) fn dns_view(&self, index: usize) -> Result<DnsView, DnsObstacle> {
         let managed = &self.records[index];
-        let access = self.dns.as_ref().ok_or(DnsObstacle::NotAsked)?;
+        let access =
+            self.dns.as_ref().filter(|_| managed.is_compared_with_dns).ok_or(DnsObstacle::NotAsked)?;
 
         match (access.views.get(&managed.account).copied().unwrap_or_default(), self.adapter_of(index)) {
             (DnsView::Hidden, _) => Err(DnsObstacle::NotPublic),

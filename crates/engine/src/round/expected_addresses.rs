@@ -77,5 +77,6 @@ fn with_public_address(key: &RrSetKey) -> Option<ManagedRecord> {
         addresses: AddressInput::Pool,
         up_to_date_rrset: None,
         policy: RecordPolicy::default(),
+        is_compared_with_dns: false,
     })
 }

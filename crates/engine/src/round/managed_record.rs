@@ -49,6 +49,8 @@ pub struct ManagedRecord {
     pub up_to_date_rrset: Option<DesiredRrSet>,
     /// When to delete managed values, and when to write unchanged ones again.
     pub policy: RecordPolicy,
+    /// Whether the public name servers are asked for the record.
+    pub is_compared_with_dns: bool,
 }
 
 impl ManagedRecord {

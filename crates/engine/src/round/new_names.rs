@@ -12,7 +12,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RrSetReplacement};
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::Adapter;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -62,6 +62,11 @@ impl ZoneReconciler<'_> {
         // One query for each name is sufficient.
         let names: BTreeMap<&DomainName, &RrSetKey> =
             decisions.into_iter().filter_map(new_key).map(|key| (&key.name, key)).collect();
+        if names.is_empty() {
+            return NewNames::default();
+        }
+
+        let compared_names = self.names_compared_with_dns();
         let name_servers = match &self.context.round.dns {
             Some(access) if adapter.has_public_zones() => Some(&access.name_servers),
             Some(_) | None => None,
@@ -73,6 +78,7 @@ impl ZoneReconciler<'_> {
         for (name, key) in names {
             if let Some(name_servers) = name_servers
                 && *name != zone.name
+                && compared_names.contains(name)
             {
                 delegations.push((name.clone(), name_servers.find_delegation(&zone.name, key, deadline)));
             }
@@ -81,5 +87,12 @@ impl ZoneReconciler<'_> {
 
         let (aliases, delegations) = tokio::join!(run_all(aliases), run_lookups(delegations, deadline));
         NewNames { aliases: answers(aliases), delegations }
+    }
+
+    /// The names of this account for which the public name servers may be asked.
+    fn names_compared_with_dns(&self) -> BTreeSet<&DomainName> {
+        let records = self.context.round.records.iter();
+        let compared = records.filter(|record| record.account == self.account && record.is_compared_with_dns);
+        compared.map(|record| &record.template.key().name).collect()
     }
 }

@@ -193,6 +193,7 @@ impl ZoneRound<'_> {
             addresses: AddressInput::Given(agreed),
             text: None,
             up_to_date_rrset: None,
+            is_compared_with_dns: false,
             // A client that reports "offline" is reliable, so the record is deleted without a grace period.
             policy: RecordPolicy {
                 on_no_address: CleanupPolicy::Delete,
