@@ -57,9 +57,20 @@ impl Notifications {
         self.notifier.round_started();
     }
 
-    /// Reports the status after a round.
+    /// Reports the status after a round of the daemon. Its pings follow `dynflare status --check`.
     pub(super) fn round_ended(&self, status: &DaemonStatus) {
-        self.notifier.round_ended(describe_failure(status).as_deref());
+        let failure = status.health(status.at).err().map(|reason| describe_failure(status).unwrap_or(reason));
+        self.report_status(status, failure.as_deref());
+    }
+
+    /// Reports the status after a single run. A failure that `can_wait` is pinged as a success.
+    pub(super) fn run_ended(&self, status: &DaemonStatus, can_wait: bool) {
+        let failure = if can_wait { None } else { describe_failure(status) };
+        self.report_status(status, failure.as_deref());
+    }
+
+    fn report_status(&self, status: &DaemonStatus, failure: Option<&str>) {
+        self.notifier.round_ended(failure);
 
         let records = status.records.iter().map(|record| RecordHealth {
             record: record.record.clone(),

@@ -37,7 +37,7 @@ pub struct Args {
     /// Retry updates that were stopped, once you have fixed the cause at the provider
     #[arg(long)]
     pub retry_stopped: bool,
-    /// Update now, even if the address has changed too often or updates were stopped, and send a lost record again; the address services must still agree
+    /// Update now, even if the address has changed too often or updates were stopped, and send a lost record again (at most hourly); the address services must still agree
     #[arg(long)]
     pub force: bool,
 }
@@ -110,11 +110,10 @@ pub(super) async fn run(
     if let Some(notifications) = &notifications {
         let has_news_for_daemon =
             outcome.round.records.iter().any(|record| changes_verdict(record, &state.lock()));
-        let SingleRunOutcome { events, status } = save(&mut outcome, &settings, &setup, &state, output);
-        let status = DaemonStatus { problems: problems.failures, ..Arc::unwrap_or_clone(status) };
-        notifications.notify(&events);
-        notifications.round_ended(&status);
-        outcome.recovered = events.into_iter().filter(is_recovery).collect();
+        let evaluation = save(&mut outcome, &settings, &setup, &state, output);
+        let events = evaluation.events.iter().chain(&evaluation.dns_events);
+        outcome.recovered = events.filter(|event| is_recovery(event)).cloned().collect();
+        notify(notifications, evaluation, problems.failures, &state);
 
         if has_news_for_daemon && let Some(folder) = &settings.state_dir.value {
             // Usually, no daemon is running.
@@ -229,8 +228,7 @@ fn exit_code(command: RoundCommand, records: &[RecordEvent], platform_failures: 
     };
 
     let is_incomplete = !platform_failures.is_empty() && matches!(exit, Exit::Success | Exit::Pending);
-    let is_wrong_in_dns =
-        exit == Exit::Success && records.iter().any(|record| record.dns_difference().is_some());
+    let is_wrong_in_dns = exit == Exit::Success && records.iter().any(|record| record.dns_error().is_some());
     if is_incomplete || is_wrong_in_dns { Exit::TemporaryFailure } else { exit }
 }
 
@@ -253,7 +251,8 @@ fn save(
 
     // The state contains which changes are in the history, so the history is written first.
     let state_dir = settings.state_dir.value.as_deref();
-    let history_warning = state_dir.and_then(|folder| History::open(folder).extend(&evaluation.events));
+    let events = [evaluation.events.as_slice(), &evaluation.dns_events].concat();
+    let history_warning = state_dir.and_then(|folder| History::open(folder).extend(&events));
     drop(saved_state);
     let state_warning = state.finish_run(now);
 
@@ -266,13 +265,31 @@ fn save(
     evaluation
 }
 
+/// Sends the notifications and pings of an update whose state has been saved, if that is possible.
+fn notify(
+    notifications: &Notifications,
+    evaluation: SingleRunOutcome,
+    platform_failures: Vec<DaemonProblem>,
+    state: &StateHandle,
+) {
+    let SingleRunOutcome { mut events, dns_events, status, has_urgent_failure } = evaluation;
+    if state.is_usable() {
+        events.extend(dns_events);
+    }
+    notifications.notify(&events);
+
+    let can_wait = state.is_usable() && !has_urgent_failure && platform_failures.is_empty();
+    let status = DaemonStatus { problems: platform_failures, ..Arc::unwrap_or_clone(status) };
+    notifications.run_ended(&status, can_wait);
+}
+
 /// Whether an outcome ends a saved problem, or is the first to show a difference in DNS. A daemon would otherwise
 /// report the opposite until its next check.
 fn changes_verdict(record: &RecordEvent, saved: &SavedState) -> bool {
     let key = record.account_rrset_key();
     let was_wrong = saved.dns_finding(&key).and_then(DnsFinding::difference).is_some();
     let was_failing = saved.troubles.of(&key).is_some();
-    is_up_to_date(record) && (was_failing || was_wrong != record.dns_difference().is_some())
+    is_up_to_date(record) && (was_failing || was_wrong != record.dns_error().is_some())
 }
 
 fn is_up_to_date(record: &RecordEvent) -> bool {

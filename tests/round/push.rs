@@ -466,28 +466,43 @@ async fn sends_the_address_again_if_the_name_servers_return_another_one() {
     let (outcome, calls, _) = check(other, RoundMode::Plan, first.clone(), NOW + HOUR).await;
     assert_eq!((outcome, calls), ("pending", 0));
 
-    for in_dns in [other, Some(&[])] {
-        let mut saved_state = first.clone();
+    let proven = with_dns_state(check(Some(&[NEW]), RoundMode::Apply, first.clone(), NOW + 1).await.2);
+    let growing = [1, 1, 0, 1, 0, 0, 0, 1];
+    for (start, in_dns, expected) in [
+        (&proven, other, growing),
+        (&proven, Some(&[]), growing),
+        (&first, other, growing),
+        (&first, Some(&[]), [1, 0, 0, 0, 0, 0, 0, 0]),
+    ] {
+        let is_proven = *start == proven;
+        let mut saved_state = start.clone();
         let mut sent = Vec::new();
         for hour in 1..=8 {
+            saved_state.lift_suspensions();
             let (_, calls, finished) = check(in_dns, RoundMode::Apply, saved_state, NOW + hour * HOUR).await;
             let event = &finished.records[0];
             assert!(event.desired.is_some() && !event.detections.is_empty());
-            assert_eq!(
-                event.dns_difference().is_some(),
-                hour > 1,
-                "only the first correction counts as a success"
-            );
+
+            // Only the first correction gets time to appear.
+            assert_eq!(event.dns_error().is_some(), hour > 1 && is_proven);
+            assert_eq!(event.has_dns_warning(), hour > 1 && !is_proven);
             sent.push(calls);
-            saved_state = finished.saved_state;
+            saved_state = with_dns_state(finished);
         }
-        assert_eq!(sent, [1, 1, 0, 1, 0, 0, 0, 1], "{in_dns:?}");
+        assert_eq!(sent, expected, "{in_dns:?}");
     }
 }
 
+/// The state after a round with one record, including what the caller of a round saves about DNS.
+fn with_dns_state(finished: FinishedRound) -> SavedState {
+    let FinishedRound { records, mut saved_state, .. } = finished;
+    saved_state.note_dns_state(&records[0].account_rrset_key(), records[0].dns.clone().expect("a verdict"));
+    saved_state
+}
+
 #[tokio::test(start_paused = true)]
-async fn a_forced_round_sends_the_address_again_unless_dns_has_it_or_could_not_tell_within_the_hour() {
-    for (in_dns, expected) in [(Some(&[NEW][..]), [0, 0, 0]), (Some(&[]), [1, 1, 1]), (None, [1, 0, 1])] {
+async fn a_forced_round_sends_the_address_again_at_most_hourly_unless_dns_has_it() {
+    for (in_dns, expected) in [(Some(&[NEW][..]), [0, 0, 0]), (Some(&[]), [1, 0, 1]), (None, [1, 0, 1])] {
         let adapter = Scripted::default();
         let mut saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
         adapter.calls();

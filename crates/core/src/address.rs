@@ -6,6 +6,7 @@ use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use core::str::FromStr;
 
 mod special;
+pub(crate) use special::is_proxy_address;
 pub use special::{SpecialPurposeBlock, check_publishable};
 
 #[doc(hidden)]

@@ -260,12 +260,5 @@ fn plan_for_push(
     let Some(step) = step else {
         return UpdateDecision::Keep(KeptRecords { current, notes });
     };
-    UpdateDecision::Change(PlannedChange {
-        effect: PlanEffect::of_push(&step),
-        notes,
-        before: current,
-        after: KnownValues::new(step.values.clone(), Vec::new()),
-        unmarked: Vec::new(),
-        steps: Steps::Push(step),
-    })
+    UpdateDecision::Change(PlannedChange::of_push(step, current, notes))
 }

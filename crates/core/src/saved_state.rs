@@ -7,7 +7,7 @@
 
 use crate::breaker::SourceBreakers;
 use crate::detour::RouteHistory;
-use crate::dns_finding::DnsFinding;
+use crate::dns_finding::{DnsFinding, DnsState};
 use crate::incident::Incidents;
 use crate::known_zones::KnownZones;
 use crate::name::DomainName;
@@ -25,6 +25,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 mod details;
+mod dns;
 mod push;
 #[cfg(test)]
 mod tests;
@@ -142,6 +143,9 @@ pub struct SavedState {
     unmanaged: BTreeMap<AccountRrSetKey, UnmanagedValues>,
     #[cfg_attr(feature = "serde", serde(with = "rows", default, skip_serializing_if = "is_default"))]
     dns: BTreeMap<AccountRrSetKey, DnsFinding>,
+    /// Without their findings, which are in `dns`.
+    #[cfg_attr(feature = "serde", serde(with = "rows", default, skip_serializing_if = "is_default"))]
+    dns_states: BTreeMap<AccountRrSetKey, DnsState>,
 }
 
 impl SavedState {
@@ -369,11 +373,11 @@ impl SavedState {
         &mut self.routes
     }
 
-    /// Allows updates that wait for the user: those that a provider has refused. Updates that had no effect may be repeated
-    /// at once.
+    /// Allows updates that wait for the user: those that a provider has refused, or has accepted and never listed. The
+    /// limits for repeating an accepted update stay.
     pub fn lift_suspensions(&mut self) {
         self.stops.lift_lasting();
-        self.places.values_mut().for_each(|entry| entry.repeats.lift_limits());
+        self.places.values_mut().for_each(SavedRrSetState::forget_unlisted);
     }
 
     /// The same for one account.
@@ -381,7 +385,7 @@ impl SavedState {
     pub fn lift_suspensions_of(&mut self, account: &str) {
         self.stops.retain(|scope, suspension| scope.account != account || suspension.until.is_some());
         for (_, entry) in self.places.iter_mut().filter(|(key, _)| key.account == account) {
-            entry.repeats.lift_limits();
+            entry.forget_unlisted();
         }
     }
 
@@ -413,7 +417,8 @@ impl SavedState {
             has_values || entry.changes.iter().any(is_recent) || is_used(&key.key.name)
         });
         self.details.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
-        self.dns.retain(|key, _| self.places.contains_key(key));
+        self.dns.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
+        self.dns_states.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
         self.unmanaged.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
     }
 
@@ -442,7 +447,7 @@ impl SavedState {
             && self.notices == other.notices
             && self.services == other.services
             && self.details == other.details
-            && self.dns == other.dns
+            && self.has_same_dns(other)
             && self.unmanaged == other.unmanaged
             && self.troubles.has_same_notifications(&other.troubles)
     }

@@ -11,7 +11,7 @@ use super::translate;
 use dynflare_config::RecordSettings;
 use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::desired::DesiredRrSet;
-use dynflare_core::dns_finding::DnsFinding;
+use dynflare_core::dns_finding::DnsState;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;
@@ -62,8 +62,7 @@ pub(super) struct RecordTracker {
     pub(super) is_suspended: bool,
     /// Since when the record lacks values that it should have, because their update fails.
     outdated_since: Option<u64>,
-    /// What DNS has shown since the last change.
-    dns: Option<DnsFinding>,
+    dns: DnsState,
     /// Whether the last attempt has failed for a reason that does not end by itself.
     pub(super) needs_user: bool,
     /// The problem that was logged last, so that it is not logged after each attempt: the outcome and its
@@ -263,7 +262,7 @@ impl RecordTracker {
 
     /// The status with its details, and with what the name servers have returned.
     pub(super) fn complete_status(&self) -> RecordStatus {
-        self.status.clone().with_details(&self.details).with_dns(self.dns.as_ref())
+        self.status.clone().with_details(&self.details).with_dns(&self.dns)
     }
 
     /// When a failure of this record makes the daemon unhealthy, if that is sooner than for any failed check.
@@ -287,14 +286,24 @@ impl RecordTracker {
 
     /// The event for the end of an incident.
     pub(super) fn recovery_event(&self, at: u64, since: u64) -> HistoryEvent {
-        let details = match self.complete_status().warnings.iter().find(|warning| warning.differs) {
+        // A warning about DNS is the first one.
+        let is_difference = |warning: &RecordWarning| warning.differs || self.dns.warning().is_some();
+        let details = match self.complete_status().warnings.into_iter().find(is_difference) {
             None => HistoryEventDetails::Recovered { since },
             Some(warning) => HistoryEventDetails::Warning {
                 cause: format!("updates work again, but {}", warning.cause),
-                hint: warning.hint.clone(),
+                hint: warning.hint,
             },
         };
         HistoryEvent::new(at, self.status.record.clone(), details)
+    }
+}
+
+/// The values that a record had when it was read, or else those of the last update.
+pub(super) fn current_values<'a>(event: &'a RecordEvent, state: &'a SavedState) -> Option<&'a [String]> {
+    match &event.existing {
+        Some(existing) => Some(&existing.values),
+        None => state.published(&event.account_rrset_key()),
     }
 }
 
@@ -302,10 +311,7 @@ impl RecordTracker {
 fn lacks_values(event: &RecordEvent, state: &SavedState) -> bool {
     let has_failed =
         matches!(event.outcome.severity(), OutcomeSeverity::Failed | OutcomeSeverity::FailedTemporarily);
-    let current = match &event.existing {
-        Some(existing) => Some(existing.values.as_slice()),
-        None => state.published(&event.account_rrset_key()),
-    };
+    let current = current_values(event, state);
 
     let (true, Some(desired), Some(current)) = (has_failed, &event.desired, current) else { return false };
     !desired.values.is_empty() && !current.iter().any(|value| desired.contains_value(value))

@@ -35,8 +35,10 @@ pub(super) struct RecordNews {
     pub(super) is_new: bool,
     /// The changes that are not in the history yet.
     pub(super) changes: Vec<HistoryEvent>,
-    /// The warnings that were not reported yet, and the start or the end of a difference in DNS.
+    /// The warnings that were not reported yet.
     pub(super) warnings: Vec<HistoryEvent>,
+    /// The start or the end of a difference in DNS.
+    pub(super) dns: Option<HistoryEvent>,
 }
 
 /// What the rounds of this process have shown.
@@ -139,9 +141,9 @@ impl Recorder {
 
         let is_new = self.records[index].note_outcome(event, now, cleaner);
         let changes = history::unreported_changes(event, state, now, cleaner);
-        let mut warnings = self.records[index].note_details(event, state, now, cleaner);
-        warnings.extend(self.records[index].note_dns(event, state, now, cleaner));
-        RecordNews { is_new, changes, warnings }
+        let warnings = self.records[index].note_details(event, state, now, cleaner);
+        let dns = self.records[index].note_dns(event, state, now, cleaner);
+        RecordNews { is_new, changes, warnings, dns }
     }
 
     /// The events for the incidents that start or end according to these actions of the scheduler.

@@ -437,8 +437,9 @@ impl Daemon {
             if outcome == AttemptOutcome::NotAgreed && was_interrupted(&self.recorder.scheduler, record) {
                 continue;
             }
-            let RecordNews { is_new, changes, warnings } =
+            let RecordNews { is_new, changes, mut warnings, dns } =
                 self.recorder.note_result(record, &event, &mut self.state.lock(), now, &self.cleaner);
+            warnings.extend(dns);
             if !changes.is_empty()
                 && self.setup.records[record].is_compared_with_dns
                 && self.setup.is_in_dns(&self.setup.records[record])

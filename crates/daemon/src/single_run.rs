@@ -1,14 +1,16 @@
 //! Evaluates a single run, for example from a crontab, like the first round of a daemon: which notifications
 //! to send, and what the next run must know.
 
+use super::record_tracker::current_values;
 use super::recorder::Recorder;
 use dynflare_config::Settings;
 use dynflare_config::round_setup::RoundSetup;
+use dynflare_core::incident::SentNotification;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport};
 use dynflare_report::clean::Cleaner;
-use dynflare_report::event::RecordEvent;
+use dynflare_report::event::{OutcomeSeverity, RecordEvent};
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
 use std::sync::Arc;
@@ -17,8 +19,12 @@ use std::sync::Arc;
 pub struct SingleRunOutcome {
     /// The events for notifications: changes, and the start and end of incidents.
     pub events: Vec<HistoryEvent>,
+    /// Those about differences in DNS. Without a saved state, every run would send them again.
+    pub dns_events: Vec<HistoryEvent>,
     /// The status after the run.
     pub status: Arc<DaemonStatus>,
+    /// Whether a monitor must learn of a failure now, even if the next run has the state of this one.
+    pub has_urgent_failure: bool,
 }
 
 /// Evaluates a run, and updates its saved state for the next one. `now` is in seconds since 1970-01-01 UTC.
@@ -37,13 +43,32 @@ pub fn evaluate_single_run(
     recorder.scheduler.handle_event(now, DaemonEvent::Tick);
     let mut report = RoundReport::default();
     let mut events = Vec::new();
+    let mut dns_events = Vec::new();
     for (record, event) in records.iter().enumerate() {
         report.endings.push((record, recorder.records[record].note_attempt(event)));
         let news = recorder.note_result(record, event, state, now.wall, cleaner);
         events.extend(news.changes.into_iter().chain(news.warnings));
+        dns_events.extend(news.dns);
     }
     let actions = recorder.scheduler.handle_event(now, DaemonEvent::RoundEnded(report));
     events.extend(recorder.incident_events(&actions, now.wall));
     recorder.update_saved_incidents(&mut state.troubles, now.wall);
-    SingleRunOutcome { events, status: recorder.status(now) }
+
+    let status = recorder.status(now);
+    let mut failures =
+        records.iter().zip(&status.records).filter(|(_, status)| status.condition().is_failure());
+    let has_urgent_failure = failures.any(|(event, _)| !can_wait(event, state));
+    SingleRunOutcome { events, dns_events, status, has_urgent_failure }
+}
+
+/// Whether a failure may end before it does harm: it is temporary and not notified yet, and the record has the address.
+fn can_wait(event: &RecordEvent, state: &SavedState) -> bool {
+    let key = event.account_rrset_key();
+    let is_temporary = event.outcome.severity() == OutcomeSeverity::FailedTemporarily;
+    let is_notified =
+        state.troubles.of(&key).is_some_and(|entry| entry.incident.known != SentNotification::Nothing);
+
+    let (Some(desired), Some(current)) = (&event.desired, current_values(event, state)) else { return false };
+    let has_address = desired.values.iter().all(|value| current.contains(value));
+    is_temporary && !is_notified && has_address && event.dns_error().is_none()
 }

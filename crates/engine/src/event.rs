@@ -3,7 +3,7 @@
 use super::detection::DetectionReport;
 use dynflare_core::address::Family;
 use dynflare_core::desired::DesiredRrSet;
-use dynflare_core::dns_finding::{DnsDifference, DnsFinding};
+use dynflare_core::dns_finding::{DnsDifference, DnsFinding, DnsState};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 pub use dynflare_core::plan::Steps;
@@ -62,8 +62,21 @@ pub struct RecordEvent {
     pub rejected_credentials: Option<CredentialSource>,
     /// Whether an address record of this name is proxied after the round, if that is known.
     pub is_name_proxied: Option<bool>,
-    /// What DNS shows. `None` if this round has not looked.
-    pub dns: Option<DnsFinding>,
+    /// What is known about the record in DNS after this round. `None` if the round has added nothing.
+    pub dns: Option<DnsState>,
+    /// Whether name servers have answered in this round. Otherwise, `dns` follows from earlier rounds.
+    pub has_looked_at_dns: bool,
+    /// Why a write-only provider has not got the same values again, although there was a reason.
+    pub repeat_obstacle: Option<RepeatObstacle>,
+}
+
+/// Why an update is not repeated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RepeatObstacle {
+    /// The user has forced a repeat within the last hour. Contains the seconds until the next one.
+    RecentlyForced(u64),
+    /// The state cannot be saved, so nothing would limit further repeats.
+    UnsavedState,
 }
 
 impl RecordEvent {
@@ -89,6 +102,8 @@ impl RecordEvent {
             rejected_credentials: None,
             is_name_proxied: None,
             dns: None,
+            has_looked_at_dns: false,
+            repeat_obstacle: None,
         }
     }
 
@@ -97,9 +112,19 @@ impl RecordEvent {
         AccountRrSetKey { account: self.account.clone(), key: self.key.clone() }
     }
 
-    /// What visitors get instead of the record's values, although the provider has had time to publish them.
-    pub fn dns_difference(&self) -> Option<&DnsDifference> {
-        self.dns.as_ref()?.difference()
+    /// What DNS shows.
+    pub fn dns_finding(&self) -> Option<&DnsFinding> {
+        self.dns.as_ref()?.finding()
+    }
+
+    /// What visitors get instead of the record's values, if that is an error.
+    pub fn dns_error(&self) -> Option<&DnsDifference> {
+        self.dns.as_ref()?.error()
+    }
+
+    /// Whether DNS shows a difference that is a warning.
+    pub fn has_dns_warning(&self) -> bool {
+        self.dns.as_ref().is_some_and(|state| state.warning().is_some())
     }
 
     /// Whether the provider's proxy answers for the record now. `None` if this is unknown.

@@ -12,7 +12,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_net::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 /// How long a single run waits for its end before it saves the results that it has so far.
@@ -47,6 +47,8 @@ struct Shared {
     current: Mutex<SavedState>,
     /// The last error of the file, if it was not reported yet.
     warning: Mutex<Option<StateFileWarning>>,
+    /// Whether there is a file, and it could be read and written so far.
+    has_working_file: AtomicBool,
     /// How often saving was requested.
     requests: AtomicU64,
     /// How many of these requests are done. Locked while the state is being saved.
@@ -56,7 +58,13 @@ struct Shared {
 impl StateHandle {
     /// Creates a state. Without a file or a store, it is lost when the process ends.
     pub fn new(state: SavedState, file: Option<StateFile>) -> Self {
-        let shared = Shared { file: Mutex::new(file), current: Mutex::new(state), ..Shared::default() };
+        let has_working_file = file.as_ref().is_some_and(|file| file.failure.is_none()).into();
+        let shared = Shared {
+            file: Mutex::new(file),
+            current: Mutex::new(state),
+            has_working_file,
+            ..Shared::default()
+        };
         Self { shared: Arc::new(shared), ..Self::default() }
     }
 
@@ -77,6 +85,16 @@ impl StateHandle {
     #[must_use]
     pub fn for_single_run(self) -> Self {
         Self { is_single_run: true, ..self }
+    }
+
+    pub(crate) fn is_single_run(&self) -> bool {
+        self.is_single_run
+    }
+
+    /// Whether the next check will know what this one has done. A daemon remembers that even without a file. A file
+    /// that cannot be written only shows once there was something to save.
+    pub fn is_usable(&self) -> bool {
+        !self.is_single_run || self.shared.has_working_file.load(Ordering::SeqCst)
     }
 
     /// Notes no refusals of providers. A task tries names and credentials that the configuration may never get, and their
@@ -193,6 +211,7 @@ impl StateHandle {
             if let Some(warning) = write(file, &state) {
                 *self.shared.warning.lock() = Some(warning);
             }
+            self.shared.has_working_file.store(file.failure.is_none(), Ordering::SeqCst);
         }
     }
 }

@@ -1,36 +1,107 @@
 //! What DNS shows about a record, in words. Every report uses these.
 
+use super::cause::Explanation;
 use super::clean::Cleaner;
+use super::hint::{Hint, HintAction};
 use super::problem::Problem;
-use super::words::values;
-use dynflare_core::dns_finding::{DnsDifference, DnsFinding, DnsObstacle};
-use dynflare_core::saved_state::RecordWarning;
+use super::shell::quote;
+use super::words::{format_wait, values};
+use dynflare_core::dns_finding::{DnsDifference, DnsFinding, DnsObstacle, DnsState, DnsWarningKind};
+use dynflare_engine::event::RepeatObstacle;
 
-/// Why visitors do not get the `expected` values of a record, and what the user can do.
+/// The way out for causes that many names can share. Without the name, they also share one message.
+const STOP_COMPARING: &str = "run `dynflare set NAME confirm=false`";
+
+const CHECK_DOMAIN: &str = "check that the domain has not expired and uses the name servers of this provider";
+
+/// The error or the warning about a record with this name, and what the user can do.
 pub fn explain_difference(
-    difference: &DnsDifference,
+    state: &DnsState,
+    name: &str,
     expected: &[String],
     cleaner: &Cleaner,
-) -> RecordWarning {
-    let found = answer_text(&difference.values, cleaner);
+) -> Option<Explanation> {
+    let found = answer_text(state.finding()?.other_values()?, cleaner);
     let expected = values(expected, cleaner);
-    if !difference.is_sent_again {
+
+    match state.error() {
+        Some(error) => Some(explain_error(error, &found, &expected)),
+        None => Some(explain_warning(state.warning()?, name, &found, &expected)),
+    }
+}
+
+fn explain_error(error: &DnsDifference, found: &str, expected: &str) -> Explanation {
+    let way_out = format!("if public DNS should not show this record, {STOP_COMPARING}");
+    if !error.is_sent_again {
         let cause = format!("the name servers return {found}, but the provider has {expected}");
-        let hint = "check that the domain has not expired and uses the name servers of this provider; if public DNS \
-                    should not show this record, set `confirm = false`";
-        return RecordWarning { cause, hint: Some(hint.to_owned()), differs: true };
+        return Explanation::new(cause, format!("{CHECK_DOMAIN}; {way_out}"));
     }
 
-    let advice = if difference.values.is_empty() {
+    let advice = if error.values.is_empty() {
         "check that the name exists at the provider and accepts this type of record"
     } else {
         "check the name at the provider, and stop other clients that update it"
     };
     let cause = format!("the name servers return {found}, but the last update was {expected}");
-    let hint = format!(
-        "{advice}; Dynflare sends its update again at least once a day; to send it now, run `dynflare update --force`"
-    );
-    RecordWarning { cause, hint: Some(hint), differs: true }
+    Explanation::new(
+        cause,
+        format!("{advice}; to send the update now, run `dynflare update --force`; {way_out}"),
+    )
+}
+
+fn explain_warning(kind: DnsWarningKind, name: &str, found: &str, expected: &str) -> Explanation {
+    let set_option = |purpose: &str, key, value| {
+        let command = format!("{purpose}, run `dynflare set {} {key}={value}`", quote(name));
+        Hint::command(command, HintAction::set(name, key, value))
+    };
+
+    match kind {
+        DnsWarningKind::NeverSeen => Explanation::new(
+            format!(
+                "the public name servers return {found} instead of {expected}, and have never had your address"
+            ),
+            Hint::from(
+                "check that the name exists at the provider, and that the domain uses its name servers",
+            )
+            .and(set_option("if public DNS should not show this name", "confirm", "false")),
+        ),
+        DnsWarningKind::OnlyIpv4Seen => Explanation::new(
+            format!(
+                "the public name servers have your IPv4 address, but have never had an IPv6 address such as {expected}"
+            ),
+            Hint::from("add an AAAA record at the provider, because some ignore IPv6 without one")
+                .and(set_option("to publish only IPv4", "type", "A")),
+        ),
+        DnsWarningKind::UnknownProxyAddress => Explanation::new(
+            format!("the name servers return {found}, which is not a known address of the proxy"),
+            format!("{CHECK_DOMAIN}; if the proxy uses addresses of your own, {STOP_COMPARING}"),
+        ),
+        DnsWarningKind::UnknownAge => Explanation::new(
+            format!(
+                "a name server returns {found} instead of {expected}, and no saved state shows when the record was changed"
+            ),
+            format!(
+                "wait if the change is recent; otherwise, {CHECK_DOMAIN}; if public DNS should not show this record, {STOP_COMPARING}"
+            ),
+        ),
+        DnsWarningKind::SomeAnswers => Explanation::new(
+            format!("some name servers return {found} instead of {expected}"),
+            format!("ask the provider to check its name servers; to end this warning, {STOP_COMPARING}"),
+        ),
+    }
+}
+
+/// Why an update was not repeated, as a clause.
+pub fn repeat_obstacle_text(obstacle: RepeatObstacle) -> String {
+    match obstacle {
+        RepeatObstacle::RecentlyForced(seconds) => format!(
+            "not sent again, because `--force` repeats an update at most hourly; try again in {}",
+            format_wait(seconds)
+        ),
+        RepeatObstacle::UnsavedState => {
+            "not sent again, because the state cannot be saved; make `state_dir` writable".to_owned()
+        }
+    }
 }
 
 /// The error about records that visitors do not get.

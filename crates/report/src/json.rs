@@ -2,6 +2,7 @@
 
 use super::clean::Cleaner;
 use super::detection::{DetectionReport, SourceOutcome, SourceReport};
+use super::dns_text::repeat_obstacle_text;
 use super::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome, Steps};
 use super::history_event::RecordIdentity;
 use super::nat::NatReport;
@@ -32,18 +33,20 @@ pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
 
 /// Formats the outcome of a record.
 pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
+    let notes = event.notes.iter().filter_map(|note| words::note(note, cleaner));
     let mut object = json!({
         "account": event.account,
         "name": event.key.name,
         "type": event.key.rtype,
         "zone": event.zone,
         "outcome": event.outcome.as_str(),
-        "notes": event.notes.iter().filter_map(|note| words::note(note, cleaner)).collect::<Value>(),
+        "notes": notes.chain(event.repeat_obstacle.map(repeat_obstacle_text)).collect::<Value>(),
     });
-    if let Some(finding) = &event.dns {
+    if let Some(finding) = event.dns_finding() {
         object["dns"] = json!(finding);
     }
-    let warnings: Vec<_> = dns_problem(event, cleaner).into_iter().chain(warnings(event, cleaner)).collect();
+    let about_dns = dns_problem(event, cleaner).map(|problem| problem.stored(event.dns_error().is_some()));
+    let warnings: Vec<_> = about_dns.into_iter().chain(warnings(event, cleaner)).collect();
     if !warnings.is_empty() {
         object["warnings"] = json!(warnings);
     }

@@ -26,6 +26,7 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
 fn outcome_without_service(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     Some(match &record.outcome {
         RecordOutcome::Unchanged(_) if has_difference(record) => "not up to date".to_owned(),
+        RecordOutcome::Unchanged(_) if record.has_dns_warning() => "not confirmed by DNS".to_owned(),
         RecordOutcome::Unchanged(current) if current.is_empty() => "up to date".to_owned(),
         RecordOutcome::Unchanged(current) => format!("up to date ({})", values(current, cleaner)),
         RecordOutcome::Changed(steps, effect) => effect_text(steps, effect, cleaner),

@@ -1,11 +1,11 @@
 //! The output of `dynflare update` and `dynflare plan`.
 
 use super::block::Block;
-use super::cause::explain_outcome;
+use super::cause::{Explanation, explain_outcome};
 use super::clean::Cleaner;
 use super::detection::DetectionReport;
 use super::detection_text::{address_text, answer_blocks};
-use super::dns_text::{difference_error, remark};
+use super::dns_text::{difference_error, remark, repeat_obstacle_text};
 use super::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use super::history_event::{HistoryEvent, RecordIdentity};
 use super::human::{DetailLevel, min_detail};
@@ -111,6 +111,8 @@ enum OutcomeKind {
     UpToDate,
     /// The record has the current address, but DNS or one of its options differs.
     Different,
+    /// The provider has the current address, and there is a warning about DNS.
+    NotConfirmed,
     /// The machine has no address for the record.
     Skipped,
     /// The record still has an address that the machine no longer has.
@@ -124,6 +126,7 @@ impl OutcomeKind {
             RecordOutcome::Changed(..) => Self::Updated,
             RecordOutcome::Pending(..) => Self::Pending,
             RecordOutcome::Unchanged(_) if has_difference(record) => Self::Different,
+            RecordOutcome::Unchanged(_) if record.has_dns_warning() => Self::NotConfirmed,
             RecordOutcome::Unchanged(_) => Self::UpToDate,
             RecordOutcome::Absent(_) | RecordOutcome::LeftOver(_, _, GraceState::NotYet) => Self::Skipped,
             RecordOutcome::LeftOver(..) | RecordOutcome::Grace(..) => Self::Outdated,
@@ -224,9 +227,14 @@ impl<'a> RoundWriter<'a> {
 
     /// The errors about records that have not failed, but that visitors do not get.
     fn dns_errors(&self) -> Vec<Problem> {
-        let records =
-            self.report.records.iter().filter(|record| OutcomeKind::of(record) != OutcomeKind::Failed);
-        let problems = records
+        let is_wrong = |record: &&RecordEvent| {
+            record.dns_error().is_some() && OutcomeKind::of(record) != OutcomeKind::Failed
+        };
+        let problems = self
+            .report
+            .records
+            .iter()
+            .filter(is_wrong)
             .filter_map(|record| Some((dns_problem(record, self.cleaner)?, RecordIdentity::of(record))));
 
         let mut errors = Vec::new();
@@ -263,7 +271,7 @@ impl<'a> RoundWriter<'a> {
             Some(((outcome_text(record, self.cleaner)?, hint), RecordIdentity::of(record)))
         });
         let others = self.report.records.iter().flat_map(|record| {
-            let warnings = explain_warnings(record, self.cleaner).into_iter();
+            let warnings = self.dns_warning(record).into_iter().chain(explain_warnings(record, self.cleaner));
             warnings.map(|warning| ((warning.cause, warning.hint), RecordIdentity::of(record)))
         });
 
@@ -272,6 +280,15 @@ impl<'a> RoundWriter<'a> {
             blocks.push(Block::Problem(record_warning(&self.names(&records), &cause, hint)));
         }
         blocks
+    }
+
+    /// The warning about what DNS shows. Runs from cron only print it once.
+    fn dns_warning(&self, record: &RecordEvent) -> Option<Explanation> {
+        let is_new = record.dns.as_ref()?.has_new_warning();
+        let is_shown = record.has_dns_warning()
+            && OutcomeKind::of(record) != OutcomeKind::Failed
+            && (is_new || self.is_plan || self.detail >= DetailLevel::All);
+        if is_shown { dns_problem(record, self.cleaner) } else { None }
     }
 
     /// The notes about records. Records with the same note share one message.
@@ -287,8 +304,14 @@ impl<'a> RoundWriter<'a> {
             .iter()
             .filter_map(|record| Some((self.dns_remark(record)?, RecordIdentity::of(record))));
 
+        // Runs from cron stay silent.
+        let obstacles = self.report.records.iter().filter(|_| self.detail >= DetailLevel::All);
+        let obstacles = obstacles.filter_map(|record| {
+            Some((repeat_obstacle_text(record.repeat_obstacle?), RecordIdentity::of(record)))
+        });
+
         let mut blocks = Vec::new();
-        for (text, records) in group(notes.chain(remarks)) {
+        for (text, records) in group(notes.chain(remarks).chain(obstacles)) {
             blocks.push(Block::Problem(Problem::note(format!("{}: {text}", self.names(&records)))));
         }
         blocks
@@ -296,14 +319,18 @@ impl<'a> RoundWriter<'a> {
 
     /// What DNS adds to "up to date". Runs from cron stay silent.
     fn dns_remark(&self, record: &RecordEvent) -> Option<String> {
-        let finding = record.dns.as_ref()?;
+        let finding = record.dns_finding()?;
         let remark = remark(finding, self.cleaner)?;
+        if record.has_dns_warning() || OutcomeKind::of(record) == OutcomeKind::Failed {
+            return None;
+        }
 
+        let is_unchanged = matches!(record.outcome, RecordOutcome::Unchanged(_));
         match finding.other_values() {
             Some(_) if self.is_plan || self.detail >= DetailLevel::All => {
                 Some(format!("not confirmed by DNS: {remark}"))
             }
-            None if self.is_verbose() => Some(format!("up to date {remark}")),
+            None if is_unchanged && self.is_verbose() => Some(format!("up to date {remark}")),
             Some(_) | None => None,
         }
     }
@@ -314,9 +341,11 @@ impl<'a> RoundWriter<'a> {
             OutcomeKind::Pending => !matches!(note, PlanNote::Adopted(_)),
             OutcomeKind::Updated => !matches!(note, PlanNote::Adopted(_) | PlanNote::Replaces(_)),
             OutcomeKind::Outdated => self.detail >= min_detail(&record.outcome),
-            OutcomeKind::UpToDate | OutcomeKind::Different | OutcomeKind::Skipped | OutcomeKind::Failed => {
-                false
-            }
+            OutcomeKind::UpToDate
+            | OutcomeKind::Different
+            | OutcomeKind::NotConfirmed
+            | OutcomeKind::Skipped
+            | OutcomeKind::Failed => false,
         };
         (is_useful || self.is_verbose()) && !is_difference(record, note)
     }
@@ -348,6 +377,7 @@ impl<'a> RoundWriter<'a> {
             (self.report.count(OutcomeKind::Updated), Style::Good.paint("updated")),
             (self.report.count(OutcomeKind::Failed), Style::Bad.paint("failed")),
             (self.report.count(OutcomeKind::Different), Style::Warning.paint("not up to date")),
+            (self.report.count(OutcomeKind::NotConfirmed), Style::Warning.paint("not confirmed by DNS")),
             (self.report.count(OutcomeKind::UpToDate), Style::Good.paint("up to date")),
             (self.report.count(OutcomeKind::Outdated), Style::Warning.paint("outdated")),
             (self.report.count(OutcomeKind::Skipped), format!("skipped{}", self.missing_families())),

@@ -10,7 +10,7 @@ use super::dns_text::explain_difference;
 use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity, StoredBallot, family_number};
 use super::style::Style;
 use super::{time_format, words};
-use dynflare_core::dns_finding::DnsFinding;
+use dynflare_core::dns_finding::{DnsFinding, DnsState};
 use dynflare_core::saved_state::{RecordDetails, RecordWarning};
 use dynflare_net::file_versions::FileVersions;
 use serde::{Deserialize, Serialize};
@@ -446,19 +446,26 @@ impl RecordStatus {
         self
     }
 
-    /// Adds what DNS has shown, after the details. A difference becomes the first warning, unless the record fails anyway.
+    /// Adds what DNS has shown, after the details. Its error or warning comes first, unless the record fails anyway.
     #[must_use]
-    pub fn with_dns(mut self, finding: Option<&DnsFinding>) -> Self {
+    pub fn with_dns(mut self, state: &DnsState) -> Self {
         let is_managed = !matches!(self.state, RecordState::Paused | RecordState::NotConfigured);
-        let (Some(finding), true) = (finding, is_managed) else { return self };
+        let (Some(finding), true) = (state.finding(), is_managed) else { return self };
         self.in_dns = finding.other_values().map(<[String]>::to_vec);
         self.dns = Some(finding.clone());
+        if matches!(self.condition(), RecordCondition::Failing | RecordCondition::Outdated) {
+            return self;
+        }
 
-        if let (Some(difference), RecordCondition::WrongInDns) = (finding.difference(), self.condition()) {
-            let expected = self.values.as_deref().unwrap_or_default();
-            self.warnings.insert(0, explain_difference(difference, expected, &Cleaner::default()));
+        let expected = self.values.as_deref().unwrap_or_default();
+        if let Some(explanation) = explain_difference(state, &self.record.name, expected, &Cleaner::default())
+        {
+            self.warnings.insert(0, explanation.clone().stored(state.error().is_some()));
+            self.explanations.push(explanation);
+        }
+        if let Some(error) = state.error() {
             self.right = false;
-            self.since = difference.since;
+            self.since = error.since;
         }
         self
     }

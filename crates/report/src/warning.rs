@@ -16,9 +16,10 @@ use dynflare_core::safety;
 use dynflare_core::saved_state::{PastChange, RecordWarning};
 use itertools::Itertools;
 
-/// Why visitors do not get the values of a record, if DNS shows that.
-pub fn dns_problem(event: &RecordEvent, cleaner: &Cleaner) -> Option<RecordWarning> {
-    Some(explain_difference(event.dns_difference()?, &event.desired.as_ref()?.values, cleaner))
+/// The error or the warning about what DNS shows instead of the values of a record.
+pub fn dns_problem(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explanation> {
+    let state = event.dns.as_ref()?;
+    explain_difference(state, event.key.name.as_str(), state.expected(), cleaner)
 }
 
 /// The warnings about a record's options and address, differences first.
@@ -65,7 +66,7 @@ pub fn correction_warning(recent: &[PastChange], now: u64) -> Option<RecordWarni
 
 /// Whether DNS differs from what the user asked for, although nothing has failed.
 pub fn has_difference(event: &RecordEvent) -> bool {
-    event.dns_difference().is_some() || event.notes.iter().any(|note| is_difference(event, note))
+    event.dns_error().is_some() || event.notes.iter().any(|note| is_difference(event, note))
 }
 
 /// Whether a note shows such a difference.
@@ -73,7 +74,7 @@ pub fn is_difference(event: &RecordEvent, note: &PlanNote) -> bool {
     match note {
         PlanNote::Drift { .. } => true,
         // Otherwise, the update was just sent again.
-        PlanNote::Overwritten { .. } => event.dns_difference().is_some(),
+        PlanNote::Overwritten { .. } => event.dns_error().is_some() || event.has_dns_warning(),
         // A record without any desired value is reported as outdated, or its service has ended.
         PlanNote::NotCreated(_) => event.desired.as_ref().is_some_and(|desired| !desired.values.is_empty()),
         PlanNote::Satisfied(_)

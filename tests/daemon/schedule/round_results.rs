@@ -93,6 +93,8 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         rejected_credentials: None,
         is_name_proxied: None,
         dns: None,
+        has_looked_at_dns: false,
+        repeat_obstacle: None,
         next_try: None,
     }
 }

@@ -141,7 +141,7 @@ impl NameServers for Home {
         };
 
         let is_proxied = home.referee.is_proxied(&key.name);
-        let current = answer(if is_proxied { "192.0.2.80" } else { &address });
+        let current = answer(if is_proxied { "104.16.0.1" } else { &address });
         let second = if home.has_lagging_server() { answer("192.0.2.98") } else { current.clone() };
         Ok(vec![current, second])
     }

@@ -10,6 +10,9 @@ use super::Prefix;
 use core::fmt;
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+/// The purpose of the blocks of Cloudflare's proxy.
+const PROXY: &str = "Cloudflare";
+
 /// Why an address cannot be the public address of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SpecialPurposeBlock {
@@ -32,6 +35,11 @@ pub fn check_publishable(address: IpAddr) -> Result<(), SpecialPurposeBlock> {
         IpAddr::V6(v6) => special6(v6),
     };
     found.map_or(Ok(()), Err)
+}
+
+/// Whether an address is in the blocks that Cloudflare has published for its proxy.
+pub(crate) fn is_proxy_address(address: IpAddr) -> bool {
+    check_publishable(address).is_err_and(|block| block.purpose == PROXY)
 }
 
 fn special4(address: Ipv4Addr) -> Option<SpecialPurposeBlock> {
@@ -75,23 +83,23 @@ pub(super) const BLOCKS4: &[Ipv4BlockRow] = &[
     ([0, 0, 0, 0], 8, "this network (RFC 791)"),
     ([10, 0, 0, 0], 8, "private use (RFC 1918)"),
     ([100, 64, 0, 0], 10, "shared address space of carrier-grade NAT (RFC 6598)"),
-    ([103, 21, 244, 0], 22, "Cloudflare"),
-    ([103, 22, 200, 0], 22, "Cloudflare"),
-    ([103, 31, 4, 0], 22, "Cloudflare"),
-    ([104, 16, 0, 0], 13, "Cloudflare"),
-    ([104, 24, 0, 0], 14, "Cloudflare"),
+    ([103, 21, 244, 0], 22, PROXY),
+    ([103, 22, 200, 0], 22, PROXY),
+    ([103, 31, 4, 0], 22, PROXY),
+    ([104, 16, 0, 0], 13, PROXY),
+    ([104, 24, 0, 0], 14, PROXY),
     ([104, 28, 0, 0], 16, "Cloudflare WARP"),
-    ([108, 162, 192, 0], 18, "Cloudflare"),
+    ([108, 162, 192, 0], 18, PROXY),
     ([127, 0, 0, 0], 8, "loopback (RFC 1122)"),
-    ([131, 0, 72, 0], 22, "Cloudflare"),
-    ([141, 101, 64, 0], 18, "Cloudflare"),
-    ([162, 158, 0, 0], 15, "Cloudflare"),
+    ([131, 0, 72, 0], 22, PROXY),
+    ([141, 101, 64, 0], 18, PROXY),
+    ([162, 158, 0, 0], 15, PROXY),
     ([169, 254, 0, 0], 16, "link-local (RFC 3927)"),
     ([172, 16, 0, 0], 12, "private use (RFC 1918)"),
-    ([172, 64, 0, 0], 13, "Cloudflare"),
-    ([173, 245, 48, 0], 20, "Cloudflare"),
-    ([188, 114, 96, 0], 20, "Cloudflare"),
-    ([190, 93, 240, 0], 20, "Cloudflare"),
+    ([172, 64, 0, 0], 13, PROXY),
+    ([173, 245, 48, 0], 20, PROXY),
+    ([188, 114, 96, 0], 20, PROXY),
+    ([190, 93, 240, 0], 20, PROXY),
     ([192, 0, 0, 0], 24, "IETF protocol assignments (RFC 6890)"),
     ([192, 0, 2, 0], 24, "documentation (RFC 5737)"),
     ([192, 31, 196, 0], 24, "AS112 (RFC 7535)"),
@@ -99,9 +107,9 @@ pub(super) const BLOCKS4: &[Ipv4BlockRow] = &[
     ([192, 88, 99, 0], 24, "deprecated 6to4 relay anycast (RFC 7526)"),
     ([192, 168, 0, 0], 16, "private use (RFC 1918)"),
     ([192, 175, 48, 0], 24, "AS112 (RFC 7534)"),
-    ([197, 234, 240, 0], 22, "Cloudflare"),
+    ([197, 234, 240, 0], 22, PROXY),
     ([198, 18, 0, 0], 15, "benchmarking (RFC 2544)"),
-    ([198, 41, 128, 0], 17, "Cloudflare"),
+    ([198, 41, 128, 0], 17, PROXY),
     ([198, 51, 100, 0], 24, "documentation (RFC 5737)"),
     ([203, 0, 113, 0], 24, "documentation (RFC 5737)"),
     ([224, 0, 0, 0], 4, "multicast (RFC 5771)"),
@@ -119,15 +127,15 @@ pub(super) const BLOCKS6: &[Ipv6BlockRow] = &[
     ([0x2001, 0, 0, 0, 0, 0, 0, 0], 23, "IETF protocol assignments (RFC 2928)"),
     ([0x2001, 0xdb8, 0, 0, 0, 0, 0, 0], 32, "documentation (RFC 3849)"),
     ([0x2002, 0, 0, 0, 0, 0, 0, 0], 16, "6to4 (RFC 3056)"),
-    ([0x2400, 0xcb00, 0, 0, 0, 0, 0, 0], 32, "Cloudflare"),
-    ([0x2405, 0x8100, 0, 0, 0, 0, 0, 0], 32, "Cloudflare"),
-    ([0x2405, 0xb500, 0, 0, 0, 0, 0, 0], 32, "Cloudflare"),
-    ([0x2606, 0x4700, 0, 0, 0, 0, 0, 0], 32, "Cloudflare"),
+    ([0x2400, 0xcb00, 0, 0, 0, 0, 0, 0], 32, PROXY),
+    ([0x2405, 0x8100, 0, 0, 0, 0, 0, 0], 32, PROXY),
+    ([0x2405, 0xb500, 0, 0, 0, 0, 0, 0], 32, PROXY),
+    ([0x2606, 0x4700, 0, 0, 0, 0, 0, 0], 32, PROXY),
     ([0x2620, 0x4f, 0x8000, 0, 0, 0, 0, 0], 48, "AS112 (RFC 7534)"),
-    ([0x2803, 0xf800, 0, 0, 0, 0, 0, 0], 32, "Cloudflare"),
-    ([0x2a06, 0x98c0, 0, 0, 0, 0, 0, 0], 29, "Cloudflare"),
+    ([0x2803, 0xf800, 0, 0, 0, 0, 0, 0], 32, PROXY),
+    ([0x2a06, 0x98c0, 0, 0, 0, 0, 0, 0], 29, PROXY),
     ([0x2a09, 0xbac0, 0, 0, 0, 0, 0, 0], 29, "Cloudflare WARP"),
-    ([0x2c0f, 0xf248, 0, 0, 0, 0, 0, 0], 32, "Cloudflare"),
+    ([0x2c0f, 0xf248, 0, 0, 0, 0, 0, 0], 32, PROXY),
     ([0x3fff, 0, 0, 0, 0, 0, 0, 0], 20, "documentation (RFC 9637)"),
     ([0x5f00, 0, 0, 0, 0, 0, 0, 0], 16, "segment routing identifiers (RFC 9602)"),
     ([0xfc00, 0, 0, 0, 0, 0, 0, 0], 7, "unique local (RFC 4193)"),

@@ -1,6 +1,6 @@
 //! The planned changes for one name and type, with their effect on the managed values.
 
-use super::{KnownValues, PlanEffect, PlanNote, RecordChange, RecordsPlan, Steps};
+use super::{KnownValues, PlanEffect, PlanNote, PushStep, RecordChange, RecordsPlan, Steps};
 use crate::desired::{DesiredRrSet, Ownership};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -43,6 +43,19 @@ impl PlannedChange {
             before: plan.current,
             steps: Steps::Records(plan.steps),
             notes: plan.notes,
+        }
+    }
+
+    /// The planned update at a write-only provider.
+    #[doc(hidden)]
+    pub fn of_push(step: PushStep, before: KnownValues, notes: Vec<PlanNote>) -> Self {
+        Self {
+            effect: PlanEffect::of_push(&step),
+            notes,
+            before,
+            after: KnownValues::new(step.values.clone(), Vec::new()),
+            unmarked: Vec::new(),
+            steps: Steps::Push(step),
         }
     }
 

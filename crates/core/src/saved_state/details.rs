@@ -1,7 +1,6 @@
 //! What is stored about a record in addition to its values: its options, and what the status shows about it.
 
 use super::SavedState;
-use crate::dns_finding::DnsFinding;
 use crate::record::{AccountRrSetKey, RecordAttributes};
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
@@ -72,19 +71,6 @@ impl SavedState {
         }
     }
 
-    /// What DNS has last shown about a record set.
-    pub fn dns_finding(&self, key: &AccountRrSetKey) -> Option<&DnsFinding> {
-        self.dns.get(key)
-    }
-
-    /// Replaces it.
-    pub fn note_dns_finding(&mut self, key: &AccountRrSetKey, finding: Option<DnsFinding>) {
-        match finding {
-            Some(finding) => self.dns.insert(key.clone(), finding),
-            None => self.dns.remove(key),
-        };
-    }
-
     /// The details of a record set.
     pub fn details(&self, key: &AccountRrSetKey) -> Option<&RecordDetails> {
         self.details.get(key)
@@ -117,7 +103,7 @@ impl SavedState {
 
         self.details.remove(key);
         self.details.extend(other.details(key).map(|details| (key.clone(), details.clone())));
-        self.note_dns_finding(key, other.dns_finding(key).cloned());
+        self.note_dns_state(key, other.dns_state(key));
     }
 
     /// Applies the changes of details between `before` and `after`.
@@ -129,11 +115,7 @@ impl SavedState {
         }
         self.details.retain(|key, _| after.details.contains_key(key) || !before.details.contains_key(key));
 
-        for key in before.dns.keys().chain(after.dns.keys()) {
-            if before.dns_finding(key) != after.dns_finding(key) {
-                self.note_dns_finding(key, after.dns_finding(key).cloned());
-            }
-        }
+        self.merge_dns(before, after);
 
         for key in before.unmanaged.keys().chain(after.unmanaged.keys()) {
             if before.unmanaged_values(key) != after.unmanaged_values(key) {

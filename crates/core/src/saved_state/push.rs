@@ -106,11 +106,6 @@ impl PushRepeats {
             }
         };
     }
-
-    /// Allows the next one immediately.
-    pub(super) fn lift_limits(&mut self) {
-        *self = Self { was_offline: self.was_offline, ..Self::default() };
-    }
 }
 
 impl SavedState {

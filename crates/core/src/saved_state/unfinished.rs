@@ -3,7 +3,7 @@
 //! Before a write, the managed values that exist are saved as published, and those after it as intended. The write is
 //! finished when its result replaces both. Until then, each of its requests may or may not have had an effect.
 
-use super::SavedState;
+use super::{SavedRrSetState, SavedState};
 use crate::desired::DesiredRrSet;
 use crate::plan::{KnownValues, PlannedChange};
 use crate::record::{AccountRrSetKey, RrSet};
@@ -19,6 +19,18 @@ pub(crate) struct HalfReplacement {
     /// The undesired values that only exist because the replacement was interrupted. An old value and its successor
     /// stand for one record, so one of them may be deleted, even if Dynflare did not create the record.
     pub(crate) redundant: Vec<String>,
+}
+
+/// The number of updates without effect that stands for a set which the provider has never listed.
+const UNLISTED: u32 = u32::MAX;
+
+impl SavedRrSetState {
+    /// Allows another attempt to create a set that the provider has never listed.
+    pub(super) fn forget_unlisted(&mut self) {
+        if self.repeats.without_effect == UNLISTED {
+            self.repeats.without_effect = 0;
+        }
+    }
 }
 
 impl SavedState {
@@ -80,14 +92,14 @@ impl SavedState {
     /// Whether the provider has accepted the creation of a set, but has never listed it.
     #[doc(hidden)]
     pub fn is_unlisted(&self, key: &AccountRrSetKey) -> bool {
-        self.places.get(key).is_some_and(|entry| entry.repeats.without_effect == u32::MAX)
+        self.places.get(key).is_some_and(|entry| entry.repeats.without_effect == UNLISTED)
     }
 
-    /// Notes whether that is the case. It is saved as the highest number of updates without effect.
+    /// Notes whether that is the case.
     #[doc(hidden)]
     pub fn note_unlisted(&mut self, key: &AccountRrSetKey, is_unlisted: bool) {
         self.places.entry(key.clone()).or_default().repeats.without_effect =
-            if is_unlisted { u32::MAX } else { 0 };
+            if is_unlisted { UNLISTED } else { 0 };
     }
 
     /// Notes which values Dynflare has created with a write that is confirmed, but not published. It stays unfinished.

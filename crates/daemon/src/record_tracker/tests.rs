@@ -2,21 +2,45 @@
 
 use super::*;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
-use dynflare_core::dns_finding::{DnsDifference, DnsObstacle};
+use dynflare_core::dns_finding::{DnsAnswers, DnsFacts, DnsObservation, DnsObstacle, DnsProvider};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_report::event::ApplyProgress;
 use dynflare_report::status::{Confirmation, ConfirmationState, RecordCondition};
 
-fn unchanged(dns: Option<DnsFinding>) -> RecordEvent {
+fn unchanged() -> RecordEvent {
     let key = RrSetKey { name: DomainName::parse("example.org").expect("a name"), rtype: RecordType::A };
     let template = RecordTemplate::new(key.clone(), OwnerMark::unnamed(), Vec::new());
     let mut desired = template.expect("an address record").empty_rrset();
     desired.values.push("203.0.113.7".to_owned());
 
     let outcome = RecordOutcome::Unchanged(desired.values.clone());
-    RecordEvent { dns, desired: Some(desired), ..RecordEvent::new("account", key, outcome) }
+    RecordEvent { desired: Some(desired), ..RecordEvent::new("account", key, outcome) }
+}
+
+/// The event of an unchanged record at Cloudflare after these looks.
+fn after_looks(state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
+    let event = unchanged();
+    let facts = DnsFacts {
+        values: &["203.0.113.7".to_owned()],
+        provider: DnsProvider::Cloudflare,
+        is_proxied: false,
+        has_routing_lines: false,
+        has_working_ipv4: false,
+        written: Some(0),
+        now: 1_000,
+    };
+
+    let dns = facts.judge(&state.dns_state(&event.account_rrset_key()), DnsObservation::Unchanged(looks));
+    RecordEvent { dns: Some(dns), has_looked_at_dns: looks.iter().any(Result::is_ok), ..event }
+}
+
+/// Three looks, in which each server returns one of these addresses.
+fn answers(addresses: &[&str]) -> Vec<DnsAnswers> {
+    let answer =
+        |address: &&str| RrSet { key: unchanged().key, ttl: None, values: vec![(*address).to_owned()] };
+    vec![Ok(addresses.iter().map(answer).collect()); 3]
 }
 
 fn note(
@@ -30,26 +54,35 @@ fn note(
 }
 
 #[test]
-fn a_difference_is_reported_once_and_lasts_until_the_next_look() {
+fn a_difference_is_notified_once_and_lasts_until_a_server_is_right() {
     let mut state = SavedState::default();
     // Each run is another process.
-    let mut run = |dns| {
+    let mut run = |looks: &[DnsAnswers]| {
         let mut tracker = RecordTracker::default();
-        let news = note(&mut tracker, &mut state, &unchanged(dns));
-        (tracker.complete_status().condition(), news)
+        let event = after_looks(&state, looks);
+        let news = note(&mut tracker, &mut state, &event);
+        let status = tracker.complete_status();
+        (status.condition(), status.right, status.warnings.len(), news)
     };
-    let missing = DnsFinding::Differs(DnsDifference { values: Vec::new(), since: 90, is_sent_again: true });
+    let wrong = answers(&["198.51.100.4"]);
+    let partly_wrong = answers(&["198.51.100.4", "203.0.113.7"]);
 
     assert!(matches!(
-        run(Some(missing.clone())),
-        (RecordCondition::WrongInDns, Some(HistoryEventDetails::Warning { .. }))
+        run(&wrong),
+        (RecordCondition::WrongInDns, false, 1, Some(HistoryEventDetails::Warning { .. }))
     ));
-    assert_eq!(run(Some(missing)), (RecordCondition::WrongInDns, None));
-    assert_eq!(run(None), (RecordCondition::WrongInDns, None));
+    for looks in [wrong, Vec::new(), vec![Err(DnsObstacle::Silence)]] {
+        assert_eq!(run(&looks), (RecordCondition::WrongInDns, false, 1, None));
+    }
 
-    let recovery = HistoryEventDetails::Recovered { since: 90 };
-    assert_eq!(run(Some(DnsFinding::Agrees)), (RecordCondition::UpToDate, Some(recovery)));
-    assert_eq!(run(Some(DnsObstacle::Silence.into())), (RecordCondition::UpToDate, None));
+    assert!(matches!(
+        run(&partly_wrong),
+        (RecordCondition::AwaitsDns, true, 1, Some(HistoryEventDetails::Warning { .. }))
+    ));
+    assert_eq!(run(&partly_wrong), (RecordCondition::AwaitsDns, true, 1, None));
+
+    let recovery = HistoryEventDetails::Recovered { since: 1_000 };
+    assert_eq!(run(&answers(&["203.0.113.7"])), (RecordCondition::UpToDate, true, 0, Some(recovery)));
 }
 
 #[test]
@@ -57,10 +90,14 @@ fn a_failed_confirmation_ends_when_the_name_servers_have_the_values() {
     let mut tracker = RecordTracker::default();
     tracker.status.confirmation =
         Some(Confirmation { state: ConfirmationState::Partly, ..Confirmation::default() });
-    note(&mut tracker, &mut SavedState::default(), &unchanged(None));
+    note(&mut tracker, &mut SavedState::default(), &unchanged());
     assert_eq!(tracker.complete_status().condition(), RecordCondition::AwaitsDns);
 
-    note(&mut tracker, &mut SavedState::default(), &unchanged(Some(DnsFinding::Agrees)));
+    note(
+        &mut tracker,
+        &mut SavedState::default(),
+        &after_looks(&SavedState::default(), &answers(&["203.0.113.7"])),
+    );
     assert_eq!(tracker.complete_status().confirmation, None);
 }
 
@@ -68,7 +105,7 @@ fn a_failed_confirmation_ends_when_the_name_servers_have_the_values() {
 fn a_failure_ends_the_health_after_five_minutes_only_if_the_record_has_an_old_address() {
     let fault = Fault::new(FaultClass::Unavailable, "no answer");
     let failure =
-        RecordEvent { outcome: RecordOutcome::Failed(fault, ApplyProgress::Nothing), ..unchanged(None) };
+        RecordEvent { outcome: RecordOutcome::Failed(fault, ApplyProgress::Nothing), ..unchanged() };
 
     for (published, healthy_until) in [("203.0.113.7", None), ("203.0.113.6", Some(400))] {
         let mut state = SavedState::default();
@@ -77,14 +114,14 @@ fn a_failure_ends_the_health_after_five_minutes_only_if_the_record_has_an_old_ad
 
         note(&mut tracker, &mut state, &failure);
         assert_eq!(tracker.healthy_until(), healthy_until);
-        note(&mut tracker, &mut state, &unchanged(None));
+        note(&mut tracker, &mut state, &unchanged());
         assert_eq!(tracker.healthy_until(), None);
     }
 }
 
 #[test]
 fn a_warning_is_shown_again_once_a_slow_provider_has_answered() {
-    let event = unchanged(None);
+    let event = unchanged();
     let mut state = SavedState::default();
     let warning = RecordWarning { cause: "the TTL differs".to_owned(), hint: None, differs: true };
     state.details_mut(&event.account_rrset_key()).warnings = vec![warning.clone()];

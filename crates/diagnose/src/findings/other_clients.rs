@@ -155,11 +155,11 @@ fn has_change(changes: &[Change<'_>], from: &[String], to: &[String]) -> bool {
 mod tests {
     use super::super::tests::level_and_message as of_findings;
     use super::*;
-    use dynflare_core::desired::{OwnerMark, RecordTemplate};
-    use dynflare_core::dns_finding::{DnsDifference, DnsFinding};
+    use dynflare_core::dns_finding::{DnsFacts, DnsObservation, DnsProvider, DnsState};
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::name::DomainName;
     use dynflare_core::plan::ObservedValue;
+    use dynflare_core::record::RrSet;
     use dynflare_core::record::{RecordType, RrSetKey};
 
     const NOW: u64 = 1_795_000_000;
@@ -253,16 +253,21 @@ mod tests {
 
     #[test]
     fn reports_that_the_name_servers_do_not_return_the_last_update() {
-        let difference =
-            DnsDifference { values: vec!["198.51.100.4".to_owned()], since: NOW, is_sent_again: true };
-        let template = RecordTemplate::new(event(vec![]).key, OwnerMark::unnamed(), vec![]);
-        let mut desired = template.expect("a template").empty_rrset();
-        desired.values = vec!["203.0.113.7".to_owned()];
-        let event = RecordEvent {
-            desired: Some(desired),
-            dns: Some(DnsFinding::Differs(difference)),
-            ..event(vec![])
+        let facts = DnsFacts {
+            values: &["203.0.113.7".to_owned()],
+            provider: DnsProvider::WriteOnly,
+            is_proxied: false,
+            has_routing_lines: false,
+            has_working_ipv4: false,
+            written: Some(0),
+            now: NOW,
         };
+        let look = |earlier: &DnsState, address: &str| {
+            let answer = RrSet { key: event(vec![]).key, ttl: None, values: vec![address.to_owned()] };
+            facts.judge(earlier, DnsObservation::Unchanged(&vec![Ok(vec![answer]); 3]))
+        };
+        let proven = look(&DnsState::default(), "203.0.113.7");
+        let event = RecordEvent { dns: Some(look(&proven, "198.51.100.4")), ..event(vec![]) };
         assert_eq!(judge(std::slice::from_ref(&event), &[], NOW, &Cleaner::default()), []);
 
         let found = crate::findings::record::judge(std::slice::from_ref(&event), &Cleaner::default());

@@ -76,13 +76,12 @@ fn dns_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
     let record = format!("{} at {}", event.key, event.account);
     if let Some(problem) = dns_problem(event, cleaner) {
         let subject = if is_overwritten(event) { OtherClients } else { Record };
-        return Some(Finding {
-            hint: problem.hint.map(Hint::from),
-            ..Finding::error(subject, format!("{record}: {}", problem.cause))
-        });
+        let level = if event.dns_error().is_some() { FindingLevel::Error } else { FindingLevel::Warning };
+        let message = format!("{record}: {}", problem.cause);
+        return Some(Finding { hint: problem.hint, ..Finding::new(level, subject, message) });
     }
 
-    let publishing = event.dns.as_ref().filter(|finding| finding.other_values().is_some())?;
+    let publishing = event.dns_finding().filter(|finding| finding.other_values().is_some())?;
     let message = format!("{record}: not confirmed by DNS: {}", remark(publishing, cleaner)?);
     Some(
         Finding::note(Record, message)
@@ -119,10 +118,10 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
         // `warning_findings` reports the difference.
         RecordOutcome::Unchanged(_) if has_difference(event) => return None,
         // `dns_finding` reports the other values.
-        _ if event.dns.as_ref().is_some_and(|dns| dns.other_values().is_some()) => return None,
+        _ if event.dns_finding().is_some_and(|dns| dns.other_values().is_some()) => return None,
         RecordOutcome::Unchanged(_) => {
             let text = outcome_text(event, cleaner)?;
-            match event.dns.as_ref().and_then(|dns| remark(dns, cleaner)) {
+            match event.dns_finding().and_then(|dns| remark(dns, cleaner)) {
                 Some(remark) => finding(FindingLevel::Ok, format!("{text} {remark}")),
                 None => finding(FindingLevel::Ok, text),
             }
@@ -164,7 +163,7 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
 
 /// Whether the name servers return other values than the last update contained.
 pub(super) fn is_overwritten(event: &RecordEvent) -> bool {
-    event.dns_difference().is_some_and(|difference| difference.is_sent_again && !difference.values.is_empty())
+    event.dns_error().is_some_and(|difference| difference.is_sent_again && !difference.values.is_empty())
 }
 
 /// The findings from the notes about a record.

@@ -93,15 +93,14 @@ impl Transaction<'_> {
 
     /// Saves only what `dynflare status` shows, such as warnings.
     ///
-    /// A task sends no notifications. It therefore leaves changes and new differences in DNS for the next check to report.
+    /// A task sends no notifications. It therefore leaves changes and the news about DNS for the next check to report.
     fn save_status_details(&self, mut evaluated: SavedState) {
         let current = self.state.lock().clone();
         for result in &self.events {
-            if result.dns_difference().is_some() {
-                let key = result.account_rrset_key();
-                let previous_finding = current.dns_finding(&key).cloned();
-                evaluated.note_dns_finding(&key, previous_finding);
-            }
+            let key = result.account_rrset_key();
+            let mut dns = evaluated.dns_state(&key);
+            dns.restore_news(&current.dns_state(&key));
+            evaluated.note_dns_state(&key, dns);
         }
 
         self.state.lock().merge_details(&current, &evaluated);

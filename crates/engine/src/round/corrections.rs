@@ -1,93 +1,103 @@
-//! Sends an update to a write-only provider again if DNS differs. The record may have expired, or another client may
-//! have replaced it.
+//! Sends an update to a write-only provider again if DNS differs, or if the user forces it. The record may have expired, or
+//! another client may have replaced it.
 
+use super::dns_check::{UnchangedRecord, UnchangedRecords};
 use super::dns_look::{TIME_LIMIT, run_lookups};
-use super::reconcile::{RecordTarget, ZoneReconciler};
-use super::{IndexedRecordEvents, RecordGroup, RoundContext};
-use crate::event::{ExistingValues, KnowledgeOrigin, RecordEvent, RecordOutcome};
-use dynflare_core::dns_finding::{DnsAnswers, DnsFinding, DnsObstacle};
-use dynflare_core::record::{RrSet, RrSetKey};
-use dynflare_core::saved_state::MIN_REPEAT_INTERVAL;
-use std::collections::{BTreeMap, BTreeSet};
+use super::reconcile::{RecordTarget, RepeatReasons, ZoneReconciler};
+use super::{IndexedRecordEvents, RecordGroup, Round, RoundContext};
+use crate::event::{ExistingValues, KnowledgeOrigin, RecordEvent, RecordOutcome, RepeatObstacle};
+use dynflare_core::dns_finding::{DnsAnswers, DnsFinding, DnsObservation, DnsObstacle};
+use dynflare_core::record::RrSet;
+use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// How long after a correction the name servers are asked for its effect.
 const EFFECT_DELAY: Duration = Duration::from_secs(1);
 
+impl Round {
+    /// Whether a write-only provider gets these values again, because of what the looks show.
+    pub(super) fn needs_correction(&self, index: usize, values: &[String], looks: &[DnsAnswers]) -> bool {
+        let repeats = self.state.lock().push_repeats(&self.records[index].account_rrset_key());
+        self.dns_facts(index, values, None).needs_repeat(&self.dns_state(index), looks, repeats)
+    }
+}
+
 impl RoundContext {
-    /// Sends the values again that a write-only provider seems to have lost, as far as its limits allow that.
+    /// Sends the values again that a write-only provider seems to have lost, as far as the limits allow that.
     pub(super) async fn correct(
         &self,
         group: &RecordGroup,
         events: &mut IndexedRecordEvents,
-        all_answers: &BTreeMap<usize, DnsAnswers>,
+        unchanged: &mut UnchangedRecords,
     ) {
-        let mut in_dns = BTreeMap::new();
+        let mut reasons = RepeatReasons::default();
         let mut targets = Vec::new();
         for (&index, event) in events.iter_mut() {
-            let (RecordOutcome::Unchanged(_), Some(desired)) = (&event.outcome, event.desired.clone()) else {
+            let (Some(record), Some(desired)) = (unchanged.get(&index), event.desired.clone()) else {
                 continue;
             };
-            let answer = all_answers.get(&index).and_then(|answers| answers.as_ref().ok()?.first());
-            let is_forced = self.is_forced(event);
-            self.note_answer(index, event, &desired.values, answer);
+            let answer = record.looks.iter().flatten().flatten().next();
 
-            if is_forced {
-                self.state().note_push_outdated(&event.account_rrset_key());
+            if self.should_force(index, event, record) {
+                let wait = self.round.dns_state(index).forced_repeat_wait(self.round.now);
+                if wait == 0 {
+                    reasons.forced.insert(event.key.clone());
+                } else {
+                    event.repeat_obstacle = Some(RepeatObstacle::RecentlyForced(wait));
+                }
             }
-            if let (Some(_), Some(answer)) = (event.dns_difference(), answer) {
-                in_dns.insert(event.key.clone(), answer.clone());
+            if let Some(answer) = answer
+                && self.round.needs_correction(index, &record.values, &record.looks)
+            {
+                reasons.in_dns.insert(event.key.clone(), answer.clone());
             }
-            if is_forced || in_dns.contains_key(&event.key) {
+
+            self.note_answer(index, event, &desired.values, answer);
+            if reasons.forced.contains(&event.key) || reasons.in_dns.contains_key(&event.key) {
                 targets.push(RecordTarget { index, desired, absent: None });
             }
         }
 
-        for (index, sent) in self.send_again(group, targets, in_dns).await {
+        for (index, sent) in self.send_again(group, targets, reasons).await {
             let Some(event) = events.get_mut(&index) else { continue };
             if !matches!(sent.outcome, RecordOutcome::Unchanged(_)) {
                 event.knowledge_origin = sent.knowledge_origin;
             }
             event.outcome = sent.outcome;
             event.notes = sent.notes;
+            event.repeat_obstacle = sent.repeat_obstacle;
             event.is_superseded = sent.is_superseded;
             event.is_suspended = sent.is_suspended;
             event.rejected_credentials = sent.rejected_credentials;
         }
 
-        self.note_effects(events, all_answers).await;
+        self.look_for_effects(events, unchanged).await;
     }
 
     /// Looks at the corrected records again, so that an alarm ends at once if the provider is quick.
-    async fn note_effects(&self, events: &mut IndexedRecordEvents, earlier: &BTreeMap<usize, DnsAnswers>) {
-        let mut corrected = BTreeMap::new();
-        for (index, event) in &*events {
-            if let (RecordOutcome::Changed(..), Some(desired), Some(Ok(_))) =
-                (&event.outcome, &event.desired, earlier.get(index))
-            {
-                corrected.insert(*index, desired.values.clone());
+    async fn look_for_effects(&self, events: &IndexedRecordEvents, unchanged: &mut UnchangedRecords) {
+        let deadline = Instant::now() + EFFECT_DELAY + TIME_LIMIT;
+        let mut lookups = Vec::new();
+        for (&index, record) in &*unchanged {
+            if matches!(events[&index].outcome, RecordOutcome::Changed(..)) && has_answer(&record.looks) {
+                let facts = self.round.dns_facts(index, &record.values, None);
+                lookups
+                    .push((index, async move { Some(self.round.look(index, None, facts, deadline).await) }));
             }
         }
-        if corrected.is_empty() {
+        if lookups.is_empty() {
             return;
         }
 
-        let deadline = Instant::now() + EFFECT_DELAY + TIME_LIMIT;
-        let lookups = corrected.iter().map(|(&index, values)| {
-            (index, async move { Some(self.round.look_up(index, None, values, deadline).await) })
-        });
-        let lookups: Vec<_> = lookups.collect();
         let delayed = async {
             sleep(EFFECT_DELAY).await;
             run_lookups(lookups, deadline).await
         };
-        let latest = self.wait_for_dns(delayed).await;
-
-        for (index, event) in events {
-            let Some(values) = corrected.get(index) else { continue };
-            let answers = latest.get(index).filter(|answers| answers.is_ok()).unwrap_or(&earlier[index]);
-            event.dns = Some(self.round.judge_answers(*index, values, None, answers));
+        for (index, looks) in self.wait_for_dns(delayed).await {
+            if has_answer(&looks) {
+                unchanged.entry(index).and_modify(|record| record.looks = looks);
+            }
         }
     }
 
@@ -107,36 +117,36 @@ impl RoundContext {
         }
     }
 
-    /// Whether `update --force` sends a record again. If DNS cannot tell, that happens once an hour at most, because
-    /// the command may be in a crontab.
-    fn is_forced(&self, event: &RecordEvent) -> bool {
-        if !self.round.is_forced || event.knowledge_origin == KnowledgeOrigin::Provider {
+    /// Whether `update --force` has a reason to send a record again: DNS lacks it, or cannot tell.
+    fn should_force(&self, index: usize, event: &RecordEvent, record: &UnchangedRecord) -> bool {
+        let was_just_sent = event.knowledge_origin == KnowledgeOrigin::Provider;
+        if !self.round.is_forced || was_just_sent {
             return false;
         }
 
-        match event.dns {
-            Some(DnsFinding::Agrees | DnsFinding::Unknown { reason: DnsObstacle::NotPublic }) | None => false,
-            Some(DnsFinding::Differs(_) | DnsFinding::Publishing { .. }) => true,
-            Some(DnsFinding::Unknown { .. }) => {
-                let state = self.state();
-                let Some(last) = state.changes(&event.account_rrset_key()).last() else { return true };
-                let was_repetition = last.from.is_empty() && last.to.is_empty();
-                !was_repetition || last.at.abs_diff(self.round.now) >= MIN_REPEAT_INTERVAL
-            }
-        }
+        let facts = self.round.dns_facts(index, &record.values, None);
+        let state = facts.judge(&self.round.dns_state(index), DnsObservation::Unchanged(&record.looks));
+        !matches!(
+            state.finding(),
+            None | Some(DnsFinding::Agrees | DnsFinding::Unknown { reason: DnsObstacle::NotPublic })
+        )
     }
 
     async fn send_again(
         &self,
         group: &RecordGroup,
         targets: Vec<RecordTarget>,
-        in_dns: BTreeMap<RrSetKey, RrSet>,
+        repeats: RepeatReasons,
     ) -> IndexedRecordEvents {
         let Some(first) = targets.first() else { return IndexedRecordEvents::new() };
         let account = &self.round.records[first.index].account;
         let adapter = self.adapter(&group.account);
 
-        let reconciler = ZoneReconciler { context: self, account, adapter, zone: None, in_dns };
+        let reconciler = ZoneReconciler { context: self, account, adapter, zone: None, repeats };
         reconciler.reconcile_push(targets, &BTreeSet::new()).await
     }
+}
+
+fn has_answer(looks: &[DnsAnswers]) -> bool {
+    looks.iter().any(Result::is_ok)
 }

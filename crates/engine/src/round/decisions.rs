@@ -86,7 +86,7 @@ impl ZoneReconciler<'_> {
             Some(observed) => observed?,
             None => ObservedRecords::Accepted {
                 values: self.accepted_values(&state, &key),
-                in_dns: self.in_dns.get(&desired.key),
+                in_dns: self.repeats.in_dns.get(&desired.key),
             },
         };
         let addresses_of_name = listing.addresses(&desired.key.name);

@@ -11,6 +11,9 @@ use std::net::IpAddr;
 /// The published addresses of one record.
 type RecordAddresses = Vec<IpAddr>;
 
+/// For each path, the last agreed address, and the source that confirms it next.
+pub(super) type AddressConfirmations = BTreeMap<DetectionPath, (IpAddr, String)>;
+
 /// What earlier rounds have detected and published.
 #[derive(Clone, Debug, Default)]
 pub struct DetectionHistory {
@@ -19,8 +22,8 @@ pub struct DetectionHistory {
     published: BTreeMap<DetectionKey, Vec<RecordAddresses>>,
     /// The detections of records that have no other uplink.
     sole_detections: BTreeSet<DetectionKey>,
-    /// In a [`RegularCheck`](super::RegularCheck): for each path, the last agreed address, and the source that confirms it next.
-    pub(super) confirmations: BTreeMap<DetectionPath, (IpAddr, String)>,
+    /// Only in a [`RegularCheck`](super::RegularCheck).
+    pub(super) confirmations: AddressConfirmations,
 }
 
 impl DetectionHistory {

@@ -187,7 +187,7 @@ impl DetectionSetup {
         records: impl Iterator<Item = &'r ManagedRecord>,
         history: DetectionHistory,
         interrupt: &Interrupt,
-    ) -> (RunningDetections, Vec<BoxFuture<'static, ()>>) {
+    ) -> (RunningDetections, DetectionTasks) {
         let mut needs: BTreeMap<DetectionKey, (Option<&Source>, Vec<AddressPart>)> = BTreeMap::new();
         for managed in records {
             for key in managed.detection_keys() {
@@ -202,7 +202,7 @@ impl DetectionSetup {
         }
 
         let history = Arc::new(history);
-        let mut tasks: Vec<BoxFuture<'static, ()>> = Vec::new();
+        let mut tasks = DetectionTasks::new();
         let mut running = BTreeMap::new();
         for (key, (source, parts)) in needs {
             let (sender, receiver) = watch::channel(None);
@@ -227,6 +227,9 @@ impl DetectionSetup {
         (RunningDetections { running }, tasks)
     }
 }
+
+/// Detections that have not been started.
+pub(super) type DetectionTasks = Vec<BoxFuture<'static, ()>>;
 
 /// The running detections.
 pub(super) struct RunningDetections {

@@ -1,18 +1,18 @@
-//! The look at DNS. Each round asks the public name servers once for a record, and both the decision and the
-//! status use that answer. Only a correction is followed by a second look (`corrections.rs`).
+//! The look at DNS. A round asks the public name servers for a record, and both the decision and the status use these
+//! answers. One look is enough, unless it would start or end an alarm.
 //!
-//! A regular check of the daemon looks first, to spare the provider (`regular_check.rs`). Every other round looks last,
-//! and only at unchanged records, so that no update waits for DNS (`dns_check.rs`).
+//! A regular check of the daemon looks while it detects the address, to spare the provider (`regular_check.rs`). Every other
+//! round looks last, and only at unchanged records (`dns_check.rs`). No update waits for either.
 
 use super::Round;
 use super::isolation::run_all;
 use crate::confirm::{DnsQuestion, NameServers};
-use dynflare_core::decision::PUBLICATION_TIME;
-use dynflare_core::dns_finding::{DnsAnswers, DnsExpectation, DnsFinding, DnsObstacle};
+use dynflare_core::dns_finding::{DnsAnswers, DnsFacts, DnsObstacle, DnsProvider, DnsState};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::Adapter;
+use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,8 +28,11 @@ pub(super) const TIME_LIMIT: Duration = Duration::from_secs(4);
 /// How many records are looked up at the same time, because the resolvers of home routers are slow.
 const MAX_LOOKUPS: usize = 8;
 
-/// How many seconds providers may need that publish whole zones. Some only do that every 15 minutes.
-const ZONE_PUBLICATION_TIME: u64 = 30 * 60;
+/// The time limit for further looks at a record, whose servers are known by then.
+const FURTHER_LOOK_LIMIT: Duration = Duration::from_secs(2);
+
+/// How often further looks are started, because their answers can be lost, too.
+const MAX_FURTHER_ATTEMPTS: usize = 2;
 
 /// What a round needs to look at DNS.
 #[derive(Clone)]
@@ -77,12 +80,31 @@ impl Round {
         matches!(self.adapter_of(index), Some(Adapter::Push(_)))
     }
 
-    /// Asks the public name servers for a record.
-    pub(super) async fn look_up(
+    /// Asks the public name servers for a record, as often as the rule needs it.
+    pub(super) async fn look(
         &self,
         index: usize,
         zone: Option<&DomainName>,
-        expected: &[String],
+        facts: DnsFacts<'_>,
+        deadline: Instant,
+    ) -> Vec<DnsAnswers> {
+        let earlier = self.dns_state(index);
+        let mut looks = vec![self.look_once(index, zone, facts, deadline).await];
+
+        for _ in 0..MAX_FURTHER_ATTEMPTS {
+            let deadline = Instant::now() + FURTHER_LOOK_LIMIT;
+            let missing = facts.missing_looks(&earlier, &looks);
+            looks.extend(join_all((0..missing).map(|_| self.look_once(index, zone, facts, deadline))).await);
+        }
+        looks
+    }
+
+    /// Asks them once.
+    pub(super) async fn look_once(
+        &self,
+        index: usize,
+        zone: Option<&DomainName>,
+        facts: DnsFacts<'_>,
         deadline: Instant,
     ) -> DnsAnswers {
         let access = self.dns.as_ref().ok_or(DnsObstacle::NotAsked)?;
@@ -90,12 +112,12 @@ impl Round {
         // A write-only provider does not confirm the configured zone.
         let zone = if self.is_write_only(index) { None } else { zone };
 
-        let question = DnsQuestion { zone, key, expected, deadline };
+        let question = DnsQuestion { zone, key, expected: facts.values, deadline };
         let answers = access.name_servers.look_up(question).await?;
 
         // The proxy hides aliases, and its IPv6 can be turned off. But it has IPv4 addresses for each of its names.
         let is_missing = answers.iter().all(|answer| answer.values.is_empty());
-        if is_missing && key.rtype != RecordType::A && self.was_proxied(index) {
+        if is_missing && key.rtype != RecordType::A && facts.is_proxied {
             let key = &RrSetKey { name: key.name.clone(), rtype: RecordType::A };
             return access.name_servers.look_up(DnsQuestion { key, ..question }).await;
         }
@@ -110,36 +132,46 @@ impl Round {
             .is_some_and(|details| details.proxied)
     }
 
-    /// What these answers show about a record with these values. `is_proxied` is `None` if it was not read.
-    pub(super) fn judge_answers(
+    /// What earlier checks have seen of a record in DNS.
+    pub(super) fn dns_state(&self, index: usize) -> DnsState {
+        self.state.lock().dns_state(&self.records[index].account_rrset_key())
+    }
+
+    /// What is known about a record with these values. `is_proxied` is `None` if it was not read.
+    pub(super) fn dns_facts<'a>(
         &self,
         index: usize,
-        values: &[String],
+        values: &'a [String],
         is_proxied: Option<bool>,
-        answers: &DnsAnswers,
-    ) -> DnsFinding {
+    ) -> DnsFacts<'a> {
         let key = self.records[index].account_rrset_key();
-        let was_proxied = self.was_proxied(index);
+        let is_proxied = is_proxied.unwrap_or_else(|| self.was_proxied(index));
+        let has_routing_lines = matches!(self.adapter_of(index), Some(Adapter::RrSets(adapter)) if adapter.has_routing_lines(&key.key));
+
         let state = self.state.lock();
+        let is_saved =
+            state.published(&key).is_some_and(|saved| values.iter().all(|value| saved.contains(value)));
+        let written = if is_saved { state.last_written(&key) } else { None };
 
-        // Only the first correction gets time to appear. Otherwise, each further one would end the alarm for a while.
-        let has_failed_correction = state.push_repeats(&key).without_effect > 1;
-        let written = if has_failed_correction { None } else { state.last_written(&key) };
-        let publication_time = match self.adapter_of(index) {
-            Some(Adapter::RrSets(_)) => ZONE_PUBLICATION_TIME,
-            Some(Adapter::Records(_) | Adapter::Push(_)) | None => PUBLICATION_TIME,
-        };
-
-        let expectation = DnsExpectation {
+        let provider = self.dns_provider(index);
+        DnsFacts {
             values,
-            is_proxied: is_proxied.unwrap_or(was_proxied),
-            is_write_only: self.is_write_only(index),
+            provider,
+            is_proxied,
+            has_routing_lines,
+            has_working_ipv4: false,
             written,
-            publication_time,
-            earlier: state.dns_finding(&key),
             now: self.now,
-        };
-        expectation.compare(answers)
+        }
+    }
+
+    fn dns_provider(&self, index: usize) -> DnsProvider {
+        match self.adapter_of(index) {
+            Some(Adapter::Records(_)) => DnsProvider::Cloudflare,
+            Some(Adapter::Push(_)) => DnsProvider::WriteOnly,
+            _ if self.dns_view(index) == Ok(DnsView::OwnServer) => DnsProvider::NameServer,
+            Some(Adapter::RrSets(_)) | None => DnsProvider::Readable,
+        }
     }
 }
 

@@ -46,9 +46,10 @@ use crate::detection::DetectionReport;
 use crate::event::{ApplyProgress, CredentialSource, RecordEvent, RecordOutcome};
 use crate::state::StateHandle;
 pub use breakers::OpenBreaker;
+use detection_history::AddressConfirmations;
 pub use detection_history::DetectionHistory;
-use detections::RunningDetections;
 pub use detections::{DetectionPath, DetectionSetup, Uplink};
+use detections::{DetectionTasks, RunningDetections};
 pub use dns_look::{DnsAccess, DnsView};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -115,7 +116,7 @@ pub struct Round {
     /// Shows whether visitors get the records, and whether a zone delegates a new name. Without it, the providers'
     /// answers count, and no name counts as delegated.
     pub dns: Option<DnsAccess>,
-    /// Whether write-only providers get unchanged values again, unless DNS has them.
+    /// Whether write-only providers get unchanged values again, at most hourly, unless DNS has them.
     pub is_forced: bool,
     /// Only for a regular check of the daemon.
     pub regular_check: Option<RegularCheck>,
@@ -154,6 +155,43 @@ struct RoundContext {
 }
 
 impl RoundContext {
+    fn new(round: Round, detections: RunningDetections) -> Self {
+        let mut first_records = BTreeMap::new();
+        for (index, managed) in round.records.iter().enumerate() {
+            first_records.entry(managed.account_and_name()).or_insert(index);
+        }
+
+        let uplink_history = round.state.lock().uplinks.clone();
+        Self {
+            zone_permits: zone_lookup::zone_permits(&round.accounts),
+            round,
+            detections,
+            first_look: FirstLook::default(),
+            dns_lookups: AtomicUsize::default(),
+            groups_asking_dns: AtomicUsize::default(),
+            uplink_history,
+            first_records,
+            failed_zone_searches: tokio::sync::Mutex::default(),
+        }
+    }
+
+    /// Starts a task for each group of records.
+    fn spawn_groups(self: &Arc<Self>) -> JoinSet<IndexedRecordEvents> {
+        self.note(|state| state.zones.prune(self.round.now));
+        let groups = self.groups();
+        self.announce_zone_lookups(&groups);
+
+        let mut tasks = JoinSet::new();
+        for (group, indices) in groups {
+            let context = Arc::clone(self);
+            tasks.spawn(async move {
+                let events = isolate(context.update_group(&group, &indices)).await;
+                events.unwrap_or_else(|fault| context.aborted_events(&indices, fault))
+            });
+        }
+        tasks
+    }
+
     /// Locks the state.
     fn state(&self) -> MutexGuard<'_, SavedState> {
         self.round.state.lock()
@@ -248,6 +286,12 @@ impl RoundContext {
     }
 }
 
+fn spawn_all(tasks: DetectionTasks) {
+    for task in tasks {
+        tokio::spawn(task);
+    }
+}
+
 /// Saves what a detection showed about its uplink. The result of a detour that is held back shows nothing.
 fn note_uplink(history: &mut UplinkHistory, report: &DetectionReport, now: u64) {
     let Some(uplink) = &report.uplink else { return };
@@ -301,54 +345,35 @@ impl Round {
             && self.refresh_state(managed, &self.state.lock()) == RefreshState::NotDue
     }
 
-    /// Starts the detections, and a task for each group of records.
-    fn spawn_tasks(self, first_look: FirstLook) -> (Arc<RoundContext>, JoinSet<IndexedRecordEvents>) {
-        let mut first_records = BTreeMap::new();
-        for (index, managed) in self.records.iter().enumerate() {
-            first_records.entry(managed.account_and_name()).or_insert(index);
-        }
-
+    /// Prepares the detections. Those with a confirmation ask a single source first. The caller must spawn the tasks.
+    fn prepare_detections(&self, confirmations: AddressConfirmations) -> (RunningDetections, DetectionTasks) {
         let mut history = DetectionHistory::new(&self.records, &self.state.lock());
+        history.confirmations = confirmations;
+        self.detection.prepare(self.records.iter(), history, &self.interrupt)
+    }
 
-        // One source may only confirm the last address if no record can change in this round.
-        let reads_nothing =
-            first_look.doubted.is_empty() && (0..self.records.len()).all(|index| self.is_settled(index));
-        if let Some(check) = &self.regular_check
-            && reads_nothing
-        {
-            history.confirmations.clone_from(&check.confirmations);
+    /// One source may only confirm the last address if no record is read in this round.
+    fn confirmations(&self) -> AddressConfirmations {
+        let reads_nothing = || (0..self.records.len()).all(|index| self.is_settled(index));
+        match &self.regular_check {
+            Some(check) if reads_nothing() => check.confirmations.clone(),
+            Some(_) | None => AddressConfirmations::new(),
         }
+    }
 
-        let uplink_history = self.state.lock().uplinks.clone();
-        let (detections, detection_tasks) =
-            self.detection.prepare(self.records.iter(), history, &self.interrupt);
-        let context = Arc::new(RoundContext {
-            zone_permits: zone_lookup::zone_permits(&self.accounts),
-            round: self,
-            detections,
-            first_look,
-            dns_lookups: AtomicUsize::default(),
-            groups_asking_dns: AtomicUsize::default(),
-            uplink_history,
-            first_records,
-            failed_zone_searches: tokio::sync::Mutex::default(),
-        });
-        context.note(|state| state.zones.prune(context.round.now));
+    /// The context of the round, and the detections that are not running yet. A regular check looks at DNS first.
+    async fn prepare(self) -> (RoundContext, DetectionTasks) {
+        let confirmations = self.confirmations();
+        let has_confirmations = !confirmations.is_empty();
+        let (detections, mut tasks) = self.prepare_detections(confirmations);
+        let mut context = RoundContext::new(self, detections);
 
-        let groups = context.groups();
-        context.announce_zone_lookups(&groups);
-        let mut tasks = JoinSet::new();
-        for (group, indices) in groups {
-            let context = Arc::clone(&context);
-            tasks.spawn(async move {
-                let events = isolate(context.update_group(&group, &indices)).await;
-                events.unwrap_or_else(|fault| context.aborted_events(&indices, fault))
-            });
+        if let Some(check) = &context.round.regular_check {
+            spawn_all(std::mem::take(&mut tasks));
+            context.first_look = context.look_first(check).await;
         }
-
-        // The providers come first, because updating a record needs more round trips than detecting the address.
-        for task in detection_tasks {
-            tokio::spawn(task);
+        if has_confirmations && !context.first_look.doubted.is_empty() {
+            (context.detections, tasks) = context.round.prepare_detections(AddressConfirmations::new());
         }
         (context, tasks)
     }
@@ -356,15 +381,13 @@ impl Round {
     /// Runs the round until its detections have finished. Returns their outcome, which has no records yet, and the
     /// stream of the records' outcomes.
     pub async fn start(self) -> (RoundOutcome, RecordResults) {
-        let first_look = match &self.regular_check {
-            Some(check) => tokio::select! {
-                first_look = self.look_first(check) => first_look,
-                () = self.interrupt.wait() => FirstLook::default(),
-            },
-            None => FirstLook::default(),
-        };
+        let (context, detection_tasks) = self.prepare().await;
+        let context = Arc::new(context);
 
-        let (context, tasks) = self.spawn_tasks(first_look);
+        // The providers come first, because updating a record needs more round trips than detecting the address.
+        let tasks = context.spawn_groups();
+        spawn_all(detection_tasks);
+
         let detections = context.detections.wait_for_all().await;
         let open_breakers =
             if context.round.mode.writes() { context.note_detections(&detections) } else { Vec::new() };

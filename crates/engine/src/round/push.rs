@@ -5,6 +5,7 @@
 //! update that was refused is suspended, and the provider's minimum interval is respected.
 
 mod suspensions;
+mod unsaved_state;
 
 use super::IndexedRecordEvents;
 use super::existing_records::ExistingRecords;
@@ -13,7 +14,9 @@ use crate::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_core::address::Family;
 use dynflare_core::decision::UpdateDecision;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::plan::{PlanNote, PlannedChange, PushReason, PushStep, RefreshState, Steps};
+use dynflare_core::plan::{
+    PlanNote, PlannedChange, PushReason, PushStep, RefreshState, RepeatCause, Steps, plan_forced_push,
+};
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::record_policy::RecordPolicy;
 use dynflare_core::saved_state::{LastPush, PushCertainty, SavedState, SettingsFingerprint};
@@ -33,6 +36,8 @@ struct PendingPush {
     previous: Option<LastPush>,
     /// Since when the provider has refused the update, if this is a retry.
     refused_since: Option<u64>,
+    /// Whether it is only sent because the user has forced it.
+    is_only_forced: bool,
 }
 
 impl ZoneReconciler<'_> {
@@ -105,6 +110,13 @@ impl ZoneReconciler<'_> {
         }
         self.context.round.state.save().await;
 
+        if !self.context.round.state.is_usable() {
+            events.extend(self.drop_repeats(&mut pushes).await);
+            if pushes.is_empty() {
+                return events;
+            }
+        }
+
         let results = self.send(&pushes, &blocked).await;
         for (push, result) in pushes.into_iter().zip(results) {
             events.insert(push.index, self.pushed(push, result));
@@ -122,10 +134,21 @@ impl ZoneReconciler<'_> {
         undecided: &BTreeSet<RrSetKey>,
     ) -> Result<PendingPush, Box<RecordEvent>> {
         let index = target.index;
-        let UpdateDecision::Change(mut planned) = decision else {
-            let event = self.event_without_write(target, decision);
-            let is_unchanged = matches!(event.outcome, RecordOutcome::Unchanged(_));
-            return Err(Box::new(if is_unchanged { from_saved_state(event) } else { event }));
+        let is_forced = self.repeats.forced.contains(&target.desired.key);
+        let is_only_forced = is_forced && matches!(decision, UpdateDecision::Keep(_));
+
+        let mut planned = match decision {
+            UpdateDecision::Change(planned) => planned,
+            UpdateDecision::Keep(kept) if is_forced => {
+                let step =
+                    plan_forced_push(&target.desired, Some(&target.desired.values), RepeatCause::Outage);
+                PlannedChange::of_push(step, kept.current, kept.notes)
+            }
+            decision => {
+                let event = self.event_without_write(target, decision);
+                let is_unchanged = matches!(event.outcome, RecordOutcome::Unchanged(_));
+                return Err(Box::new(if is_unchanged { from_saved_state(event) } else { event }));
+            }
         };
         let Steps::Push(step) = planned.steps.clone() else { unreachable!("planned as a push") };
         if let Some(fault) = self.suspension_fault(&step.key.name) {
@@ -145,12 +168,14 @@ impl ZoneReconciler<'_> {
             return Err(Box::new(self.event_without_write(target, UpdateDecision::Change(planned))));
         }
         match self.cooldown_fault(&step.key) {
-            Some(_) if step.reason.can_wait() && !self.context.round.is_forced => {
+            Some(_) if step.reason.can_wait() && !is_forced => {
                 let event = from_saved_state(self.event(index, RecordOutcome::Unchanged(step.values)));
                 Err(Box::new(RecordEvent { notes: planned.notes, ..event }))
             }
             Some(fault) => Err(Box::new(self.failed_event(index, fault))),
-            None => Ok(PendingPush { index, planned, step, previous: None, refused_since: None }),
+            None => {
+                Ok(PendingPush { index, planned, step, previous: None, refused_since: None, is_only_forced })
+            }
         }
     }
 
@@ -217,18 +242,23 @@ impl ZoneReconciler<'_> {
 
     /// Processes the response to an update.
     fn pushed(&self, push: PendingPush, result: Result<PushOutcome, PushUpdateError>) -> RecordEvent {
-        let PendingPush { index, planned, step, previous: earlier, refused_since } = push;
+        let PendingPush { index, planned, step, previous: earlier, refused_since, is_only_forced } = push;
         let record_key = self.account_rrset_key(&step.key);
         let now = self.context.round.now;
-        let salt = self.context.round.detection.seed;
-        let seal = SettingsFingerprint { salt, mark: self.settings_digest(salt, None) };
+        let seal = self.fingerprint();
+
+        if self.repeats.forced.contains(&step.key) {
+            self.note_forced_repeat(&record_key, result.as_ref().err());
+        }
 
         let event = match result {
             Ok(outcome) => {
                 let is_changed = outcome == PushOutcome::Updated || step.is_refresh();
                 let mut state = self.state();
                 state.note_accepted_push(&record_key, &step.values, now, seal);
-                state.note_push_reason(&record_key, &step.reason, now);
+                if !is_only_forced {
+                    state.note_push_reason(&record_key, &step.reason, now);
+                }
                 // The provider may have accepted the same update from a run that was interrupted.
                 let was_unconfirmed = earlier.is_some_and(|earlier| earlier.outcome == PushCertainty::No);
                 if is_changed || was_unconfirmed {
@@ -256,6 +286,26 @@ impl ZoneReconciler<'_> {
             }
         };
         RecordEvent { notes: planned.notes, ..event }
+    }
+
+    /// Counts a forced repeat. One that has failed stays due, so that the next run does not take the record for up to date.
+    fn note_forced_repeat(&self, record_key: &AccountRrSetKey, error: Option<&PushUpdateError>) {
+        let mut state = self.state();
+        if error.is_some() {
+            state.note_push_outdated(record_key);
+        }
+
+        if error.is_none_or(|error| error.may_have_been_sent) {
+            let mut dns = state.dns_state(record_key);
+            dns.note_forced_repeat(self.context.round.now);
+            state.note_dns_state(record_key, dns);
+        }
+    }
+
+    /// The fingerprint with which the saved state remembers that this account has accepted an update.
+    fn fingerprint(&self) -> SettingsFingerprint {
+        let salt = self.context.round.detection.seed;
+        SettingsFingerprint { salt, mark: self.settings_digest(salt, None) }
     }
 
     /// A fingerprint of the account's settings. For a single name, it includes the zone of the record.

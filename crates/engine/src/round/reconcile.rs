@@ -30,8 +30,16 @@ pub(super) struct ZoneReconciler<'a> {
     pub(super) adapter: &'a Adapter,
     /// `None` if the provider only knows names, not zones.
     pub(super) zone: Option<&'a ProviderZone>,
-    /// What the name servers return for records of a write-only provider, as far as they were asked.
+    pub(super) repeats: RepeatReasons,
+}
+
+/// Why a write-only provider gets unchanged values again.
+#[derive(Default)]
+pub(super) struct RepeatReasons {
+    /// What the name servers return instead of them.
     pub(super) in_dns: BTreeMap<RrSetKey, RrSet>,
+    /// The records for which the user has requested it.
+    pub(super) forced: BTreeSet<RrSetKey>,
 }
 
 /// The values that a record should have.

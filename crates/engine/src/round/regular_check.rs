@@ -2,16 +2,20 @@
 //!
 //! Both can only show that nothing has changed. If a name server returns something else, the provider is read, and only
 //! its answer leads to a write. As soon as any record is read, the address gets a complete vote.
+//!
+//! The name servers and the source are asked at the same time, and a new address ends the wait for the name servers.
 
 use super::dns_look::{DnsView, MAX_RECORDS, TIME_LIMIT, run_lookups};
-use super::{DetectionPath, Round};
-use dynflare_core::desired::DesiredRrSet;
+use super::waiting_records::WaitingRecords;
+use super::{DetectionPath, Round, RoundContext};
+use dynflare_core::desired::{DesiredRrSet, DesiredRrSetOutcome};
 use dynflare_core::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSet};
 use dynflare_provider::Adapter;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
+use std::future::pending;
 use std::net::IpAddr;
 use std::sync::Arc;
 use tokio::time::{Instant, timeout_at};
@@ -33,7 +37,8 @@ pub struct RegularCheck {
 /// What DNS shows at the start of such a check, by the index of each record.
 #[derive(Default)]
 pub(super) struct FirstLook {
-    pub(super) answers: BTreeMap<usize, DnsAnswers>,
+    /// Only those at public name servers.
+    pub(super) looks: BTreeMap<usize, Vec<DnsAnswers>>,
     /// The records that may have changed at the provider.
     pub(super) doubted: BTreeSet<usize>,
 }
@@ -70,7 +75,7 @@ impl DnsSighting {
             Err(_) => return false,
         };
 
-        // The addresses of the proxy are unknown, but rarely change.
+        // The addresses of the proxy rarely change.
         let may_have_changed = expected.is_proxied && self.answers.is_some();
         let is_new = answers
             .iter()
@@ -124,53 +129,87 @@ impl ExpectedAnswer<'_> {
     }
 }
 
-impl Round {
-    /// Looks up the records that would not be read otherwise.
+impl RoundContext {
+    /// Looks up the records that would not be read otherwise. The result is empty if one of them needs a new address first.
     pub(super) async fn look_first(&self, check: &RegularCheck) -> FirstLook {
+        tokio::select! {
+            first_look = self.round.look_at_settled(check) => first_look,
+            () = self.wait_for_new_values() => FirstLook::default(),
+            () = self.round.interrupt.wait() => FirstLook::default(),
+        }
+    }
+
+    /// Completes when a record needs other values than it had in the last round, which may never happen.
+    async fn wait_for_new_values(&self) {
+        let records = &self.round.records;
+        let indices: Vec<usize> = (0..records.len()).collect();
+
+        let mut waiting = WaitingRecords::new(self, &indices, None);
+        while let Some(ready) = waiting.next().await {
+            for (index, known) in ready {
+                let desired = records[index].template.derive_for_uplinks(&known.addresses);
+                if let (DesiredRrSetOutcome::Desired(desired), Some(last_read)) =
+                    (desired, &records[index].up_to_date_rrset)
+                    && desired != *last_read
+                {
+                    return;
+                }
+            }
+        }
+        pending().await
+    }
+}
+
+impl Round {
+    async fn look_at_settled(&self, check: &RegularCheck) -> FirstLook {
         let deadline = Instant::now() + TIME_LIMIT;
         let lookup = |index| (index, self.look_up_settled(index, check, deadline));
         let lookups = self.longest_unseen(check).into_iter().map(lookup).collect();
 
-        let mut look = FirstLook::default();
-        for (index, answers) in run_lookups(lookups, deadline).await {
-            if self.note_sighting(index, &answers, check) {
-                look.doubted.insert(index);
+        let mut first_look = FirstLook::default();
+        for (index, looks) in run_lookups(lookups, deadline).await {
+            if self.note_sighting(index, &looks, check) {
+                first_look.doubted.insert(index);
             }
-            if answers.is_err() || self.stands_for_public_dns(index) {
-                look.answers.insert(index, answers);
+            if !self.asks_own_server_first(index) {
+                first_look.looks.insert(index, looks);
             }
         }
-        look
+        first_look
     }
 
     /// Notes the answers about a record. Returns whether it may have changed at the provider.
-    fn note_sighting(&self, index: usize, answers: &DnsAnswers, check: &RegularCheck) -> bool {
+    fn note_sighting(&self, index: usize, looks: &[DnsAnswers], check: &RegularCheck) -> bool {
         let managed = &self.records[index];
-        let Some(desired) = &managed.up_to_date_rrset else { return false };
-        let finding = self.judge_answers(index, &desired.values, None, answers);
+        let (Some(desired), Some(answers)) = (&managed.up_to_date_rrset, looks.first()) else { return false };
 
         let key = managed.account_rrset_key();
-        let is_proxied = self.was_proxied(index);
-        let state = self.state.lock();
-        let expected = ExpectedAnswer { desired, unmanaged: state.unmanaged_values(&key), is_proxied };
+        let unmanaged = self.state.lock().unmanaged_values(&key).to_vec();
+        let expected = ExpectedAnswer { desired, unmanaged: &unmanaged, is_proxied: self.was_proxied(index) };
         let needs_read = check.sightings.lock().entry(key).or_default().note(answers, &expected, self.now);
 
         // There is nothing to read, and updates that are sent again have limits of their own.
-        if self.is_write_only(index) { finding.difference().is_some() } else { needs_read }
+        if self.is_write_only(index) {
+            self.needs_correction(index, &desired.values, looks)
+        } else {
+            needs_read
+        }
     }
 
-    /// The account's own server only stands for the public ones once they have copied its last change.
-    fn stands_for_public_dns(&self, index: usize) -> bool {
-        let key = self.records[index].account_rrset_key();
-        let is_copied =
-            self.state.lock().dns_finding(&key).is_some_and(|finding| finding.other_values().is_none());
-        is_copied || self.dns_view(index) != Ok(DnsView::OwnServer)
+    /// Whether this check asks the account's server for a record. That shows a change at the provider, but not what
+    /// visitors get.
+    pub(super) fn asks_own_server_first(&self, index: usize) -> bool {
+        self.regular_check.is_some() && self.dns_view(index) == Ok(DnsView::OwnServer)
     }
 
-    /// Whether other regular checks look up a record, so that this one need not. With a long interval, they do not,
-    /// because each of them reads the provider.
+    /// Whether other regular checks look up a record at the public name servers, so that this one need not. With a long
+    /// interval, they do not, because each of them reads the provider.
     pub(super) fn has_turn_in_other_checks(&self, index: usize) -> bool {
         let Some(check) = &self.regular_check else { return false };
+        if self.asks_own_server_first(index) {
+            return false;
+        }
+
         let managed = &self.records[index];
         let asked = check.sightings.lock().get(&managed.account_rrset_key()).map(|sighting| sighting.asked);
         managed.up_to_date_rrset.is_some() || asked.is_some_and(|asked| asked.abs_diff(self.now) < HOUR)
@@ -198,7 +237,7 @@ impl Round {
         index: usize,
         check: &RegularCheck,
         deadline: Instant,
-    ) -> Option<DnsAnswers> {
+    ) -> Option<Vec<DnsAnswers>> {
         let DesiredRrSet { key, values, .. } = self.records[index].up_to_date_rrset.as_ref()?;
         let zone = check.zones.get(&index);
 
@@ -207,9 +246,9 @@ impl Round {
         {
             let read = async { adapter.get(&adapter.find_zone(zone, &key.name).await?, key).await };
             let answer = timeout_at(deadline, read).await.ok().and_then(Result::ok);
-            return Some(answer.map(|answer| vec![answer]).ok_or(DnsObstacle::Silence));
+            return Some(vec![answer.map(|answer| vec![answer]).ok_or(DnsObstacle::Silence)]);
         }
-        Some(self.look_up(index, zone, values, deadline).await)
+        Some(self.look(index, zone, self.dns_facts(index, values, None), deadline).await)
     }
 }
 

@@ -26,6 +26,9 @@ impl RecordResults {
         for (index, event) in &mut events {
             self.open.remove(index);
             self.context.check_absence(*index, event, &self.detections);
+            if event.dns.is_none() {
+                event.dns = self.context.judge_without_look(*index, event);
+            }
         }
         Some(events)
     }

@@ -12,7 +12,7 @@ use super::evidence::KnownAddresses;
 use super::existing_records::ExistingRecords;
 use super::isolation::run_all;
 use super::proxied_names::note_proxied_names;
-use super::reconcile::{RecordTarget, ZoneReconciler};
+use super::reconcile::{RecordTarget, RepeatReasons, ZoneReconciler};
 use super::restoration::unmanaged_values;
 use super::waiting_records::WaitingRecords;
 use super::zone_lookup::{LocatedZone, ZoneOrigin};
@@ -52,6 +52,7 @@ impl RoundContext {
             self.read_and_update(group, indices).await
         };
 
+        self.add_evidence_to_failures(&mut events).await;
         self.check_dns(group, &mut events).await;
         self.skip_unneeded(&mut events).await;
         self.explain_wrong_zone(group, &mut events).await;
@@ -60,6 +61,26 @@ impl RoundContext {
 
     pub(super) fn is_write_only(&self, group: &RecordGroup) -> bool {
         self.round.push_limits(&group.account).is_some()
+    }
+
+    /// Adds the desired values to records that failed before their addresses were known. Whether the address has changed
+    /// decides how urgent a failure is.
+    async fn add_evidence_to_failures(&self, events: &mut IndexedRecordEvents) {
+        let lacks_evidence = |event: &RecordEvent| event.outcome.fault().is_some() && event.desired.is_none();
+        let indices: Vec<usize> =
+            events.keys().copied().filter(|index| lacks_evidence(&events[index])).collect();
+
+        let mut waiting = WaitingRecords::new(self, &indices, None);
+        while let Some(ready) = waiting.next().await {
+            for (index, known) in ready {
+                let desired = self.round.records[index].template.derive_for_uplinks(&known.addresses);
+                if let (DesiredRrSetOutcome::Desired(desired), Some(event)) =
+                    (desired, events.get_mut(&index))
+                {
+                    add_evidence(event, &desired, known);
+                }
+            }
+        }
     }
 
     /// Processes records that were up to date in the last round. Only asks the provider about those that need other values.
@@ -213,7 +234,7 @@ impl RoundContext {
             account: &first.account,
             adapter: self.adapter(&adapter),
             zone,
-            in_dns: BTreeMap::new(),
+            repeats: RepeatReasons::default(),
         };
         let listing = reconciler.list(indices).await;
         ListedZone { reconciler, listing, _permit: permit }

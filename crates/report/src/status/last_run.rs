@@ -2,7 +2,7 @@
 
 use super::{DaemonStatus, RecordState, RecordStatus, RoundStatus};
 use crate::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
-use dynflare_core::dns_finding::DnsFinding;
+use dynflare_core::dns_finding::DnsState;
 use dynflare_core::incident::IncidentEntry;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::{RecordDetails, SavedState};
@@ -42,7 +42,7 @@ struct KnownRecord {
     last: Option<HistoryEvent>,
     incident: Option<IncidentEntry>,
     details: RecordDetails,
-    dns: Option<DnsFinding>,
+    dns: DnsState,
     usage: RecordUsage,
 }
 
@@ -70,14 +70,15 @@ impl LastRunRecords {
             known.values.clone_from(&entry.published);
             known.is_saved = entry.written.is_some();
             known.written = entry.changes.last().map(|change| change.at);
-            known.dns = saved_state.dns_finding(record_key).cloned();
             known.left_over = entry.left_over.is_some();
         }
         for (record_key, incident) in saved_state.troubles.all() {
             records.entry(record_key.into()).or_default().incident = Some(incident.clone());
         }
         for (record_key, details) in saved_state.all_details() {
-            records.entry(record_key.into()).or_default().details.clone_from(details);
+            let known = records.entry(record_key.into()).or_default();
+            known.details.clone_from(details);
+            known.dns = saved_state.dns_state(record_key);
         }
         // The user knows about the records that a task has removed, unless a later run has used them again.
         let mut removed_by_tasks = BTreeSet::new();
@@ -170,7 +171,7 @@ impl KnownRecord {
             changed: self.written,
             ..RecordStatus::default()
         };
-        status.with_details(&self.details).with_dns(self.dns.as_ref())
+        status.with_details(&self.details).with_dns(&self.dns)
     }
 
     fn to_json(&self, record: &RecordIdentity) -> Value {

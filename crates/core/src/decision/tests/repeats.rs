@@ -150,11 +150,7 @@ fn repeats_an_update_without_effect_at_growing_intervals_up_to_a_day() {
         "the last update had an effect after all"
     );
     name.state.lift_suspensions();
-    assert_eq!(
-        name.check(NOW + 81 * HOUR, Some(&other())),
-        Some(RepeatCause::Overwritten),
-        "the user has stopped the other client"
-    );
+    assert_eq!(name.check(NOW + 81 * HOUR, Some(&other())), None, "no option resets the limit");
 }
 
 #[test]

@@ -1,0 +1,162 @@
+//! What is known about a record in DNS from one check to the next, and what the user has been notified of.
+
+use super::{DnsDifference, DnsFinding, DnsObstacle};
+use crate::saved_state::MIN_REPEAT_INTERVAL;
+#[cfg(feature = "serde")]
+use crate::serialization::is_default;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+pub(super) const HOUR: u64 = 60 * 60;
+
+/// Why a difference is a warning, and not an error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "kebab-case"))]
+pub enum DnsWarningKind {
+    /// No public name server has ever returned an address of this record.
+    NeverSeen,
+    /// The same for an AAAA record whose name works with IPv4.
+    OnlyIpv4Seen,
+    /// A proxied name has an address that is not known to belong to the proxy.
+    UnknownProxyAddress,
+    /// It is unknown when the values were written, so they may still be being published.
+    UnknownAge,
+    /// Only some answers are wrong.
+    #[cfg_attr(feature = "serde", serde(other))]
+    SomeAnswers,
+}
+
+/// What the user should be notified of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DnsNews {
+    /// There is a new error or warning.
+    Problem,
+    /// An error has ended with an agreement.
+    Recovered {
+        /// When it was first seen, in seconds since 1970-01-01 UTC.
+        since: u64,
+    },
+}
+
+/// The state of one record. Times are in seconds since 1970-01-01 UTC.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+pub struct DnsState {
+    /// It is saved on its own, where earlier versions expect it.
+    #[cfg_attr(feature = "serde", serde(skip))]
+    pub(crate) finding: Option<DnsFinding>,
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(super) warning: Option<DnsWarningKind>,
+    /// The values that the finding is about. Empty if an earlier version has saved it.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(super) expected: Vec<String>,
+    /// Whether a public name server has ever returned the record's address, or its proxy's.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(super) is_proven: bool,
+    /// When the current difference was first seen.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(super) differs_since: Option<u64>,
+    /// When an overdue difference was last seen, or has ended.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(super) last_difference: Option<u64>,
+    /// The time of a look that need not be repeated for an hour.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(super) last_look: Option<u64>,
+    /// When the user has last forced a repeat.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(super) last_forced: Option<u64>,
+    /// The start of the error that was notified, until it ends.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(super) notified_error: Option<u64>,
+    /// Whether a warning was notified since the last good day.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(super) is_warning_notified: bool,
+}
+
+impl DnsState {
+    /// What DNS shows. `None` if it was not asked since the last change.
+    pub fn finding(&self) -> Option<&DnsFinding> {
+        self.finding.as_ref()
+    }
+
+    /// The difference, if it is an error.
+    pub fn error(&self) -> Option<&DnsDifference> {
+        self.finding.as_ref()?.difference()
+    }
+
+    /// Why the difference is a warning, if it is one.
+    pub fn warning(&self) -> Option<DnsWarningKind> {
+        self.warning
+    }
+
+    /// The values that the name servers should return.
+    pub fn expected(&self) -> &[String] {
+        &self.expected
+    }
+
+    /// Whether all answers had the record's address, or its proxy's.
+    pub fn is_agreement(&self) -> bool {
+        matches!(self.finding, Some(DnsFinding::Agrees | DnsFinding::Unknown { reason: DnsObstacle::Proxy }))
+    }
+
+    /// Whether the record has appeared in DNS, and nothing shows that it has stopped working.
+    pub fn is_working(&self) -> bool {
+        self.is_proven && self.error().is_none()
+    }
+
+    /// Whether there is a difference although the time to publish has passed.
+    pub(super) fn is_overdue(&self) -> bool {
+        self.error().is_some() || self.warning.is_some_and(|kind| kind != DnsWarningKind::UnknownAge)
+    }
+
+    /// Whether a run that spares needless looks makes one now.
+    pub fn is_look_due(&self, now: u64) -> bool {
+        self.finding.is_none() || self.last_look.is_none_or(|at| at.abs_diff(now) >= HOUR)
+    }
+
+    /// How many seconds the user must wait before the next forced repeat.
+    pub fn forced_repeat_wait(&self, now: u64) -> u64 {
+        self.last_forced.map_or(0, |at| MIN_REPEAT_INTERVAL.saturating_sub(at.abs_diff(now)))
+    }
+
+    /// Notes that the user has forced a repeat.
+    pub fn note_forced_repeat(&mut self, now: u64) {
+        self.last_forced = Some(now);
+    }
+
+    /// Whether there is a warning that the user has not been notified of.
+    pub fn has_new_warning(&self) -> bool {
+        self.warning.is_some() && !self.is_warning_notified
+    }
+
+    /// Returns what the user should be notified of. From now on, it counts as notified.
+    pub fn take_news(&mut self) -> Option<DnsNews> {
+        if let Some(since) = self.error().map(|error| error.since) {
+            let is_new = self.notified_error.is_none();
+            self.notified_error.get_or_insert(since);
+            return is_new.then_some(DnsNews::Problem);
+        }
+
+        if self.is_overdue() {
+            let is_new = self.has_new_warning();
+            self.is_warning_notified = true;
+            return is_new.then_some(DnsNews::Problem);
+        }
+
+        let since = self.notified_error.take()?;
+        self.is_agreement().then_some(DnsNews::Recovered { since })
+    }
+
+    /// Takes back [`Self::take_news`], because the news were not sent.
+    pub fn restore_news(&mut self, earlier: &Self) {
+        self.notified_error = earlier.notified_error;
+        self.is_warning_notified = earlier.is_warning_notified;
+    }
+
+    /// What a later process needs, in addition to the finding, to report and to limit repeats in the same way. The rest
+    /// is not worth a write of its own.
+    pub(crate) fn essence(&self) -> Option<impl PartialEq + use<>> {
+        let essence = (self.warning, self.last_forced, self.notified_error, self.is_warning_notified);
+        (essence != Default::default()).then_some(essence)
+    }
+}

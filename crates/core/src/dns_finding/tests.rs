@@ -1,0 +1,344 @@
+//! The rule, applied to a series of checks.
+
+use super::DnsWarningKind::{NeverSeen, OnlyIpv4Seen, SomeAnswers, UnknownAge, UnknownProxyAddress};
+use super::*;
+use crate::name::DomainName;
+use crate::record::{RecordType, RrSetKey};
+use crate::saved_state::PushRepeats;
+use alloc::vec;
+
+const OWN: &str = "203.0.113.7";
+const OTHER: &str = "198.51.100.4";
+const PROXY: &str = "104.16.0.1";
+const HOUR: u64 = 60 * 60;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Verdict {
+    NotAsked,
+    Agrees,
+    Recent,
+    Warning(DnsWarningKind),
+    Error,
+    CannotTell(DnsObstacle),
+}
+
+/// A record that was written an hour ago.
+struct Record {
+    values: Vec<String>,
+    facts: DnsFacts<'static>,
+    state: DnsState,
+}
+
+impl Record {
+    fn at(provider: DnsProvider) -> Self {
+        let facts = DnsFacts {
+            values: &[],
+            provider,
+            is_proxied: false,
+            has_routing_lines: false,
+            has_working_ipv4: false,
+            written: Some(0),
+            now: HOUR,
+        };
+        Self { values: vec![OWN.into()], facts, state: DnsState::default() }
+    }
+
+    fn proven_at(provider: DnsProvider) -> Self {
+        let mut record = Self::at(provider);
+        assert_eq!(record.check(&[OWN]), Verdict::Agrees);
+        record
+    }
+
+    fn facts(&self) -> DnsFacts<'_> {
+        DnsFacts { values: &self.values, ..self.facts }
+    }
+
+    /// One look. Each answer is a list of values, separated by spaces.
+    fn look(&self, answers: &[&str]) -> Vec<RrSet> {
+        let rtype = if self.values[0].contains(':') { RecordType::Aaaa } else { RecordType::A };
+        let key = RrSetKey { name: DomainName::parse("example.org").expect("a name"), rtype };
+        let answer = |values: &&str| RrSet {
+            key: key.clone(),
+            ttl: Some(60),
+            values: values.split_whitespace().map(String::from).collect(),
+        };
+        answers.iter().map(answer).collect()
+    }
+
+    /// The looks of a check in which the servers keep giving these answers.
+    fn looks(&self, answers: &[&str]) -> Vec<DnsAnswers> {
+        let first = Ok(self.look(answers));
+        let missing = self.facts().missing_looks(&self.state, core::slice::from_ref(&first));
+        vec![first; 1 + missing]
+    }
+
+    fn check(&mut self, answers: &[&str]) -> Verdict {
+        self.observe(DnsObservation::Unchanged(&self.looks(answers)))
+    }
+
+    fn fail_to_look(&mut self, obstacle: DnsObstacle) -> Verdict {
+        self.observe(DnsObservation::Unchanged(&[Err(obstacle)]))
+    }
+
+    fn change(&mut self, address: &str) -> Verdict {
+        self.values = vec![address.into()];
+        self.facts.written = Some(self.facts.now);
+        self.observe(DnsObservation::Changed)
+    }
+
+    fn observe(&mut self, observation: DnsObservation) -> Verdict {
+        self.state = self.facts().judge(&self.state, observation);
+        match self.state.finding() {
+            None => Verdict::NotAsked,
+            Some(DnsFinding::Agrees) => Verdict::Agrees,
+            Some(DnsFinding::Publishing { .. }) => {
+                self.state.warning().map_or(Verdict::Recent, Verdict::Warning)
+            }
+            Some(DnsFinding::Differs(_)) => Verdict::Error,
+            Some(DnsFinding::Unknown { reason }) => Verdict::CannotTell(*reason),
+        }
+    }
+
+    fn needs_repeat(&self, answers: &[&str], repeats: PushRepeats) -> bool {
+        self.facts().needs_repeat(&self.state, &self.looks(answers), repeats)
+    }
+}
+
+#[test]
+fn only_a_proven_record_is_an_error_and_the_proof_outlasts_a_new_address() {
+    for provider in [DnsProvider::Readable, DnsProvider::NameServer, DnsProvider::WriteOnly] {
+        assert_eq!(Record::at(provider).check(&[OTHER]), Verdict::Warning(NeverSeen));
+
+        let mut record = Record::proven_at(provider);
+        assert_eq!(record.change("203.0.113.8"), Verdict::NotAsked);
+        assert_eq!(record.check(&[OWN]), Verdict::Recent);
+        record.facts.now += HOUR;
+        assert_eq!(record.check(&[OWN]), Verdict::Error);
+    }
+    assert_eq!(Record::at(DnsProvider::Cloudflare).check(&[""]), Verdict::Error);
+}
+
+#[test]
+fn each_kind_of_provider_has_its_time_to_publish() {
+    for (provider, seconds) in
+        [(DnsProvider::Cloudflare, 300), (DnsProvider::WriteOnly, 360), (DnsProvider::Readable, 1_800)]
+    {
+        let mut record = Record::proven_at(provider);
+        record.change("203.0.113.8");
+        record.facts.now += seconds - 1;
+        assert_eq!(record.check(&[OWN]), Verdict::Recent);
+        record.facts.now += 1;
+        assert_eq!(record.check(&[OWN]), Verdict::Error);
+    }
+}
+
+#[test]
+fn an_error_needs_three_looks_without_a_right_answer() {
+    let mut record = Record::proven_at(DnsProvider::Readable);
+    let wrong = Ok(record.look(&[OTHER, OTHER]));
+    let mixed = Ok(record.look(&[OTHER, "198.51.100.4 203.0.113.7"]));
+
+    for (third, expected) in [
+        (Err(DnsObstacle::Silence), Verdict::Warning(SomeAnswers)),
+        (wrong.clone(), Verdict::Error),
+        (Err(DnsObstacle::Silence), Verdict::Error),
+        (mixed, Verdict::Warning(SomeAnswers)),
+    ] {
+        assert_eq!(
+            record.observe(DnsObservation::Unchanged(&[wrong.clone(), wrong.clone(), third])),
+            expected
+        );
+    }
+
+    assert_eq!(record.looks(&[OWN]).len(), 3, "one answer does not end a difference");
+    assert_eq!(record.check(&[OWN]), Verdict::Agrees);
+    assert_eq!(record.looks(&[OWN]).len(), 1);
+}
+
+#[test]
+fn silence_keeps_a_difference_for_a_day_and_never_an_agreement() {
+    for obstacle in [DnsObstacle::Silence, DnsObstacle::NoServers, DnsObstacle::LocalAnswer] {
+        let mut record = Record::proven_at(DnsProvider::NameServer);
+        assert_eq!(record.fail_to_look(obstacle), Verdict::CannotTell(obstacle));
+        assert_eq!(record.check(&[""]), Verdict::Error);
+        assert_eq!(record.state.take_news(), Some(DnsNews::Problem));
+
+        record.facts.now += 23 * HOUR;
+        assert_eq!(record.fail_to_look(obstacle), Verdict::Error);
+        record.facts.now += HOUR;
+        assert_eq!(record.fail_to_look(obstacle), Verdict::CannotTell(obstacle));
+        assert_eq!(record.state.take_news(), None);
+    }
+}
+
+#[test]
+fn a_lasting_reason_and_a_new_address_end_an_error_without_a_recovery() {
+    let endings: [fn(&mut Record) -> Verdict; 3] = [
+        |record| record.fail_to_look(DnsObstacle::Alias),
+        |record| record.change("203.0.113.8"),
+        |record| {
+            record.facts.has_routing_lines = true;
+            record.check(&[OTHER])
+        },
+    ];
+    for end in endings {
+        let mut record = Record::proven_at(DnsProvider::Readable);
+        assert_eq!(record.check(&[OTHER]), Verdict::Error);
+        record.state.take_news();
+
+        assert!(matches!(end(&mut record), Verdict::NotAsked | Verdict::CannotTell(_)));
+        assert_eq!(record.state.take_news(), None);
+    }
+}
+
+#[test]
+fn a_warning_is_notified_again_only_after_a_good_day() {
+    let mut record = Record::proven_at(DnsProvider::Readable);
+    let mut news_after = |hours, answers: &[&str]| {
+        record.facts.now += hours * HOUR;
+        record.check(answers);
+        record.state.take_news()
+    };
+
+    assert_eq!(news_after(1, &[OWN, OTHER]), Some(DnsNews::Problem));
+    assert_eq!(news_after(48, &[OWN, OTHER]), None);
+    assert_eq!(news_after(1, &[OWN]), None);
+    assert_eq!(news_after(23, &[OWN, OTHER]), None);
+    assert_eq!(news_after(1, &[OWN]), None);
+    assert_eq!(news_after(24, &[OWN, OTHER]), Some(DnsNews::Problem));
+}
+
+#[test]
+fn an_error_that_alternates_with_a_warning_has_one_start_and_one_end() {
+    let mut record = Record::proven_at(DnsProvider::Readable);
+    let news = [&[OTHER][..], &[OWN, OTHER], &[OTHER], &[OWN, OTHER], &[OWN]].map(|answers| {
+        record.check(answers);
+        record.state.take_news()
+    });
+
+    let recovery = Some(DnsNews::Recovered { since: HOUR });
+    assert_eq!(news, [Some(DnsNews::Problem), Some(DnsNews::Problem), None, None, recovery]);
+}
+
+#[test]
+fn without_the_time_of_the_write_a_difference_is_a_warning_that_is_not_notified() {
+    // An update notes the time at which it has first read the values, and a plan notes nothing.
+    for written in [Some(HOUR), None] {
+        let mut record = Record::at(DnsProvider::Cloudflare);
+        record.facts.written = written;
+        assert_eq!(record.check(&[OTHER]), Verdict::Warning(UnknownAge));
+        assert_eq!(record.state.take_news(), None);
+
+        record.facts.now += 300;
+        assert_eq!(record.check(&[OTHER]), Verdict::Error);
+    }
+}
+
+#[test]
+fn a_proxied_name_is_only_an_error_without_any_address() {
+    for (own, answer, expected) in [
+        (OWN, PROXY, Verdict::CannotTell(DnsObstacle::Proxy)),
+        ("2001:db8::7", "", Verdict::CannotTell(DnsObstacle::Proxy)),
+        (OWN, OWN, Verdict::Agrees),
+        (OWN, OTHER, Verdict::Warning(UnknownProxyAddress)),
+        (OWN, "", Verdict::Error),
+    ] {
+        let mut record = Record { values: vec![own.into()], ..Record::at(DnsProvider::Cloudflare) };
+        record.facts.is_proxied = true;
+        assert_eq!(record.check(&[answer]), expected, "{own} {answer}");
+    }
+}
+
+#[test]
+fn a_private_address_need_not_be_in_public_dns() {
+    let mut record = Record { values: vec!["192.168.1.2".into()], ..Record::at(DnsProvider::Cloudflare) };
+    assert_eq!(record.check(&[""]), Verdict::CannotTell(DnsObstacle::NotPublic));
+    assert_eq!(record.check(&["192.168.1.2"]), Verdict::Agrees);
+}
+
+#[test]
+fn a_missing_record_that_was_never_seen_gets_one_repeat() {
+    let repeated = PushRepeats { last: Some(0), without_effect: 1, was_offline: false };
+    let mut record = Record { values: vec!["2001:db8::7".into()], ..Record::at(DnsProvider::WriteOnly) };
+    record.facts.has_working_ipv4 = true;
+
+    assert_eq!(record.check(&[""]), Verdict::Warning(OnlyIpv4Seen));
+    assert!(record.needs_repeat(&[""], PushRepeats::default()));
+    assert!(!record.needs_repeat(&[""], repeated));
+    assert!(record.needs_repeat(&["2001:db8::4"], repeated), "another client has overwritten it");
+
+    let record = Record::proven_at(DnsProvider::WriteOnly);
+    assert!(record.needs_repeat(&[""], repeated));
+    assert!(!record.needs_repeat(&[""], PushRepeats { last: Some(1), ..repeated }));
+    assert!(!record.needs_repeat(&[OWN, ""], PushRepeats::default()));
+}
+
+#[test]
+fn repeats_neither_postpone_nor_interrupt_an_error() {
+    let mut record = Record::proven_at(DnsProvider::WriteOnly);
+    let verdicts = [0, 200, 200, 200].map(|seconds| {
+        record.facts.now += seconds;
+        record.facts.written = Some(record.facts.now);
+        record.check(&[""])
+    });
+    assert_eq!(verdicts, [Verdict::Recent, Verdict::Recent, Verdict::Error, Verdict::Error]);
+}
+
+#[test]
+fn looks_wait_for_an_hour_unless_they_can_show_something_new() {
+    let is_due_after = |record: &Record, seconds| record.state.is_look_due(record.facts.now + seconds);
+
+    let mut readable = Record::proven_at(DnsProvider::Readable);
+    assert!(!is_due_after(&readable, HOUR - 1) && is_due_after(&readable, HOUR));
+    readable.change("203.0.113.8");
+    assert!(is_due_after(&readable, 0));
+    readable.check(&[OWN]);
+    assert!(is_due_after(&readable, 0));
+
+    let mut write_only = Record::proven_at(DnsProvider::WriteOnly);
+    assert!(is_due_after(&write_only, 0));
+    write_only.fail_to_look(DnsObstacle::Silence);
+    write_only.change("203.0.113.8");
+    assert!(!is_due_after(&write_only, HOUR - 1) && is_due_after(&write_only, HOUR));
+}
+
+#[test]
+fn a_further_check_with_the_same_answers_leaves_the_state_as_it_is() {
+    for provider in [DnsProvider::Cloudflare, DnsProvider::WriteOnly] {
+        for answers in [&[OWN][..], &[OWN, OTHER], &[OTHER], &[]] {
+            let mut record = Record::proven_at(provider);
+            record.check(answers);
+            let earlier = record.state.clone();
+
+            record.facts.now += 300;
+            record.check(answers);
+            assert_eq!(record.state, earlier, "{provider:?} {answers:?}");
+        }
+    }
+}
+
+#[test]
+fn a_finding_without_a_state_keeps_its_meaning() {
+    let saved = |provider, finding| {
+        let state = DnsState { finding: Some(finding), ..DnsState::default() };
+        Record { state, ..Record::at(provider) }
+    };
+    assert_eq!(saved(DnsProvider::Readable, DnsFinding::Agrees).check(&[""]), Verdict::Error);
+    assert_eq!(saved(DnsProvider::NameServer, DnsFinding::Agrees).check(&[""]), Verdict::Warning(NeverSeen));
+
+    let alarm = DnsFinding::Differs(DnsDifference { values: Vec::new(), since: 5, is_sent_again: false });
+    for (provider, verdict, news) in [
+        (DnsProvider::Cloudflare, Verdict::Error, None),
+        (DnsProvider::Readable, Verdict::Warning(NeverSeen), Some(DnsNews::Problem)),
+    ] {
+        let mut record = saved(provider, alarm.clone());
+        assert_eq!(
+            (record.fail_to_look(DnsObstacle::Silence), record.state.take_news()),
+            (Verdict::Error, None)
+        );
+        assert_eq!((record.check(&[""]), record.state.take_news()), (verdict, news));
+
+        record.check(&[OWN]);
+        assert_eq!(record.state.take_news(), Some(DnsNews::Recovered { since: 5 }));
+    }
+}
