@@ -1,13 +1,14 @@
 //! Asks the resolver for the configured names, as a visitor does.
 
 use crate::findings::{Finding, resolution};
-use dynflare_config::{AccountSettings, Settings};
+use dynflare_config::{AccountSettings, RecordSettings, Settings};
 use dynflare_core::dns_finding::{DnsFinding, DnsObstacle};
 use dynflare_core::record::RrSetKey;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_net::Network;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use itertools::Itertools;
+use std::collections::BTreeSet;
 
 /// Asks for one address record of each name, if possible that for IPv4. Some providers answer other types wrongly.
 pub(super) async fn check_resolution(
@@ -15,7 +16,12 @@ pub(super) async fn check_resolution(
     events: &[RecordEvent],
     network: &Network,
 ) -> Option<Finding> {
-    let public = events.iter().filter(|event| is_public(settings, event) && may_have_address(event));
+    let compared = settings.records.iter().filter(|record| record.is_compared_with_dns);
+    let compared: BTreeSet<&RrSetKey> = compared.map(RecordSettings::key).collect();
+
+    let public = events.iter().filter(|event| {
+        compared.contains(&event.key) && is_public(settings, event) && may_have_address(event)
+    });
     let keys = public.map(|event| event.key.clone()).sorted_by_key(|key| key.rtype.code());
     let keys: Vec<RrSetKey> = keys.unique_by(|key| key.name.clone()).collect();
 
@@ -23,18 +29,16 @@ pub(super) async fn check_resolution(
     resolution::judge(&confirmer.find_failing_names(&keys).await)
 }
 
-/// Whether public DNS should show a record, and the user allows queries for it.
+/// Whether public DNS should show a record.
 fn is_public(settings: &Settings, event: &RecordEvent) -> bool {
     let has_private_zones = matches!(
         settings.accounts.get(&event.account),
         Some(AccountSettings::Fields(account)) if !account.provider.has_public_zones()
     );
-    let is_exempt = matches!(
-        event.dns,
-        Some(DnsFinding::Unknown { reason: DnsObstacle::NotAsked | DnsObstacle::NotPublic })
-    );
+    let is_hidden =
+        matches!(event.dns_finding(), Some(DnsFinding::Unknown { reason: DnsObstacle::NotPublic }));
 
-    settings.general.confirm.value && !has_private_zones && !is_exempt
+    !has_private_zones && !is_hidden
 }
 
 /// A missing record is not looked up, because the resolver would remember for a while that it does not exist.
