@@ -181,7 +181,7 @@ declare_settings! {
         parse: LocatedValue::boolean,
         default: "true",
         description: "whether to ask the zone's name servers for the records: after a change until all of them return \
-            the new value (daemon only), and in each check that changes nothing",
+            the new value (daemon only), and in checks that change nothing",
     }
     confirm_deadline: Duration {
         parse: |value| value.duration(SECOND..=HOUR),

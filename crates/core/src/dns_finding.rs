@@ -1,19 +1,9 @@
-//! What the public name servers show about a record, and what follows from it.
-//!
-//! [`DnsFacts::judge`] is the only rule. Its result is a [`DnsState`], which the caller saves for the next check.
+//! What the public name servers show about a record. [`dns_rule`](crate::dns_rule) decides what follows from it.
 
 use crate::record::RrSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::net::IpAddr;
-
-mod rule;
-mod state;
-#[cfg(test)]
-mod tests;
-
-pub use rule::{DnsFacts, DnsObservation, DnsProvider};
-pub use state::{DnsNews, DnsState, DnsWarningKind};
 
 /// The answers of the public name servers for one record. An answer without values means that the record is missing.
 pub type DnsAnswers = Result<Vec<RrSet>, DnsObstacle>;

@@ -68,6 +68,10 @@ pub mod desired;
 pub mod detour;
 #[doc(hidden)]
 pub mod dns_finding;
+#[doc(hidden)]
+pub mod dns_rule;
+#[doc(hidden)]
+pub mod dns_state;
 pub mod encoding;
 pub mod fault;
 pub mod incident;

@@ -7,7 +7,8 @@
 
 use crate::breaker::SourceBreakers;
 use crate::detour::RouteHistory;
-use crate::dns_finding::{DnsFinding, DnsState};
+use crate::dns_finding::DnsFinding;
+use crate::dns_state::DnsState;
 use crate::incident::Incidents;
 use crate::known_zones::KnownZones;
 use crate::name::DomainName;

@@ -11,7 +11,7 @@ use super::translate;
 use dynflare_config::RecordSettings;
 use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::desired::DesiredRrSet;
-use dynflare_core::dns_finding::DnsState;
+use dynflare_core::dns_state::DnsState;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;

@@ -3,7 +3,8 @@
 use super::detection::DetectionReport;
 use dynflare_core::address::Family;
 use dynflare_core::desired::DesiredRrSet;
-use dynflare_core::dns_finding::{DnsDifference, DnsFinding, DnsState};
+use dynflare_core::dns_finding::{DnsDifference, DnsFinding};
+use dynflare_core::dns_state::DnsState;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 pub use dynflare_core::plan::Steps;

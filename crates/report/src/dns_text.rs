@@ -6,15 +6,14 @@ use super::hint::{Hint, HintAction};
 use super::problem::Problem;
 use super::shell::quote;
 use super::words::{format_wait, values};
-use dynflare_core::dns_finding::{DnsDifference, DnsFinding, DnsObstacle, DnsState, DnsWarningKind};
+use dynflare_core::dns_finding::{DnsDifference, DnsFinding, DnsObstacle};
+use dynflare_core::dns_state::{DnsState, DnsWarningKind};
 use dynflare_engine::event::RepeatObstacle;
-
-/// The way out for causes that many names can share. Without the name, they also share one message.
-const STOP_COMPARING: &str = "run `dynflare set NAME confirm=false`";
 
 const CHECK_DOMAIN: &str = "check that the domain has not expired and uses the name servers of this provider";
 
-/// The error or the warning about a record with this name, and what the user can do.
+/// The error or the warning about a record with this name, and what the user can do. Records with the same cause
+/// share a message, which has the hint of the first one.
 pub fn explain_difference(
     state: &DnsState,
     name: &str,
@@ -25,13 +24,14 @@ pub fn explain_difference(
     let expected = values(expected, cleaner);
 
     match state.error() {
-        Some(error) => Some(explain_error(error, &found, &expected)),
+        Some(error) => Some(explain_error(error, name, &found, &expected)),
         None => Some(explain_warning(state.warning()?, name, &found, &expected)),
     }
 }
 
-fn explain_error(error: &DnsDifference, found: &str, expected: &str) -> Explanation {
-    let way_out = format!("if public DNS should not show this record, {STOP_COMPARING}");
+fn explain_error(error: &DnsDifference, name: &str, found: &str, expected: &str) -> Explanation {
+    let stop_comparing = set_command(name, "confirm", "false");
+    let way_out = format!("if public DNS should not show this record, {stop_comparing}");
     if !error.is_sent_again {
         let cause = format!("the name servers return {found}, but the provider has {expected}");
         return Explanation::new(cause, format!("{CHECK_DOMAIN}; {way_out}"));
@@ -50,9 +50,13 @@ fn explain_error(error: &DnsDifference, found: &str, expected: &str) -> Explanat
 }
 
 fn explain_warning(kind: DnsWarningKind, name: &str, found: &str, expected: &str) -> Explanation {
+    let stop_comparing = set_command(name, "confirm", "false");
+    // The page only gets a button where the option is the likely solution.
     let set_option = |purpose: &str, key, value| {
-        let command = format!("{purpose}, run `dynflare set {} {key}={value}`", quote(name));
-        Hint::command(command, HintAction::set(name, key, value))
+        Hint::command(
+            format!("{purpose}, {}", set_command(name, key, value)),
+            HintAction::set(name, key, value),
+        )
     };
 
     match kind {
@@ -74,21 +78,25 @@ fn explain_warning(kind: DnsWarningKind, name: &str, found: &str, expected: &str
         ),
         DnsWarningKind::UnknownProxyAddress => Explanation::new(
             format!("the name servers return {found}, which is not a known address of the proxy"),
-            format!("{CHECK_DOMAIN}; if the proxy uses addresses of your own, {STOP_COMPARING}"),
+            format!("{CHECK_DOMAIN}; if the proxy uses addresses of your own, {stop_comparing}"),
         ),
         DnsWarningKind::UnknownAge => Explanation::new(
             format!(
                 "a name server returns {found} instead of {expected}, and no saved state shows when the record was changed"
             ),
             format!(
-                "wait if the change is recent; otherwise, {CHECK_DOMAIN}; if public DNS should not show this record, {STOP_COMPARING}"
+                "wait if the change is recent; otherwise, {CHECK_DOMAIN}; if public DNS should not show this record, {stop_comparing}"
             ),
         ),
         DnsWarningKind::SomeAnswers => Explanation::new(
             format!("some name servers return {found} instead of {expected}"),
-            format!("ask the provider to check its name servers; to end this warning, {STOP_COMPARING}"),
+            format!("ask the provider to check its name servers; to end this warning, {stop_comparing}"),
         ),
     }
+}
+
+fn set_command(name: &str, key: &str, value: &str) -> String {
+    format!("run `dynflare set {} {key}={value}`", quote(name))
 }
 
 /// Why an update was not repeated, as a clause.

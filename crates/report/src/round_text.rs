@@ -16,6 +16,7 @@ use super::style::Style;
 use super::warning::{dns_problem, explain_warnings, has_difference, is_difference, record_warning};
 use super::words::{group, note, pluralize};
 use dynflare_core::address::Family;
+use dynflare_core::dns_state::DnsState;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record_policy::GraceState;
 use itertools::Itertools;
@@ -227,21 +228,44 @@ impl<'a> RoundWriter<'a> {
 
     /// The errors about records that have not failed, but that visitors do not get.
     fn dns_errors(&self) -> Vec<Problem> {
-        let is_wrong = |record: &&RecordEvent| {
-            record.dns_error().is_some() && OutcomeKind::of(record) != OutcomeKind::Failed
-        };
-        let problems = self
-            .report
-            .records
-            .iter()
-            .filter(is_wrong)
-            .filter_map(|record| Some((dns_problem(record, self.cleaner)?, RecordIdentity::of(record))));
-
         let mut errors = Vec::new();
-        for (problem, records) in group(problems) {
-            errors.push(difference_error(&self.names(&records), &problem.cause, problem.hint.as_deref()));
+        for (problem, names) in self.dns_problems(|record| record.dns_error().is_some()) {
+            errors.push(difference_error(&names, &problem.cause, problem.hint.as_deref()));
         }
         errors
+    }
+
+    /// The warnings about what DNS shows. Runs from cron only print each of them once.
+    fn dns_warnings(&self) -> Vec<Block> {
+        let is_shown = |record: &RecordEvent| {
+            let is_new = record.dns.as_ref().is_some_and(DnsState::has_new_warning);
+            record.has_dns_warning() && (is_new || self.is_plan || self.detail >= DetailLevel::All)
+        };
+
+        let mut warnings = Vec::new();
+        for (problem, names) in self.dns_problems(is_shown) {
+            warnings.push(Block::Problem(record_warning(&names, &problem.cause, problem.hint)));
+        }
+        warnings
+    }
+
+    /// Each cause that DNS shows for the selected records, with their names. Failed records have their own errors.
+    fn dns_problems(&self, is_selected: impl Fn(&RecordEvent) -> bool) -> Vec<(Explanation, String)> {
+        let mut problems = Vec::new();
+        for record in self.report.records {
+            if is_selected(record)
+                && OutcomeKind::of(record) != OutcomeKind::Failed
+                && let Some(problem) = dns_problem(record, self.cleaner)
+            {
+                problems.push((problem.cause.clone(), (problem, RecordIdentity::of(record))));
+            }
+        }
+
+        let shared = |members: Vec<(Explanation, RecordIdentity)>| {
+            let (mut problems, records): (Vec<_>, Vec<_>) = members.into_iter().unzip();
+            (problems.swap_remove(0), self.names(&records))
+        };
+        group(problems).into_iter().map(|(_, members)| shared(members)).collect()
     }
 
     /// Warnings and notes, and with [`DetailLevel::Verbose`] the answers of the services.
@@ -250,7 +274,8 @@ impl<'a> RoundWriter<'a> {
             return Vec::new();
         }
 
-        let mut blocks = self.record_warnings();
+        let mut blocks = self.dns_warnings();
+        blocks.extend(self.record_warnings());
         blocks.extend(self.record_notes());
         blocks.extend(self.report.notes.iter().cloned().map(Block::Remark));
 
@@ -271,7 +296,7 @@ impl<'a> RoundWriter<'a> {
             Some(((outcome_text(record, self.cleaner)?, hint), RecordIdentity::of(record)))
         });
         let others = self.report.records.iter().flat_map(|record| {
-            let warnings = self.dns_warning(record).into_iter().chain(explain_warnings(record, self.cleaner));
+            let warnings = explain_warnings(record, self.cleaner).into_iter();
             warnings.map(|warning| ((warning.cause, warning.hint), RecordIdentity::of(record)))
         });
 
@@ -280,15 +305,6 @@ impl<'a> RoundWriter<'a> {
             blocks.push(Block::Problem(record_warning(&self.names(&records), &cause, hint)));
         }
         blocks
-    }
-
-    /// The warning about what DNS shows. Runs from cron only print it once.
-    fn dns_warning(&self, record: &RecordEvent) -> Option<Explanation> {
-        let is_new = record.dns.as_ref()?.has_new_warning();
-        let is_shown = record.has_dns_warning()
-            && OutcomeKind::of(record) != OutcomeKind::Failed
-            && (is_new || self.is_plan || self.detail >= DetailLevel::All);
-        if is_shown { dns_problem(record, self.cleaner) } else { None }
     }
 
     /// The notes about records. Records with the same note share one message.

@@ -90,7 +90,7 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
     let id = fake.add_record(ZONE, record("home"));
     let proxied = fake.add_record(ZONE, record("www").proxied());
     home.set_in_dns("home", Some(ADDRESS));
-    home.set_in_dns("www", Some("192.0.2.80"));
+    home.set_in_dns("www", Some("104.16.0.1"));
     let account = format!(
         "[providers.cloudflare]\nbase_url = \"http://{}/client/v4\"\ntoken = \"{TOKEN}\"\n",
         v4(PROVIDER)
@@ -129,10 +129,10 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
     // The same holds if it is turned on again.
     fake.remove_record(&direct);
     let proxied = fake.add_record(ZONE, record("www").proxied());
-    home.set_in_dns("www", Some("192.0.2.80"));
+    home.set_in_dns("www", Some("104.16.0.1"));
     home.wait_for_check(7);
     let status = home.status(&[]);
-    assert!(status.contains("(proxied)") && !status.contains("returns 192.0.2.80"), "{status}");
+    assert!(status.contains("(proxied)") && !status.contains("returns 104.16.0.1"), "{status}");
 
     fake.remove_record(&proxied);
     home.set_in_dns("www", None);

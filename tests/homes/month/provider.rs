@@ -53,7 +53,11 @@ impl Home {
 
     fn read(&self, key: &RrSetKey) -> Option<StoredRecord> {
         let mut home = self.lock();
-        if home.lists_other_names() { None } else { home.referee.read(key) }
+        if home.lists_other_names() {
+            home.referee.note_hidden(key);
+            return None;
+        }
+        home.referee.read(key)
     }
 
     fn zone(&self) -> BoxFuture<'_, Result<ProviderZone, Fault>> {

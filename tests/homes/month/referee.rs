@@ -144,6 +144,13 @@ impl Referee {
         Some(facts.in_dns.clone()).filter(|record| !record.address.is_empty())
     }
 
+    /// Notes that a listing has left out a record, which Dynflare must take for deleted.
+    pub(super) fn note_hidden(&mut self, key: &RrSetKey) {
+        if let Some(facts) = self.records.get_mut(key) {
+            facts.seen.address.clear();
+        }
+    }
+
     /// Whether the proxy answers for a name. One proxied record is enough.
     pub(super) fn is_proxied(&self, name: &DomainName) -> bool {
         self.records.iter().any(|(key, facts)| {

@@ -1,7 +1,8 @@
 //! What is stored about a record in DNS.
 
 use super::SavedState;
-use crate::dns_finding::{DnsFinding, DnsObstacle, DnsState};
+use crate::dns_finding::{DnsFinding, DnsObstacle};
+use crate::dns_state::DnsState;
 use crate::record::AccountRrSetKey;
 
 #[doc(hidden)]

@@ -1,7 +1,8 @@
 //! Saves what DNS has shown about a record, and creates the events for its news.
 
 use super::RecordTracker;
-use dynflare_core::dns_finding::{DnsFinding, DnsNews, DnsState};
+use dynflare_core::dns_finding::DnsFinding;
+use dynflare_core::dns_state::{DnsNews, DnsState};
 use dynflare_core::incident::SentNotification;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::saved_state::SavedState;

@@ -2,7 +2,8 @@
 
 use super::*;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
-use dynflare_core::dns_finding::{DnsAnswers, DnsFacts, DnsObservation, DnsObstacle, DnsProvider};
+use dynflare_core::dns_finding::{DnsAnswers, DnsObstacle};
+use dynflare_core::dns_rule::{DnsFacts, DnsObservation, DnsProvider};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};

@@ -155,7 +155,8 @@ fn has_change(changes: &[Change<'_>], from: &[String], to: &[String]) -> bool {
 mod tests {
     use super::super::tests::level_and_message as of_findings;
     use super::*;
-    use dynflare_core::dns_finding::{DnsFacts, DnsObservation, DnsProvider, DnsState};
+    use dynflare_core::dns_rule::{DnsFacts, DnsObservation, DnsProvider};
+    use dynflare_core::dns_state::DnsState;
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::name::DomainName;
     use dynflare_core::plan::ObservedValue;

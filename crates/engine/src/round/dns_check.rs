@@ -3,7 +3,9 @@
 use super::dns_look::{MAX_RECORDS, TIME_LIMIT, run_lookups};
 use super::{IndexedRecordEvents, RecordGroup, RoundContext};
 use crate::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
-use dynflare_core::dns_finding::{DnsAnswers, DnsFinding, DnsObservation, DnsObstacle, DnsState};
+use dynflare_core::dns_finding::{DnsAnswers, DnsFinding, DnsObstacle};
+use dynflare_core::dns_rule::DnsObservation;
+use dynflare_core::dns_state::DnsState;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use itertools::Itertools;
@@ -53,11 +55,11 @@ impl RoundContext {
     pub(super) fn judge_without_look(&self, index: usize, event: &RecordEvent) -> Option<DnsState> {
         let values = event.desired.as_ref().map_or(&[][..], |desired| &desired.values);
         let observation = match &event.outcome {
-            _ if self.round.dns_view(index) == Err(DnsObstacle::NotAsked) => DnsObservation::NoValues,
             RecordOutcome::Changed(steps, _) if steps.is_refresh() => DnsObservation::Unchanged(&[]),
             RecordOutcome::Changed(..) if !values.is_empty() => DnsObservation::Changed,
             RecordOutcome::Changed(..) => DnsObservation::NoValues,
             outcome if outcome.severity() == OutcomeSeverity::UpToDate => DnsObservation::NoValues,
+            _ if self.round.dns_view(index) == Err(DnsObstacle::NotAsked) => DnsObservation::NoValues,
             _ if self.round.mode.writes() => DnsObservation::Failed,
             // A plan only shows what it has seen itself.
             _ => return None,

@@ -7,7 +7,9 @@
 use super::Round;
 use super::isolation::run_all;
 use crate::confirm::{DnsQuestion, NameServers};
-use dynflare_core::dns_finding::{DnsAnswers, DnsFacts, DnsObstacle, DnsProvider, DnsState};
+use dynflare_core::dns_finding::{DnsAnswers, DnsObstacle};
+use dynflare_core::dns_rule::{DnsFacts, DnsProvider};
+use dynflare_core::dns_state::DnsState;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};

@@ -2,7 +2,7 @@
 
 use super::{DaemonStatus, RecordState, RecordStatus, RoundStatus};
 use crate::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity};
-use dynflare_core::dns_finding::DnsState;
+use dynflare_core::dns_state::DnsState;
 use dynflare_core::incident::IncidentEntry;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::{RecordDetails, SavedState};

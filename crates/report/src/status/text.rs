@@ -20,6 +20,7 @@ use dynflare_core::dns_finding::DnsObstacle;
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::scheduler::RoundCause;
 use itertools::Itertools;
+use std::collections::BTreeMap;
 
 /// The output for a running daemon: whether the records are up to date, errors, the other records, and the
 /// addresses. With [`DetailLevel::Verbose`], complete tables. `now` is in seconds since 1970-01-01 UTC.
@@ -165,6 +166,8 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
 pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<String> {
     let length = if detail >= DetailLevel::Verbose { ListLength::Complete } else { ListLength::Short };
     let mut problems = Vec::new();
+    // The first hint for each difference in DNS. The others only have another name.
+    let mut dns_hints = BTreeMap::new();
     for record in &status.records {
         for (position, (cause, hint)) in record.problems().enumerate() {
             let kind = match record.condition() {
@@ -172,6 +175,11 @@ pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> 
                 RecordCondition::WrongInDns if position == 0 => ProblemKind::WrongInDns,
                 _ => ProblemKind::Warning,
             };
+
+            let mut hint = hint;
+            if record.in_dns.is_some() && position == 0 && kind != ProblemKind::FailedUpdate {
+                hint = *dns_hints.entry(cause).or_insert(hint);
+            }
             let problem = SharedProblem { kind, cause: clean(cause), hint: hint.map(clean) };
             problems.push((problem, record));
         }

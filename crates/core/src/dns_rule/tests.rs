@@ -2,15 +2,15 @@
 
 use super::DnsWarningKind::{NeverSeen, OnlyIpv4Seen, SomeAnswers, UnknownAge, UnknownProxyAddress};
 use super::*;
+use crate::dns_state::DnsNews;
 use crate::name::DomainName;
-use crate::record::{RecordType, RrSetKey};
-use crate::saved_state::PushRepeats;
+use crate::record::RrSetKey;
 use alloc::vec;
+use alloc::vec::Vec;
 
 const OWN: &str = "203.0.113.7";
 const OTHER: &str = "198.51.100.4";
 const PROXY: &str = "104.16.0.1";
-const HOUR: u64 = 60 * 60;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Verdict {

@@ -1,13 +1,12 @@
 //! What is known about a record in DNS from one check to the next, and what the user has been notified of.
 
-use super::{DnsDifference, DnsFinding, DnsObstacle};
-use crate::saved_state::MIN_REPEAT_INTERVAL;
+use crate::dns_finding::{DnsDifference, DnsFinding, DnsObstacle};
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-pub(super) const HOUR: u64 = 60 * 60;
+pub(crate) const HOUR: u64 = 60 * 60;
 
 /// Why a difference is a warning, and not an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,31 +45,31 @@ pub struct DnsState {
     #[cfg_attr(feature = "serde", serde(skip))]
     pub(crate) finding: Option<DnsFinding>,
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(super) warning: Option<DnsWarningKind>,
+    pub(crate) warning: Option<DnsWarningKind>,
     /// The values that the finding is about. Empty if an earlier version has saved it.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(super) expected: Vec<String>,
+    pub(crate) expected: Vec<String>,
     /// Whether a public name server has ever returned the record's address, or its proxy's.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(super) is_proven: bool,
+    pub(crate) is_proven: bool,
     /// When the current difference was first seen.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(super) differs_since: Option<u64>,
+    pub(crate) differs_since: Option<u64>,
     /// When an overdue difference was last seen, or has ended.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(super) last_difference: Option<u64>,
+    pub(crate) last_difference: Option<u64>,
     /// The time of a look that need not be repeated for an hour.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(super) last_look: Option<u64>,
+    pub(crate) last_look: Option<u64>,
     /// When the user has last forced a repeat.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(super) last_forced: Option<u64>,
+    pub(crate) last_forced: Option<u64>,
     /// The start of the error that was notified, until it ends.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(super) notified_error: Option<u64>,
+    pub(crate) notified_error: Option<u64>,
     /// Whether a warning was notified since the last good day.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
-    pub(super) is_warning_notified: bool,
+    pub(crate) is_warning_notified: bool,
 }
 
 impl DnsState {
@@ -105,7 +104,7 @@ impl DnsState {
     }
 
     /// Whether there is a difference although the time to publish has passed.
-    pub(super) fn is_overdue(&self) -> bool {
+    pub(crate) fn is_overdue(&self) -> bool {
         self.error().is_some() || self.warning.is_some_and(|kind| kind != DnsWarningKind::UnknownAge)
     }
 
@@ -116,7 +115,7 @@ impl DnsState {
 
     /// How many seconds the user must wait before the next forced repeat.
     pub fn forced_repeat_wait(&self, now: u64) -> u64 {
-        self.last_forced.map_or(0, |at| MIN_REPEAT_INTERVAL.saturating_sub(at.abs_diff(now)))
+        self.last_forced.map_or(0, |at| HOUR.saturating_sub(at.abs_diff(now)))
     }
 
     /// Notes that the user has forced a repeat.

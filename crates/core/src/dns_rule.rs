@@ -1,15 +1,16 @@
 //! Decides what a difference in DNS means. An error needs proof, every other overdue difference is a warning, and silence
 //! is no news. The section "What DNS shows" in `docs/reference/rules.md` has the same rule as a table.
 
-use super::state::HOUR;
-use super::{
-    DnsAnswers, DnsDifference, DnsFinding, DnsObstacle, DnsState, DnsWarningKind, has_only_local_addresses,
-};
 use crate::address::is_proxy_address;
 use crate::decision::PUBLICATION_TIME;
+use crate::dns_finding::{DnsAnswers, DnsDifference, DnsFinding, DnsObstacle, has_only_local_addresses};
+use crate::dns_state::{DnsState, DnsWarningKind, HOUR};
 use crate::record::{RecordType, RrSet};
 use crate::saved_state::PushRepeats;
 use alloc::string::String;
+
+#[cfg(test)]
+mod tests;
 
 const DAY: u64 = 24 * HOUR;
 
