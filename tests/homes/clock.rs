@@ -30,14 +30,18 @@ impl FakeClock {
         assert!(output.as_ref().is_ok_and(|output| output.status.success()), "{output:?}");
 
         let file = File::create(folder.path().join("offset")).expect("the file can be created");
-        let mut clock = Self { offset: 0, file, folder };
-        clock.advance(0);
-        Some(clock)
+        file.set_len(8).expect("the file can be written");
+        Some(Self { offset: 0, file, folder })
     }
 
     pub(super) fn advance(&mut self, seconds: u32) {
         self.offset += seconds;
         self.file.write_all_at(&self.offset.to_ne_bytes(), 0).expect("the file can be written");
+    }
+
+    /// Makes all timers a hundred times slower from now on.
+    pub(super) fn slow_down(&self) {
+        self.file.write_all_at(&1_u32.to_ne_bytes(), 4).expect("the file can be written");
     }
 
     /// The arguments of `env` that give a program this clock.

@@ -3,6 +3,7 @@
 use super::clock::FakeClock;
 use super::network::HomeNetwork;
 use super::provider::{NAME, PROXY, Provider, ProviderKind};
+use super::state::StateDirectory;
 use dynflare_source::SOURCES;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabProcess, LabUnbound, PublicServices};
@@ -15,7 +16,10 @@ use std::time::{Duration, Instant};
 
 /// The seconds from one check to the next: more than the default interval with its jitter, and than the time that a
 /// provider gets to publish a record with a TTL of one minute.
-const INTERVAL: u32 = 370;
+pub(super) const INTERVAL: u32 = 370;
+
+pub(super) const HOUR: u32 = 60 * 60;
+pub(super) const DAY: u32 = 24 * HOUR;
 
 /// A generous time limit for busy machines.
 const PATIENCE: Duration = Duration::from_secs(90);
@@ -33,6 +37,13 @@ pub(super) struct CommandOutput {
     pub(super) text: String,
 }
 
+impl CommandOutput {
+    /// Whether it has a warning about the name.
+    pub(super) fn has_warning(&self) -> bool {
+        self.text.lines().any(|line| line.starts_with("warning:") && line.contains(NAME))
+    }
+}
+
 pub(super) struct Home {
     pub(super) network: HomeNetwork,
     pub(super) operation: Operation,
@@ -41,14 +52,15 @@ pub(super) struct Home {
     pub(super) provider: Provider,
     _servers: (PublicServices, LabUnbound, LabProcess, CertificateAuthority),
     pub(super) lab: Lab,
-    clock: FakeClock,
+    pub(super) clock: FakeClock,
+    pub(super) state: StateDirectory,
     folder: Folder,
 }
 
 impl Home {
     pub(super) fn new(network: HomeNetwork, kind: ProviderKind, operation: Operation) -> Option<Self> {
         let lab = Lab::new(network.topology())?;
-        if !installed(&["curl", "dnsmasq"]) {
+        if !installed(&["curl", "dnsmasq", "mount", "unshare"]) {
             return None;
         }
 
@@ -82,6 +94,7 @@ impl Home {
             _servers: servers,
             lab,
             clock,
+            state: StateDirectory::new(folder.path()),
             folder,
         })
     }
@@ -111,13 +124,62 @@ impl Home {
     }
 
     pub(super) fn check_after(&mut self, seconds: u32) {
+        if self.operation == Operation::Cron {
+            self.run_from_cron(seconds, &[]);
+            return;
+        }
+
         // A jump of the clocks would make running requests time out.
         let rounds = self.wait_for_daemon(0);
         self.clock.advance(seconds);
+        self.wait_for_daemon(rounds + 1);
+    }
 
-        match self.operation {
-            Operation::Daemon => drop(self.wait_for_daemon(rounds + 1)),
-            Operation::Cron => self.cron_runs.push(self.run(&[])),
+    /// Lets this time pass, and runs a line of the crontab.
+    pub(super) fn run_from_cron(&mut self, seconds: u32, arguments: &[&str]) -> CommandOutput {
+        self.clock.advance(seconds);
+        if self.provider.kind == ProviderKind::NameServer {
+            // The date of this home does not move.
+            self.state.move_times(-i64::from(seconds));
+        }
+
+        let output = self.run(arguments);
+        self.cron_runs.push(output.clone());
+        output
+    }
+
+    /// Lets this time pass, and expects an exit code from the next run from cron.
+    #[track_caller]
+    pub(super) fn expect_run(&mut self, seconds: u32, code: i32) -> CommandOutput {
+        let output = self.run_from_cron(seconds, &[]);
+        assert_eq!(output.code, code, "{}\nall runs:\n{}", output.text, self.log());
+        output
+    }
+
+    /// How many packets the home sends to the zone's name server during an action.
+    pub(super) fn count_queries(&mut self, action: impl FnOnce(&mut Self)) -> u32 {
+        let rules = format!(
+            "ip daddr {} counter name sent; ip6 daddr {} counter name sent;",
+            LabBind::V4,
+            LabBind::V6
+        );
+        let chain = format!("chain out {{ type filter hook output priority 0; {rules} }}");
+        self.lab.nft(LabHost::HOME, &format!("table inet count {{ counter sent {{ }}; {chain}; }}"));
+        action(self);
+
+        let counter = self.run_program(&["nft", "list", "counter", "inet", "count", "sent"]).text;
+        self.lab.nft(LabHost::HOME, "delete table inet count");
+        counter.split_whitespace().find_map(|word| word.parse().ok()).expect("a number")
+    }
+
+    /// Waits for a condition. The requests wake the daemon, so that it notices a jump of its clocks.
+    #[track_caller]
+    pub(super) fn wait_until(&self, description: &str, condition: impl Fn() -> bool) {
+        let end = Instant::now() + PATIENCE;
+        while !condition() {
+            assert!(Instant::now() < end, "this did not happen: {description}\n{}", self.log());
+            self.get("/healthz");
+            std::thread::sleep(Duration::from_millis(200));
         }
     }
 
@@ -218,11 +280,12 @@ impl Home {
 
     fn command(&self, arguments: &[&str]) -> Vec<String> {
         let folder = self.folder.path().display();
-        let mut command = vec!["env".to_owned(), "-i".to_owned()];
+        let mut command = self.state.wrapper();
+        command.extend(["env".to_owned(), "-i".to_owned()]);
         command.extend(self.clock.variables());
         command.extend([
             format!("DYNFLARE_CONFIG={folder}/dynflare.toml"),
-            format!("STATE_DIRECTORY={folder}/state"),
+            format!("STATE_DIRECTORY={}", self.state.path().display()),
         ]);
         command.push(env!("CARGO_BIN_EXE_dynflare").to_owned());
         command.extend(arguments.iter().map(ToString::to_string));

@@ -8,13 +8,21 @@
 mod clock;
 mod home;
 mod month;
+mod name_servers;
 mod network;
+mod pings;
 mod provider;
+mod repeats;
 mod reports;
+mod silence;
 mod situations;
+mod state;
+mod upgrade;
+mod waits;
+mod warnings;
 
 use dynflare_testkit::length::is_long_run;
-use home::{Home, Operation};
+use home::{HOUR, Home, Operation};
 use network::HomeNetwork;
 use provider::ProviderKind;
 
@@ -98,7 +106,7 @@ fn loses_the_record(home: &mut Home) {
 
         if !home.can_see_loss_in_dns() {
             // The daemon reads all records once an hour.
-            home.check_after(60 * 60);
+            home.check_after(HOUR);
         }
         home.check_and_publish();
     }
@@ -113,7 +121,12 @@ fn waits_for_a_provider_that_does_not_publish(home: &mut Home) {
 
     let alarms = home.provider.alarms();
     home.provider.unpublish(&home.lab);
-    home.check();
+    if home.operation == Cron && home.provider.kind != WriteOnly {
+        // Single runs look at most hourly while DNS agrees with a provider that can be read.
+        home.check_after(HOUR);
+    } else {
+        home.check();
+    }
     assert!(!home.is_reachable());
     home.assert_reports_are_true();
     assert_eq!(home.provider.alarms() > alarms, home.can_see_loss_in_dns(), "{}", home.log());

@@ -5,8 +5,8 @@ use dynflare_testkit::http_server::{Handler, TestHttpServer, reply};
 use dynflare_testkit::lab::{Lab, LabBind, LabHost};
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
-use hyper::Response;
 use hyper::body::Bytes;
+use hyper::{Method, Response};
 use std::future::ready;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -14,9 +14,12 @@ use std::sync::{Arc, Mutex, MutexGuard};
 pub(super) const NAME: &str = "home.example.org";
 pub(super) const PROXY: [&str; 2] = ["104.16.0.1", "2606:4700::1"];
 
+/// The address of a machine outside the home.
+pub(super) const OTHER_ADDRESS: &str = "11.22.44.55";
+
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
-const API: &str = "api.example.org";
-const API_V4: &str = "198.51.100.40";
+pub(super) const API: &str = "api.example.org";
+pub(super) const API_V4: &str = "198.51.100.40";
 const API_V6: &str = "2001:db8:cafe::40";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,6 +32,8 @@ pub(super) enum ProviderKind {
     WriteOnly,
     /// BIND with RFC 2136.
     NameServer,
+    /// Route 53, with the home's first address as the secondary of a failover. It accepts no changes.
+    Failover,
 }
 
 /// What the simulated services know.
@@ -36,8 +41,13 @@ pub(super) enum ProviderKind {
 struct State {
     is_revoked: bool,
     is_down: bool,
+    keeps_only_ipv4: bool,
+    failed_requests: usize,
     updates: usize,
+    /// The addresses in all updates at the write-only provider.
+    sent_addresses: Vec<String>,
     alarms: usize,
+    recoveries: usize,
     /// Whether each ping has reported a success.
     pings: Vec<bool>,
 }
@@ -90,6 +100,10 @@ impl Provider {
             ProviderKind::WriteOnly => {
                 format!("[providers.dynv6]\nbase_url = \"https://{API}\"\ntoken = \"{TOKEN}\"")
             }
+            ProviderKind::Failover => format!(
+                "[providers.route53]\nbase_url = \"https://{API}\"\naccess_key_id = \"AKIAIOSFODNN7EXAMPLE\"\n\
+                 secret_access_key = \"{TOKEN}\""
+            ),
             ProviderKind::NameServer => format!(
                 "[providers.rfc2136]\nserver = \"ns1.{ZONE}:5300\"\nkey = \"{}:{}:{}\"",
                 key.algorithm, key.name, key.secret
@@ -97,7 +111,8 @@ impl Provider {
         };
         format!(
             "{account}\n[notify.healthchecks]\nping_url = \"https://{API}/ping\"\n\
-             [notify.webhook]\nwebhook_url = \"https://{API}/alarm\"\non = [\"failing\", \"refused\"]\n"
+             [notify.webhook]\nwebhook_url = \"https://{API}/alarm\"\non = [\"failing\", \"refused\"]\n\
+             [notify.recoveries]\ntype = \"webhook\"\nwebhook_url = \"https://{API}/recovery\"\non = [\"recovered\"]\n"
         )
     }
 
@@ -128,6 +143,22 @@ impl Provider {
         self.bind.change(lab, &replacement(NAME, if is_proxied { &PROXY } else { &own }));
     }
 
+    /// Lets the name server return another address, whatever the API has.
+    pub(super) fn publish_other_address(&self, lab: &Lab) {
+        self.bind.change(lab, &replacement(NAME, &[OTHER_ADDRESS]));
+    }
+
+    /// Replaces the NS records of the zone by servers with these addresses. Resolvers still ask BIND.
+    pub(super) fn set_name_servers(&self, lab: &Lab, addresses: &[String]) {
+        let mut lines = Vec::new();
+        for (index, address) in addresses.iter().enumerate() {
+            lines.push(replacement(&format!("public{index}.{ZONE}"), &[address]));
+            lines.push(format!("update add {ZONE} 60 NS public{index}.{ZONE}"));
+        }
+        lines.push(format!("update delete {ZONE} NS ns1.{ZONE}"));
+        self.bind.change(lab, &lines.join("\n"));
+    }
+
     pub(super) fn unpublish(&self, lab: &Lab) {
         self.bind.change(lab, &replacement(NAME, &[]));
     }
@@ -144,6 +175,20 @@ impl Provider {
         self.state().is_down = true;
     }
 
+    pub(super) fn come_back(&self) {
+        self.state().is_down = false;
+    }
+
+    /// How many requests the API has received while it was down.
+    pub(super) fn failed_requests(&self) -> usize {
+        self.state().failed_requests
+    }
+
+    /// Makes the write-only provider accept IPv6 addresses without storing them.
+    pub(super) fn keep_only_ipv4(&self) {
+        self.state().keeps_only_ipv4 = true;
+    }
+
     pub(super) fn revoke_token(&self) {
         self.state().is_revoked = true;
         self.cloudflare.remove_token(TOKEN);
@@ -154,6 +199,16 @@ impl Provider {
     pub(super) fn writes(&self) -> usize {
         let at_name_server = self.bind.log().matches(&format!("key {}: updating zone", KEYS[1].name)).count();
         self.cloudflare.writes().len() + self.state().updates + at_name_server
+    }
+
+    /// How often the write-only provider has received this address.
+    pub(super) fn updates_with(&self, address: IpAddr) -> usize {
+        self.state().sent_addresses.iter().filter(|sent| sent.parse() == Ok(address)).count()
+    }
+
+    /// The number of notifications that a record is up to date again.
+    pub(super) fn recoveries(&self) -> usize {
+        self.state().recoveries
     }
 
     /// The number of notifications about problems.
@@ -197,10 +252,17 @@ fn services(cloudflare: FakeCloudflare, state: Arc<Mutex<State>>) -> Handler {
                 response = update(request.uri().query().unwrap_or_default(), &cloudflare, &mut state);
             }
             "/alarm" => state.alarms += 1,
+            "/recovery" => state.recoveries += 1,
             "/ping" => state.pings.push(true),
             "/ping/fail" => state.pings.push(false),
             "/ping/start" => {}
-            _ if state.is_down => response = reply(503, ""),
+            _ if state.is_down => {
+                state.failed_requests += 1;
+                response = reply(502, "");
+            }
+            path if path.starts_with("/2013-04-01/") && request.method() == Method::GET => {
+                response = read_failover(path);
+            }
             _ => return cloudflare.handler()(request),
         }
         Box::pin(ready(response))
@@ -215,11 +277,36 @@ fn update(query: &str, store: &FakeCloudflare, state: &mut State) -> Response<By
     }
 
     for (_, address) in form_urlencoded::parse(query.as_bytes()).filter(|(key, _)| key.starts_with("ipv")) {
+        state.sent_addresses.push(address.to_string());
         let rtype = record_type(&address);
+        if state.keeps_only_ipv4 && rtype != "A" {
+            continue;
+        }
+
         for old in store.records(ZONE).iter().filter(|record| record.rtype == rtype) {
             store.remove_record(&old.id);
         }
         store.add_record(ZONE, FakeRecord::new(rtype, NAME, &address));
     }
     reply(200, "addresses updated")
+}
+
+/// <https://docs.aws.amazon.com/Route53/latest/APIReference/API_ListResourceRecordSets.html>
+fn read_failover(path: &str) -> Response<Bytes> {
+    let set = |role: &str, address: &str| {
+        format!(
+            "<ResourceRecordSet><Name>{NAME}.</Name><Type>A</Type><SetIdentifier>{role}</SetIdentifier>\
+             <Failover>{role}</Failover><TTL>60</TTL><ResourceRecords><ResourceRecord><Value>{address}</Value>\
+             </ResourceRecord></ResourceRecords></ResourceRecordSet>"
+        )
+    };
+
+    let (root, list) = if path.ends_with("/rrset") {
+        let sets = set("PRIMARY", OTHER_ADDRESS) + &set("SECONDARY", "11.22.33.1");
+        ("ListResourceRecordSetsResponse", format!("<ResourceRecordSets>{sets}</ResourceRecordSets>"))
+    } else {
+        let zone = format!("<HostedZone><Id>/hostedzone/Z1</Id><Name>{ZONE}.</Name></HostedZone>");
+        ("ListHostedZonesByNameResponse", format!("<HostedZones>{zone}</HostedZones>"))
+    };
+    reply(200, format!("<{root}>{list}<IsTruncated>false</IsTruncated></{root}>"))
 }

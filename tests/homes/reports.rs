@@ -33,13 +33,45 @@ impl Home {
             return self.assert_no_report_is_green();
         }
 
-        let cannot_tell = !self.can_see_loss_in_dns() || self.provider.kind == ProviderKind::Proxied;
+        // The server of an RFC 2136 account does not show what visitors get.
+        self.assert_all_reports_are_green(
+            self.network.filters_dns() || self.provider.kind == ProviderKind::Proxied,
+        );
+    }
+
+    /// No report has a warning or an error, and those for people say whether DNS cannot tell.
+    #[track_caller]
+    pub(super) fn assert_all_reports_are_green(&self, cannot_tell: bool) {
         for Report { name, is_green, text } in self.reports() {
             assert!(is_green, "{name} is not green: {text}\n{}", self.log());
             if FOR_PEOPLE.contains(&name) {
                 assert_eq!(text.contains("DNS cannot tell"), cannot_tell, "{name}: {text}");
+                assert!(!text.contains("not confirmed by DNS"), "{name}: {text}");
             }
         }
+    }
+
+    /// The reports show a warning that contains this text, and no monitor raises an alarm.
+    #[track_caller]
+    pub(super) fn assert_reports_warn(&self, expected: &str) {
+        for Report { name, is_green, text } in self.reports() {
+            let is_as_expected = match name {
+                "status" => text.contains("not confirmed by DNS") && text.contains(expected),
+                "JSON" => is_green && records(&text).iter().any(|record| has_dns_warning(record, expected)),
+                "plan" => is_green && text.contains("warning:") && text.contains(expected),
+                "doctor" => !is_green && text.contains(expected),
+                "page" => text.contains(expected),
+                _ => is_green,
+            };
+            assert!(
+                is_as_expected,
+                "{name} does not show a warning with {expected:?}: {text}\n{}",
+                self.log()
+            );
+        }
+
+        let doctor = self.run(&["doctor"]);
+        assert!(doctor.code == 5 && doctor.text.contains(expected), "{}", doctor.text);
     }
 
     #[track_caller]
@@ -94,9 +126,17 @@ impl Home {
     }
 }
 
-fn are_records_right(json: &str) -> bool {
+fn records(json: &str) -> Vec<Value> {
     let report: Value = serde_json::from_str(json).expect("JSON");
-    let records = report.get("status").unwrap_or(&report)["records"].as_array().expect("a list");
+    report.get("status").unwrap_or(&report)["records"].as_array().expect("a list").clone()
+}
+
+fn has_dns_warning(record: &Value, expected: &str) -> bool {
+    record["dns"]["result"] == "publishing" && record["warnings"].to_string().contains(expected)
+}
+
+fn are_records_right(json: &str) -> bool {
+    let records = records(json);
     !records.is_empty() && records.iter().all(|record| record["right"] == true)
 }
 

@@ -6,7 +6,7 @@ use super::network::HomeNetwork;
 use super::provider::NAME;
 use super::provider::ProviderKind::{Direct, Proxied, WriteOnly};
 use dynflare_testkit::cloudflare::FakeRecord;
-use dynflare_testkit::lab::{LabBind, LabHost};
+use dynflare_testkit::lab::LabHost;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn detect_and_doctor_name_the_missing_ipv6_route() {
@@ -34,31 +34,18 @@ async fn tailscale_is_not_blamed_if_the_router_withdraws_its_prefix() {
     assert_eq!(update.code, 0, "{}", update.text);
 }
 
-/// How many packets the home sends to the zone's name server during its next check.
-fn count_queries(home: &mut Home) -> u32 {
-    let rules =
-        format!("ip daddr {} counter name sent; ip6 daddr {} counter name sent;", LabBind::V4, LabBind::V6);
-    let chain = format!("chain out {{ type filter hook output priority 0; {rules} }}");
-    home.lab.nft(LabHost::HOME, &format!("table inet count {{ counter sent {{ }}; {chain}; }}"));
-    home.check();
-
-    let counter = home.lab.run_in(LabHost::HOME, &["nft", "list", "counter", "inet", "count", "sent"]).stdout;
-    home.lab.nft(LabHost::HOME, "delete table inet count");
-    String::from_utf8_lossy(&counter).split_whitespace().find_map(|word| word.parse().ok()).expect("a number")
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_update_asks_no_name_server_and_another_check_asks_once_for_each_record() {
     let Some(mut home) = Home::new(HomeNetwork::BothFamilies, Direct, Cron) else { return };
     home.add_name();
     home.lab.set_wan([11, 22, 33, 2].into());
-    assert_eq!(count_queries(&mut home), 0);
+    assert_eq!(home.count_queries(Home::check), 0);
     assert_eq!(home.provider.records()[0].content, "11.22.33.2");
 
     let Some(mut home) = Home::new(HomeNetwork::BothFamilies, WriteOnly, Daemon) else { return };
     home.add_name();
     // On a busy machine, a query can be repeated.
-    assert_eq!((0..3).map(|_| count_queries(&mut home)).min(), Some(2));
+    assert_eq!((0..3).map(|_| home.count_queries(Home::check)).min(), Some(2));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,0 +1,127 @@
+//! How often a write-only provider gets the same address. Such providers ban clients that repeat updates.
+
+use super::home::Operation::{Cron, Daemon};
+use super::home::{DAY, HOUR, Home, INTERVAL};
+use super::name_servers::{Reaction, ScriptedServer};
+use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
+use super::provider::ProviderKind::WriteOnly;
+use super::provider::{NAME, OTHER_ADDRESS};
+use dynflare_testkit::cloudflare::FakeRecord;
+
+/// How many updates these runs from cron send. Each one follows a pause of so many seconds.
+fn count_updates(home: &mut Home, pauses: &[u32], arguments: &[&str]) -> usize {
+    let earlier = home.provider.writes();
+    for pause in pauses {
+        home.run_from_cron(*pause, arguments);
+    }
+    home.provider.writes() - earlier
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_option_in_a_crontab_lifts_the_limit_for_repeats() {
+    // `--force` has one repeat in an hour, in addition to the automatic one.
+    for (option, forced) in [("--force", 1), ("--retry-stopped", 0)] {
+        let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+        let [_current, stale] = ScriptedServer::start_name_servers(&home);
+        home.add_name();
+        home.expect_run(INTERVAL, 0);
+        let pauses = [HOUR, 600, 600, 600, 600];
+
+        stale.always(Reaction::OtherAddress);
+        let updates = count_updates(&mut home, &pauses, &["update", option]);
+        assert!((forced..=forced + 1).contains(&updates), "{option}, stale: {updates}\n{}", home.log());
+
+        stale.always(Reaction::Forward);
+        home.provider.unpublish(&home.lab);
+        let updates = count_updates(&mut home, &pauses, &["update", option]);
+        assert!((1..=forced + 1).contains(&updates), "{option}, missing: {updates}\n{}", home.log());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lost_record_is_sent_at_once_and_then_at_intervals_that_grow_from_an_hour_to_a_day() {
+    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    home.add_name();
+    home.expect_run(INTERVAL, 0);
+
+    // The first repeat gets its time to publish.
+    home.provider.unpublish(&home.lab);
+    home.expect_run(INTERVAL, 0);
+    assert_eq!(home.provider.writes(), 2, "{}", home.log());
+    home.expect_run(INTERVAL, 75);
+    assert_eq!(home.provider.writes(), 2, "{}", home.log());
+    let alarms = home.provider.alarms();
+
+    let by_hour: Vec<usize> = (0..7).map(|_| count_updates(&mut home, &[HOUR], &[])).collect();
+    assert!(by_hour[0] == 1 && (2..=3).contains(&by_hour.iter().sum::<usize>()), "{by_hour:?}");
+    for _ in 0..4 {
+        assert_eq!(count_updates(&mut home, &[DAY], &[]), 1, "{}", home.log());
+    }
+
+    // An automatic repeat does not use up the one of `--force`.
+    assert_eq!(count_updates(&mut home, &[INTERVAL], &["update", "--force"]), 1, "{}", home.log());
+    home.expect_run(60, 75);
+    assert_eq!((home.provider.alarms(), home.provider.recoveries()), (alarms, 0), "{}", home.log());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_name_that_another_client_overwrites_from_the_start_is_still_sent_again() {
+    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    home.add_name();
+    home.provider.delete_records(&home.lab);
+    home.provider.add_record(FakeRecord::new("A", NAME, OTHER_ADDRESS));
+    home.provider.publish(&home.lab);
+
+    assert_eq!(count_updates(&mut home, &[INTERVAL, INTERVAL], &[]), 1, "{}", home.log());
+    home.assert_reports_warn(OTHER_ADDRESS);
+    assert_eq!(count_updates(&mut home, &[HOUR], &[]), 1, "{}", home.log());
+
+    home.provider.publish(&home.lab);
+    home.expect_run(INTERVAL, 0);
+    home.assert_all_reports_are_green(false);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_read_only_state_causes_no_repeats_and_no_notifications() {
+    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    home.add_name();
+    home.expect_run(INTERVAL, 0);
+    home.state.make_read_only();
+
+    home.provider.delete_records(&home.lab);
+    for pause in [INTERVAL, INTERVAL, HOUR] {
+        let run = home.run_from_cron(pause, &[]);
+        assert_eq!((home.provider.writes(), home.provider.alarms()), (1, 0), "{}", home.log());
+        assert!(run.text.contains("visitors do not get") || run.has_warning(), "{}", run.text);
+    }
+
+    // The state never learns of the new address, but DNS has it.
+    home.reconnect(2);
+    for pause in [INTERVAL, INTERVAL, HOUR] {
+        home.run_from_cron(pause, &[]);
+        home.provider.publish(&home.lab);
+        assert_eq!(home.provider.updates_with(home.lab.wan()), 1, "{}", home.log());
+    }
+    assert!(home.is_reachable());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_provider_that_keeps_only_ipv4_gets_one_repeat_per_address_and_the_daemon_stays_healthy() {
+    let Some(mut home) = Home::new(BothFamilies, WriteOnly, Daemon) else { return };
+    home.provider.keep_only_ipv4();
+    home.add_name();
+
+    for pause in [INTERVAL, INTERVAL, 2 * HOUR] {
+        home.check_after(pause);
+    }
+    assert_eq!(home.provider.updates_with(home.lab.wan6()), 2, "{}", home.log());
+    home.assert_reports_warn("type=A");
+
+    home.reconnect(2);
+    for pause in [INTERVAL, INTERVAL, 2 * HOUR] {
+        home.check_after(pause);
+    }
+    assert_eq!(home.provider.updates_with(home.lab.wan6()), 2, "{}", home.log());
+    assert_eq!(home.provider.alarms(), 1, "{}", home.log());
+    assert!(!home.provider.pings().contains(&false), "{}", home.log());
+}

@@ -1,0 +1,75 @@
+//! The state directory of a home, and what can happen to it.
+
+use serde_json::Value;
+use std::fs;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+
+/// The numbers in the state file that are times: the years 2001 to 2096.
+const TIMES: Range<i64> = 1_000_000_000..4_000_000_000;
+
+pub(super) struct StateDirectory {
+    path: PathBuf,
+    is_read_only: bool,
+}
+
+impl StateDirectory {
+    pub(super) fn new(parent: &Path) -> Self {
+        Self { path: parent.join("state"), is_read_only: false }
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Leaves it empty, as in a new container.
+    pub(super) fn clear(&self) {
+        fs::remove_dir_all(&self.path).expect("the directory exists");
+        fs::create_dir(&self.path).expect("the directory can be created");
+    }
+
+    pub(super) fn make_read_only(&mut self) {
+        self.is_read_only = true;
+    }
+
+    /// The start of a command line. A read-only directory is a mount, because permissions do not stop root.
+    pub(super) fn wrapper(&self) -> Vec<String> {
+        if !self.is_read_only {
+            return Vec::new();
+        }
+
+        let script = "mount --bind -o ro \"$0\" \"$0\" && exec \"$@\"";
+        ["unshare", "--mount", "sh", "-c", script, self.path.to_str().expect("UTF-8")]
+            .map(String::from)
+            .into()
+    }
+
+    /// Replaces the state file.
+    pub(super) fn write(&self, text: &str) {
+        fs::write(self.file(), text).expect("the file can be written");
+    }
+
+    /// Adds these seconds to all times in the state file.
+    pub(super) fn move_times(&self, seconds: i64) {
+        let text = fs::read_to_string(self.file()).expect("the file exists");
+        let mut state = serde_json::from_str(&text).expect("JSON");
+        move_times(&mut state, seconds);
+        self.write(&state.to_string());
+    }
+
+    fn file(&self) -> PathBuf {
+        self.path.join("memory.json")
+    }
+}
+
+fn move_times(value: &mut Value, seconds: i64) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(|item| move_times(item, seconds)),
+        Value::Object(fields) => fields.values_mut().for_each(|field| move_times(field, seconds)),
+        _ => {
+            if let Some(time) = value.as_i64().filter(|number| TIMES.contains(number)) {
+                *value = (time + seconds).into();
+            }
+        }
+    }
+}
