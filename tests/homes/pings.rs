@@ -38,9 +38,14 @@ async fn the_pings_of_the_daemon_follow_its_health_check() {
     // The daemon must not try again before the test moves its clocks.
     home.clock.slow_down();
 
+    // Only the hourly read fails. The checks before it rely on DNS.
+    home.check_after(HOUR - 2 * INTERVAL);
     home.provider.go_down();
-    assert!(ping_after(&mut home, HOUR + INTERVAL), "{}", home.log());
-    assert!(home.provider.failed_requests() > 0, "the daemon reads the record every hour");
+    let has_failed_read = (0..4).any(|_| {
+        assert!(ping_after(&mut home, INTERVAL), "{}", home.log());
+        home.provider.failed_requests() > 0
+    });
+    assert!(has_failed_read, "{}", home.log());
     assert_eq!(home.run(&["status", "--check"]).code, 0, "{}", home.log());
     recover(&mut home);
 

@@ -1,7 +1,7 @@
 //! Single situations in such homes.
 
-use super::home::Home;
 use super::home::Operation::{Cron, Daemon};
+use super::home::{HOUR, Home};
 use super::network::HomeNetwork;
 use super::provider::NAME;
 use super::provider::ProviderKind::{Direct, Proxied, WriteOnly};
@@ -78,6 +78,8 @@ async fn the_daemon_follows_at_once_what_a_single_run_finds_in_dns() {
     home.check();
     let rounds = home.wait_for_daemon(0);
 
+    // A single run only looks if the last agreement is an hour old.
+    home.state.move_times(-i64::from(HOUR));
     home.provider.unpublish(&home.lab);
     assert_eq!(home.run(&["update"]).code, 75);
     home.wait_for_daemon(rounds + 1);
@@ -91,7 +93,7 @@ async fn the_daemon_follows_at_once_what_a_single_run_finds_in_dns() {
 
     // A check after a long pause reads the provider, and still looks at DNS.
     home.provider.unpublish(&home.lab);
-    home.check_after(2 * 60 * 60);
+    home.check_after(2 * HOUR);
     assert_eq!(home.run(&["status", "--check"]).code, 1);
 }
 

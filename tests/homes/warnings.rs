@@ -48,8 +48,8 @@ async fn a_stale_server_is_reported_once_and_again_only_after_a_good_day() {
 
     stale.always(Reaction::OtherAddress);
     expect_success(&mut home, INTERVAL, true);
-    expect_success(&mut home, 2 * DAY, false);
     home.assert_reports_warn(OTHER_ADDRESS);
+    expect_success(&mut home, 2 * DAY, false);
 
     // A good hour is not enough.
     stale.always(Reaction::Forward);
@@ -96,9 +96,9 @@ async fn a_proxied_name_with_an_address_of_another_company_is_a_warning() {
     // The domain is parked, or the customer has brought its own addresses to Cloudflare.
     home.provider.publish_other_address(&home.lab);
     expect_success(&mut home, HOUR, true);
-    expect_success(&mut home, 2 * DAY, false);
-
     home.assert_reports_warn(OTHER_ADDRESS);
+
+    expect_success(&mut home, 2 * DAY, false);
     assert_eq!(home.provider.alarms(), 1, "{}", home.log());
 }
 
