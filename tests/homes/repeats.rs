@@ -92,7 +92,7 @@ async fn a_read_only_state_causes_no_repeats_and_no_notifications() {
     for pause in [INTERVAL, INTERVAL, HOUR] {
         let run = home.run_from_cron(pause, &[]);
         assert_eq!((home.provider.writes(), home.provider.alarms()), (1, 0), "{}", home.log());
-        assert!(run.text.contains("visitors do not get") || run.has_warning(), "{}", run.text);
+        assert!(run.code == 75 && run.text.contains("make `state_dir` writable"), "{}", run.text);
     }
 
     // The state never learns of the new address, but DNS has it.
@@ -103,6 +103,23 @@ async fn a_read_only_state_causes_no_repeats_and_no_notifications() {
         assert_eq!(home.provider.updates_with(home.lab.wan()), 1, "{}", home.log());
     }
     assert!(home.is_reachable());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_run_with_a_read_only_state_warns_if_only_one_server_has_the_address() {
+    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    let [_current, stale] = ScriptedServer::start_name_servers(&home);
+    home.add_name();
+    home.state.make_read_only();
+    stale.always(Reaction::OtherAddress);
+
+    home.reconnect(2);
+    home.expect_run(INTERVAL, 0);
+    home.provider.publish(&home.lab);
+
+    let run = home.run_from_cron(HOUR, &[]);
+    assert!(run.has_warning() && run.text.contains(OTHER_ADDRESS), "{}", run.text);
+    assert_eq!(home.provider.updates_with(home.lab.wan()), 1, "{}", home.log());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -128,6 +128,10 @@ impl DnsFacts<'_> {
             _ => None,
         };
         self.end_difference(state, lasting);
+
+        if !self.is_proven(state) && state.expected != self.values {
+            state.previous = core::mem::take(&mut state.expected);
+        }
         state.expected = self.values.to_vec();
     }
 
@@ -151,7 +155,13 @@ impl DnsFacts<'_> {
             return self.note_obstacle(state, obstacle.copied().unwrap_or(DnsObstacle::Silence));
         }
 
-        state.is_proven |= !self.is_wrong_everywhere(looks);
+        let has_previous =
+            |answer: &RrSet| !state.previous.is_empty() && answer.contains_all(&state.previous);
+        if !self.is_wrong_everywhere(looks) || answers(looks).any(has_previous) {
+            state.is_proven = true;
+            state.previous.clear();
+        }
+
         match answers(looks).find(|answer| !self.is_right(answer)) {
             None => self.note_agreement(state, looks),
             Some(wrong) if self.may_be_hidden(wrong) => self.note_obstacle(state, DnsObstacle::NotPublic),

@@ -49,6 +49,9 @@ pub struct DnsState {
     /// The values that the finding is about. Empty if an earlier version has saved it.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub(crate) expected: Vec<String>,
+    /// The values before those. Only kept until the record is proven.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub(crate) previous: Vec<String>,
     /// Whether a public name server has ever returned the record's address, or its proxy's.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub(crate) is_proven: bool,

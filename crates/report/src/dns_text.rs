@@ -12,26 +12,47 @@ use dynflare_engine::event::RepeatObstacle;
 
 const CHECK_DOMAIN: &str = "check that the domain has not expired and uses the name servers of this provider";
 
-/// The error or the warning about a record with this name, and what the user can do. Records with the same cause
-/// share a message, which has the hint of the first one.
+/// A record for which DNS shows something else.
+#[derive(Clone, Copy, Debug)]
+pub struct DifferingRecord<'a> {
+    /// Its name.
+    pub name: &'a str,
+    /// The values that it should have.
+    pub values: &'a [String],
+    /// Why this run has not sent them again.
+    pub repeat_obstacle: Option<RepeatObstacle>,
+}
+
+/// The error or the warning about a record, and what the user can do. Records with the same cause share a message, which
+/// has the hint of the first one.
 pub fn explain_difference(
     state: &DnsState,
-    name: &str,
-    expected: &[String],
+    record: DifferingRecord,
     cleaner: &Cleaner,
 ) -> Option<Explanation> {
     let found = answer_text(state.finding()?.other_values()?, cleaner);
-    let expected = values(expected, cleaner);
+    let expected = values(record.values, cleaner);
 
-    match state.error() {
-        Some(error) => Some(explain_error(error, name, &found, &expected)),
-        None => Some(explain_warning(state.warning()?, name, &found, &expected)),
+    let mut explanation = match state.error() {
+        Some(error) => explain_error(error, record, &found, &expected),
+        None => explain_warning(state.warning()?, record, &found, &expected),
+    };
+
+    // An earlier run may have sent another address, and no advice helps until an update can be repeated.
+    if record.repeat_obstacle == Some(RepeatObstacle::UnsavedState) {
+        explanation = Explanation::new(
+            format!("the name servers return {found} instead of {expected}"),
+            "make `state_dir` writable, because Dynflare repeats no update without a saved state",
+        );
     }
+    Some(explanation)
 }
 
-fn explain_error(error: &DnsDifference, name: &str, found: &str, expected: &str) -> Explanation {
-    let stop_comparing = set_command(name, "confirm", "false");
-    let way_out = format!("if public DNS should not show this record, {stop_comparing}");
+fn explain_error(error: &DnsDifference, record: DifferingRecord, found: &str, expected: &str) -> Explanation {
+    let way_out = format!(
+        "if public DNS should not show this record, {}",
+        set_command(record.name, "confirm", "false")
+    );
     if !error.is_sent_again {
         let cause = format!("the name servers return {found}, but the provider has {expected}");
         return Explanation::new(cause, format!("{CHECK_DOMAIN}; {way_out}"));
@@ -43,55 +64,68 @@ fn explain_error(error: &DnsDifference, name: &str, found: &str, expected: &str)
         "check the name at the provider, and stop other clients that update it"
     };
     let cause = format!("the name servers return {found}, but the last update was {expected}");
-    Explanation::new(
-        cause,
-        format!("{advice}; to send the update now, run `dynflare update --force`; {way_out}"),
-    )
+    Explanation::new(cause, format!("{advice}; {}; {way_out}", force_advice(record)))
 }
 
-fn explain_warning(kind: DnsWarningKind, name: &str, found: &str, expected: &str) -> Explanation {
+fn explain_warning(
+    kind: DnsWarningKind,
+    record: DifferingRecord,
+    found: &str,
+    expected: &str,
+) -> Explanation {
+    let name = record.name;
     let stop_comparing = set_command(name, "confirm", "false");
+    let force = force_advice(record);
     // The page only gets a button where the option is the likely solution.
     let set_option = |purpose: &str, key, value| {
-        Hint::command(
-            format!("{purpose}, {}", set_command(name, key, value)),
-            HintAction::set(name, key, value),
-        )
+        let command = format!("{purpose}, {}", set_command(name, key, value));
+        Hint::command(command, HintAction::set(name, key, value))
     };
 
-    match kind {
-        DnsWarningKind::NeverSeen => Explanation::new(
+    let (cause, hint): (String, Hint) = match kind {
+        DnsWarningKind::NeverSeen => (
             format!(
-                "the public name servers return {found} instead of {expected}, and have never had your address"
+                "the public name servers return {found} instead of {expected}, and Dynflare has not seen your \
+                 address there yet"
             ),
-            Hint::from(
-                "check that the name exists at the provider, and that the domain uses its name servers",
-            )
-            .and(set_option("if public DNS should not show this name", "confirm", "false")),
+            Hint::from(format!("check that the name exists at the provider, and that the domain uses its name servers; {force}"))
+                .and(set_option("if public DNS should not show this name", "confirm", "false")),
         ),
-        DnsWarningKind::OnlyIpv4Seen => Explanation::new(
-            format!(
-                "the public name servers have your IPv4 address, but have never had an IPv6 address such as {expected}"
-            ),
-            Hint::from("add an AAAA record at the provider, because some ignore IPv6 without one")
+        DnsWarningKind::OnlyIpv4Seen => (
+            format!("the public name servers have your IPv4 address, but no AAAA record with {expected}"),
+            Hint::from(format!("add an AAAA record at the provider, because some ignore IPv6 without one; {force}"))
                 .and(set_option("to publish only IPv4", "type", "A")),
         ),
-        DnsWarningKind::UnknownProxyAddress => Explanation::new(
+        DnsWarningKind::UnknownProxyAddress => (
             format!("the name servers return {found}, which is not a known address of the proxy"),
-            format!("{CHECK_DOMAIN}; if the proxy uses addresses of your own, {stop_comparing}"),
+            format!("{CHECK_DOMAIN}; if the proxy uses addresses of your own, {stop_comparing}").into(),
         ),
-        DnsWarningKind::UnknownAge => Explanation::new(
+        DnsWarningKind::UnknownAge => (
             format!(
-                "a name server returns {found} instead of {expected}, and no saved state shows when the record was changed"
+                "a name server returns {found} instead of {expected}, and no saved state shows when the record \
+                 was changed"
             ),
             format!(
-                "wait if the change is recent; otherwise, {CHECK_DOMAIN}; if public DNS should not show this record, {stop_comparing}"
-            ),
+                "wait if the change is recent; otherwise, {CHECK_DOMAIN}; if public DNS should not show this \
+                 record, {stop_comparing}"
+            )
+            .into(),
         ),
-        DnsWarningKind::SomeAnswers => Explanation::new(
+        DnsWarningKind::SomeAnswers => (
             format!("some name servers return {found} instead of {expected}"),
-            format!("ask the provider to check its name servers; to end this warning, {stop_comparing}"),
+            format!("ask the provider to check its name servers; to end this warning, {stop_comparing}").into(),
         ),
+    };
+    Explanation::new(cause, hint)
+}
+
+/// How to send the update again once the cause is fixed.
+fn force_advice(record: DifferingRecord) -> String {
+    match record.repeat_obstacle {
+        Some(RepeatObstacle::RecentlyForced(seconds)) => {
+            format!("`dynflare update --force` can send the update again in {}", format_wait(seconds))
+        }
+        Some(RepeatObstacle::UnsavedState) | None => "then run `dynflare update --force`".to_owned(),
     }
 }
 

@@ -6,7 +6,7 @@
 use super::cause::Explanation;
 use super::clean::Cleaner;
 use super::detection::DetectionReport;
-use super::dns_text::explain_difference;
+use super::dns_text::{DifferingRecord, explain_difference};
 use super::history_event::{HistoryEvent, HistoryEventDetails, RecordIdentity, StoredBallot, family_number};
 use super::style::Style;
 use super::{time_format, words};
@@ -458,9 +458,9 @@ impl RecordStatus {
             return self;
         }
 
-        let expected = self.values.as_deref().unwrap_or_default();
-        if let Some(explanation) = explain_difference(state, &self.record.name, expected, &Cleaner::default())
-        {
+        let values = self.values.as_deref().unwrap_or_default();
+        let record = DifferingRecord { name: &self.record.name, values, repeat_obstacle: None };
+        if let Some(explanation) = explain_difference(state, record, &Cleaner::default()) {
             self.warnings.insert(0, explanation.clone().stored(state.error().is_some()));
             self.explanations.push(explanation);
         }

@@ -3,7 +3,7 @@
 
 use super::cause::{Explanation, address_warning};
 use super::clean::Cleaner;
-use super::dns_text::explain_difference;
+use super::dns_text::{DifferingRecord, explain_difference};
 use super::event::{RecordEvent, RecordOutcome};
 use super::hint::{Hint, HintAction};
 use super::problem::Problem;
@@ -19,7 +19,9 @@ use itertools::Itertools;
 /// The error or the warning about what DNS shows instead of the values of a record.
 pub fn dns_problem(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explanation> {
     let state = event.dns.as_ref()?;
-    explain_difference(state, event.key.name.as_str(), state.expected(), cleaner)
+    let name = event.key.name.as_str();
+    let record = DifferingRecord { name, values: state.expected(), repeat_obstacle: event.repeat_obstacle };
+    explain_difference(state, record, cleaner)
 }
 
 /// The warnings about a record's options and address, differences first.

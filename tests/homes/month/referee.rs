@@ -88,6 +88,8 @@ struct RecordFacts {
     overdue: u64,
     /// Whether the record was created, and has not been listed since.
     is_unread: bool,
+    /// Whether a listing has left it out since the home last had an address for it.
+    was_hidden: bool,
 }
 
 impl RecordFacts {
@@ -147,7 +149,7 @@ impl Referee {
     /// Notes that a listing has left out a record, which Dynflare must take for deleted.
     pub(super) fn note_hidden(&mut self, key: &RrSetKey) {
         if let Some(facts) = self.records.get_mut(key) {
-            facts.seen.address.clear();
+            facts.was_hidden = true;
         }
     }
 
@@ -173,6 +175,7 @@ impl Referee {
             is_up_to_date: None,
             overdue: 0,
             is_unread: false,
+            was_hidden: false,
         });
         if is_creation {
             assert!(!std::mem::replace(&mut facts.is_unread, true), "{key} is created again at {}", now());
@@ -251,9 +254,11 @@ impl Referee {
                 now()
             );
             let is_as_asked = has_address && facts.seen.option == option && !situation.is_behind_vpn(&key);
-            // Without an address of its own, Dynflare does not judge one that the user has entered.
+            // Without an address of its own, Dynflare does not judge one that the user has entered, or seems to have.
+            facts.was_hidden &= situation.address(&key).is_none();
             let is_foreign = situation.address(&key).is_none()
-                && facts.writes.last().is_some_and(|write| write.after != facts.seen.address);
+                && (facts.was_hidden
+                    || facts.writes.last().is_some_and(|write| write.after != facts.seen.address));
             facts.is_up_to_date =
                 Some(is_as_asked).filter(|is_as_asked| !is_foreign && (!is_as_asked || address.is_some()));
         }

@@ -119,6 +119,17 @@ fn only_a_proven_record_is_an_error_and_the_proof_outlasts_a_new_address() {
 }
 
 #[test]
+fn the_previous_address_is_proof_too() {
+    let mut record = Record::at(DnsProvider::WriteOnly);
+    record.change(OWN);
+    record.change("203.0.113.8");
+    record.facts.now += HOUR;
+
+    assert_eq!(record.check(&[OTHER]), Verdict::Warning(NeverSeen));
+    assert_eq!(record.check(&[OWN]), Verdict::Error);
+}
+
+#[test]
 fn each_kind_of_provider_has_its_time_to_publish() {
     for (provider, seconds) in
         [(DnsProvider::Cloudflare, 300), (DnsProvider::WriteOnly, 360), (DnsProvider::Readable, 1_800)]

@@ -153,7 +153,11 @@ impl Round {
         let state = self.state.lock();
         let is_saved =
             state.published(&key).is_some_and(|saved| values.iter().all(|value| saved.contains(value)));
-        let written = if is_saved { state.last_written(&key) } else { None };
+        let mut written = if is_saved { state.last_written(&key) } else { None };
+        if !self.state.is_usable() {
+            // Each run would take the values for new.
+            written.take_if(|at| *at == self.now);
+        }
 
         let provider = self.dns_provider(index);
         DnsFacts {
