@@ -310,6 +310,7 @@ fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle)
         dns: None,
         is_forced: false,
         regular_check: None,
+        listed_records: Arc::default(),
     }
 }
 

@@ -325,6 +325,8 @@ pub(crate) struct Play {
     /// The records with `confirm=false`.
     pub(crate) not_compared: Vec<RrSetKey>,
     pub(crate) is_forced: bool,
+    /// The zone that the records name.
+    pub(crate) zone: Option<DomainName>,
     pub(crate) review: ReviewSetup,
 }
 
@@ -349,6 +351,7 @@ impl Play {
             name_servers: None,
             not_compared: Vec::new(),
             is_forced: false,
+            zone: None,
             review: ReviewSetup::default(),
         }
     }
@@ -405,10 +408,10 @@ impl Play {
     }
 
     /// Runs the round with one adapter for the default route, and optionally a second one for the uplink.
-    async fn run(self, keys: &[RrSetKey], adapters: Vec<Adapter>) -> FinishedRound {
+    pub(crate) async fn run(self, keys: &[RrSetKey], adapters: Vec<Adapter>) -> FinishedRound {
         let wanted = |key: &RrSetKey| ManagedRecord {
             account: "account".to_owned(),
-            zone: None,
+            zone: self.zone.clone(),
             zone_id: None,
             template: RecordTemplate::new(key.clone(), OwnerMark::unnamed(), Vec::new()).expect("a wish"),
             family_requirement: self.need,
@@ -445,6 +448,7 @@ impl Play {
                 .map(|servers| DnsAccess { name_servers: Arc::new(servers), views: BTreeMap::new() }),
             is_forced: self.is_forced,
             regular_check: None,
+            listed_records: Arc::default(),
         };
         let outcome = match self.late {
             Some(sender) => run_with_late_results(round, sender).await,

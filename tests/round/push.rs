@@ -42,6 +42,7 @@ struct Scripted {
     does: Does,
     settings: u8,
     is_outside_dns: bool,
+    has_no_cooldown: bool,
     calls: Arc<Mutex<Vec<String>>>,
 }
 
@@ -60,7 +61,7 @@ impl Scripted {
 impl PushAdapter for Scripted {
     fn limits(&self) -> PushLimits {
         PushLimits {
-            cooldown: Duration::from_secs(60),
+            cooldown: Duration::from_secs(if self.has_no_cooldown { 0 } else { 60 }),
             refresh: None,
             names_per_call: 2,
             per_call: self.per_call,
@@ -138,6 +139,18 @@ async fn passes_both_changed_addresses_together_if_one_is_detected_later() {
     let finished = changed.pushes(&both(), adapter.clone()).await;
     assert_eq!(outcomes(&finished), ["changed", "changed"]);
     assert_eq!(adapter.calls(), ["A=203.0.113.8+2001:db8::7 AAAA=2001:db8::8+203.0.113.7"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_family_is_sent_second_and_with_the_current_address_of_the_other() {
+    let adapter =
+        Scripted { per_call: PushFamilyScope::WholeName, has_no_cooldown: true, ..Scripted::default() };
+    let saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;
+    adapter.calls();
+
+    let changed = Play { v4: Says::Address("203.0.113.8"), ..play(saved_state, NOW + 60) };
+    changed.pushes(&both(), adapter.clone()).await;
+    assert_eq!(adapter.calls(), ["A=203.0.113.8+", "AAAA=2001:db8::7+203.0.113.8"]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -408,7 +421,7 @@ async fn an_outage_directly_after_an_update_is_no_failure() {
 }
 
 /// A name server of example.org that returns these addresses for each name, or nothing.
-async fn name_server(addresses: Option<&'static [&'static str]>) -> Confirmer {
+pub(super) async fn name_server(addresses: Option<&'static [&'static str]>) -> Confirmer {
     let mut place = Place::anywhere();
     place
         .play(move |message, _| {

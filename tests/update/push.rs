@@ -86,6 +86,9 @@ impl World {
                 earlier(&mut stop["until"]);
             }
         }
+        for refusal in memory.get_mut("refusals").and_then(|all| all.as_array_mut()).into_iter().flatten() {
+            earlier(&mut refusal["since"]);
+        }
         fs::write(self.memory(), memory.to_string()).expect("the file can be written");
     }
 }

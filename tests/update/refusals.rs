@@ -91,7 +91,7 @@ fn edit_state(directory: &Path, edit: impl FnOnce(&mut Value)) {
 /// Simulates that this many seconds have passed since the updates and refusals.
 fn wait(directory: &Path, seconds: u64) {
     edit_state(directory, |state| {
-        for (list, pointer) in [("places", "/sent/at"), ("stops", "/since")] {
+        for (list, pointer) in [("places", "/sent/at"), ("stops", "/since"), ("refusals", "/since")] {
             let entries = state.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
             for time in entries.filter_map(|entry| entry.pointer_mut(pointer)) {
                 *time = json!(time.as_u64().expect("a time") - seconds);

@@ -7,6 +7,7 @@ use super::settings::Settings;
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, RecordTemplate};
 use dynflare_core::quorum::QuorumTimeouts;
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
@@ -25,7 +26,7 @@ use dynflare_provider::{AccountSettings, Adapter, RequestBudgets, rest};
 use dynflare_source::interface::local_network::LocalNetwork;
 use dynflare_source::{AddressFilters, Source};
 use itertools::Itertools;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -148,6 +149,7 @@ fn template_with_supported_ttl(settings: &Settings, record: &RecordSettings) -> 
 pub struct RoundSetup {
     /// The records, in the order of the settings.
     pub records: Vec<ManagedRecord>,
+    listed_records: Arc<BTreeSet<AccountRrSetKey>>,
     accounts: Arc<BTreeMap<String, Adapter>>,
     credential_sources: Arc<BTreeMap<String, CredentialSource>>,
     network: Network,
@@ -177,7 +179,8 @@ impl RoundSetup {
         }
 
         let credential_sources = Arc::new(settings.credential_sources.clone());
-        Self { records, accounts: Arc::new(accounts), credential_sources, network }
+        let listed_records = Arc::new(records.iter().map(ManagedRecord::account_rrset_key).collect());
+        Self { records, listed_records, accounts: Arc::new(accounts), credential_sources, network }
     }
 
     /// Whether a single request to the provider sets both addresses of a record's name.
@@ -229,6 +232,7 @@ impl RoundSetup {
             accounts: Arc::clone(&self.accounts),
             credential_sources: Arc::clone(&self.credential_sources),
             records,
+            listed_records: Arc::clone(&self.listed_records),
             detection,
             limits: settings.limits(),
             state,

@@ -28,6 +28,7 @@ use alloc::vec::Vec;
 mod details;
 mod dns;
 mod push;
+mod refusals;
 #[cfg(test)]
 mod tests;
 mod unfinished;
@@ -36,6 +37,8 @@ mod unfinished;
 use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
 pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
+#[doc(hidden)]
+pub use refusals::RecordRefusal;
 
 /// How long a change is stored, in seconds.
 pub const KEPT_FOR: u64 = 24 * 60 * 60;
@@ -147,6 +150,8 @@ pub struct SavedState {
     /// Without their findings, which are in `dns`.
     #[cfg_attr(feature = "serde", serde(with = "rows", default, skip_serializing_if = "is_default"))]
     dns_states: BTreeMap<AccountRrSetKey, DnsState>,
+    #[cfg_attr(feature = "serde", serde(with = "rows", default, skip_serializing_if = "is_default"))]
+    refusals: BTreeMap<AccountRrSetKey, RecordRefusal>,
 }
 
 impl SavedState {
@@ -378,6 +383,7 @@ impl SavedState {
     /// limits for repeating an accepted update stay.
     pub fn lift_suspensions(&mut self) {
         self.stops.lift_lasting();
+        self.refusals.clear();
         self.places.values_mut().for_each(SavedRrSetState::forget_unlisted);
     }
 
@@ -385,6 +391,7 @@ impl SavedState {
     #[doc(hidden)]
     pub fn lift_suspensions_of(&mut self, account: &str) {
         self.stops.retain(|scope, suspension| scope.account != account || suspension.until.is_some());
+        self.refusals.retain(|key, _| key.account != account);
         for (_, entry) in self.places.iter_mut().filter(|(key, _)| key.account == account) {
             entry.forget_unlisted();
         }
@@ -445,6 +452,7 @@ impl SavedState {
             && self.uplinks == other.uplinks
             && self.routes == other.routes
             && self.stops == other.stops
+            && self.refusals == other.refusals
             && self.notices == other.notices
             && self.services == other.services
             && self.details == other.details
@@ -464,9 +472,9 @@ impl SavedState {
 
     /// Replaces that part by the state of another machine.
     pub fn adopt_shared_part(&mut self, shared: Self) {
-        let Self { places, stops, troubles, services, details, unmanaged, .. } = shared;
+        let Self { places, stops, troubles, services, details, unmanaged, refusals, .. } = shared;
         (self.places, self.stops, self.troubles, self.services) = (places, stops, troubles, services);
-        (self.details, self.unmanaged) = (details, unmanaged);
+        (self.details, self.unmanaged, self.refusals) = (details, unmanaged, refusals);
     }
 
     /// All entries in order, for saving.

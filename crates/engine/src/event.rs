@@ -26,6 +26,7 @@ pub struct CredentialSource {
 
 /// The outcome of a record.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about one outcome")]
 pub struct RecordEvent {
     /// The account name in the configuration.
     pub account: String,
@@ -59,6 +60,8 @@ pub struct RecordEvent {
     pub is_superseded: bool,
     /// Whether the provider's refusal also applies to the next checks, which then send nothing.
     pub is_suspended: bool,
+    /// Whether this is a new AAAA record, and the provider may have refused it only because of its type.
+    pub is_ipv6_refused: bool,
     /// Where the credentials are set, if the provider has rejected them.
     pub rejected_credentials: Option<CredentialSource>,
     /// Whether an address record of this name is proxied after the round, if that is known.
@@ -100,6 +103,7 @@ impl RecordEvent {
             had_unclear_write: false,
             is_superseded: false,
             is_suspended: false,
+            is_ipv6_refused: false,
             rejected_credentials: None,
             is_name_proxied: None,
             dns: None,

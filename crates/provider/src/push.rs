@@ -167,6 +167,20 @@ impl PushUpdateError {
         self.may_have_been_sent && is_unclear
     }
 
+    /// The result for the remaining updates, if this error ends the update of the account.
+    pub fn for_remaining_updates(&self) -> Option<Self> {
+        if self.scope == ReplyScope::Account {
+            return Some(Self { may_have_been_sent: false, ..self.clone() });
+        }
+
+        // A provider that does not answer now will not answer the next call either, and each call would wait for
+        // its timeout.
+        matches!(self.fault.class, FaultClass::Unavailable | FaultClass::Unconfirmed).then(|| {
+            let description = "nothing was sent, because the previous request got no response";
+            Self::unsent(Fault::new(FaultClass::Unavailable, description))
+        })
+    }
+
     /// The provider's reply does not show whether the update was applied.
     pub fn unconfirmed(description: impl Into<String>) -> Self {
         Self::retryable(Fault::new(FaultClass::Unconfirmed, description))

@@ -100,6 +100,9 @@ fn lasting_remedy(fault: &Fault) -> Option<Hint> {
 
 /// The hint of a record's fault, with the commands that end it.
 pub(crate) fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
+    if event.is_ipv6_refused && event.record_text.is_some() {
+        return Some(ipv6_hint(event, fault));
+    }
     if fault.hint.is_none() && !event.is_suspended && event.rejected_credentials.is_none() {
         return None;
     }
@@ -113,6 +116,22 @@ pub(crate) fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
         hint = hint.and(credential_hint(&event.account, source));
     }
     Some(hint)
+}
+
+/// The hint for a new AAAA record that the provider refuses.
+fn ipv6_hint(event: &RecordEvent, fault: &Fault) -> Hint {
+    let name = event.key.name.as_str();
+    let command = format!("run `dynflare set {} type=A` if you need no IPv6", quote(name));
+
+    let mut advice =
+        "otherwise, check that the provider has an AAAA record for this name, and lets you update it"
+            .to_owned();
+    if event.is_suspended {
+        advice.push_str("; then run `dynflare update --retry-stopped`");
+    } else if let Some(hint) = &fault.hint {
+        advice = format!("otherwise, {hint}");
+    }
+    Hint::command(command, HintAction::set(name, "type", "A")).and(advice)
 }
 
 /// Where the credentials of an account are set, and how to replace them.

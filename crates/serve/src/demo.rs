@@ -189,6 +189,7 @@ impl DemoEnvironment {
             dns: None,
             is_forced: false,
             regular_check: None,
+            listed_records: Arc::default(),
         };
         Ok(round.run().await)
     }

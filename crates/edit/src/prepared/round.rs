@@ -47,6 +47,9 @@ impl PreparedEdit {
             state.stops.retain(|scope, stop| {
                 stop.until.is_some() || !added.contains(&(&scope.account, scope.name.as_ref()))
             });
+            for key in self.named.keys() {
+                state.lift_refusal(key);
+            }
         }
     }
 

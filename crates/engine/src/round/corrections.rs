@@ -133,7 +133,8 @@ impl RoundContext {
         )
     }
 
-    async fn send_again(
+    /// Decides about these records again, and sends what they need.
+    pub(super) async fn send_again(
         &self,
         group: &RecordGroup,
         targets: Vec<RecordTarget>,

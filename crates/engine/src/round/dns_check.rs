@@ -24,6 +24,10 @@ pub(super) type UnchangedRecords = BTreeMap<usize, UnchangedRecord>;
 
 impl RoundContext {
     pub(super) async fn check_dns(&self, group: &RecordGroup, events: &mut IndexedRecordEvents) {
+        if self.is_write_only(group) {
+            self.resume_restored_names(group, events).await;
+        }
+
         let mut unchanged = self.look_at_unchanged(events).await;
         if self.is_write_only(group) {
             self.correct(group, events, &mut unchanged).await;
@@ -34,7 +38,7 @@ impl RoundContext {
         for (&index, event) in events.iter_mut().sorted_by_key(|(_, event)| event.key.rtype != RecordType::A)
         {
             let Some(record) = unchanged.get(&index) else {
-                event.dns = self.unrepaired_difference(index, event);
+                event.dns = self.unrepaired_difference(index, event).or(event.dns.take());
                 continue;
             };
 
@@ -155,9 +159,8 @@ impl RoundContext {
         let round = &self.round;
         let earlier = round.dns_state(index);
 
-        let spares_looks = round.state.is_single_run() && round.mode.writes();
         let is_too_soon =
-            (spares_looks || round.asks_own_server_first(index)) && !earlier.is_look_due(round.now);
+            (round.spares_looks() || round.asks_own_server_first(index)) && !earlier.is_look_due(round.now);
         if is_too_soon {
             return false;
         }

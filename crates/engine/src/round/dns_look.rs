@@ -134,6 +134,11 @@ impl Round {
             .is_some_and(|details| details.proxied)
     }
 
+    /// Whether this is an update from cron, which waits an hour if a look is unlikely to show something new.
+    pub(super) fn spares_looks(&self) -> bool {
+        self.state.is_single_run() && self.mode.writes()
+    }
+
     /// What earlier checks have seen of a record in DNS.
     pub(super) fn dns_state(&self, index: usize) -> DnsState {
         self.state.lock().dns_state(&self.records[index].account_rrset_key())

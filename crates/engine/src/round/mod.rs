@@ -30,8 +30,10 @@ mod push;
 mod read_back;
 mod reconcile;
 mod record_address;
+mod refused_ipv6;
 mod regular_check;
 mod restoration;
+mod restored_names;
 mod results;
 mod review;
 mod saved_results;
@@ -54,6 +56,7 @@ pub use dns_look::{DnsAccess, DnsView};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RefreshState;
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
@@ -70,7 +73,7 @@ use regular_check::FirstLook;
 pub use regular_check::{DnsSighting, DnsSightings, RegularCheck};
 pub use results::RecordResults;
 pub use review::{LocalNetworkReader, ReviewSetup};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use tokio::sync::Semaphore;
@@ -96,6 +99,8 @@ impl RoundMode {
 pub struct Round {
     /// The records.
     pub records: Vec<ManagedRecord>,
+    /// All configured records, also those that this round leaves out.
+    pub listed_records: Arc<BTreeSet<AccountRrSetKey>>,
     /// The adapters of the provider accounts, by [`ManagedRecord::adapter_key`].
     pub accounts: Arc<BTreeMap<String, Adapter>>,
     /// For each account, a sentence that says where its credentials are set, for hints.

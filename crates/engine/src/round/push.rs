@@ -4,6 +4,8 @@
 //! An update with an unclear response is sent again in a later round, because repeating it is harmless. An
 //! update that was refused is suspended, and the provider's minimum interval is respected.
 
+mod order;
+mod refusals;
 mod suspensions;
 mod unsaved_state;
 
@@ -20,10 +22,10 @@ use dynflare_core::plan::{
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::record_policy::RecordPolicy;
 use dynflare_core::saved_state::{LastPush, PushCertainty, SavedState, SettingsFingerprint};
+use dynflare_core::suspension::SuspensionPeriod;
 use dynflare_provider::Adapter;
-use dynflare_provider::push::{
-    PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError,
-};
+use dynflare_provider::push::{PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdateError};
+use order::PushResult;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -52,7 +54,8 @@ impl ZoneReconciler<'_> {
         targets: Vec<RecordTarget>,
         undecided: &BTreeSet<RrSetKey>,
     ) -> IndexedRecordEvents {
-        self.lift_suspensions();
+        self.lift_outdated_suspensions();
+        self.narrow_earlier_suspensions();
 
         // The records that are included in the call for their name.
         let mut together = BTreeSet::new();
@@ -88,6 +91,7 @@ impl ZoneReconciler<'_> {
                 }
             }
         }
+        events.extend(self.postpone_retries(&mut pushes));
         if pushes.is_empty() {
             return events;
         }
@@ -118,6 +122,7 @@ impl ZoneReconciler<'_> {
         }
 
         let results = self.send(&pushes, &blocked).await;
+        self.note_refusals(&pushes, &results);
         for (push, result) in pushes.into_iter().zip(results) {
             events.insert(push.index, self.pushed(push, result));
         }
@@ -144,6 +149,11 @@ impl ZoneReconciler<'_> {
                     plan_forced_push(&target.desired, Some(&target.desired.values), RepeatCause::Outage);
                 PlannedChange::of_push(step, kept.current, kept.notes)
             }
+            // The record is up to date now, but the next address would not be sent.
+            UpdateDecision::Keep(_) if !target.desired.values.is_empty() && self.waits_for_user(index) => {
+                let fault = self.suspension_fault(index).expect("invariant: such a suspension is never due");
+                return Err(Box::new(from_saved_state(self.refused_event(index, fault))));
+            }
             decision => {
                 let event = self.event_without_write(target, decision);
                 let is_unchanged = matches!(event.outcome, RecordOutcome::Unchanged(_));
@@ -151,7 +161,7 @@ impl ZoneReconciler<'_> {
             }
         };
         let Steps::Push(step) = planned.steps.clone() else { unreachable!("planned as a push") };
-        if let Some(fault) = self.suspension_fault(&step.key.name) {
+        if let Some(fault) = self.suspension_fault(index) {
             return Err(Box::new(from_saved_state(self.refused_event(index, fault))));
         }
 
@@ -203,46 +213,9 @@ impl ZoneReconciler<'_> {
         (is_whole_name && (unclear || !known)).then_some((family, key))
     }
 
-    async fn send(
-        &self,
-        pushes: &[PendingPush],
-        blocked: &BTreeSet<RrSetKey>,
-    ) -> Vec<Result<PushOutcome, PushUpdateError>> {
-        let other_values = |key: &RrSetKey| {
-            let record_key = self.account_rrset_key(key);
-            let state = self.state();
-            let known = if blocked.contains(key) {
-                state.published(&record_key)
-            } else {
-                self.accepted_values(&state, &record_key)
-            };
-            known.map(<[String]>::to_vec)
-        };
-        let update = |PendingPush { index, step, .. }: &PendingPush| PushUpdate {
-            zone: self.context.round.records[*index].zone.clone(),
-            key: step.key.clone(),
-            values: step.values.clone(),
-            other_family_values: other_family(&step.key)
-                .and_then(|(_, key)| other_values(&key))
-                .unwrap_or_default(),
-        };
-        let updates: Vec<PushUpdate> = pushes.iter().map(update).collect();
-
-        let (mut results, rest) = match self.write(async { self.push().push(&updates).await }).await {
-            Ok(results) => (results, PushUpdateError::unconfirmed("the result of this change is unknown")),
-            Err(fault) if fault.class == FaultClass::Unconfirmed => {
-                (Vec::new(), PushUpdateError::retryable(fault))
-            }
-            // The permission had ended before the first request.
-            Err(fault) => (Vec::new(), PushUpdateError::unsent(fault)),
-        };
-        results.resize(pushes.len(), Err(rest));
-        results
-    }
-
     /// Processes the response to an update.
-    fn pushed(&self, push: PendingPush, result: Result<PushOutcome, PushUpdateError>) -> RecordEvent {
-        let PendingPush { index, planned, step, previous: earlier, refused_since, is_only_forced } = push;
+    fn pushed(&self, push: PendingPush, result: PushResult) -> RecordEvent {
+        let PendingPush { index, planned, step, previous: earlier, is_only_forced, .. } = push;
         let record_key = self.account_rrset_key(&step.key);
         let now = self.context.round.now;
         let seal = self.fingerprint();
@@ -277,7 +250,11 @@ impl ZoneReconciler<'_> {
                 } else if !open {
                     self.state().note_push_refused(&record_key, earlier);
                 }
-                let fault = self.note_refusal(index, &step.key.name, error, refused_since);
+
+                let mut fault = *error.fault;
+                if let Some(SuspensionPeriod::For(wait)) = error.suspension {
+                    fault.retry_after.get_or_insert(wait);
+                }
                 if open {
                     from_saved_state(self.event(index, RecordOutcome::Unconfirmed(fault)))
                 } else {

@@ -55,6 +55,7 @@ impl RoundContext {
         self.add_evidence_to_failures(&mut events).await;
         self.check_dns(group, &mut events).await;
         self.skip_unneeded(&mut events).await;
+        self.note_refused_ipv6(&mut events);
         self.explain_wrong_zone(group, &mut events).await;
         events
     }

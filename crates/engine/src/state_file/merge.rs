@@ -17,6 +17,12 @@ pub(super) fn merge(mut merged: SavedState, base: &SavedState, current: &SavedSt
             None => merged.stops.lift(scope),
         }
     }
+    for (key, refusal) in changes(base.refusals(), current.refusals()) {
+        match refusal {
+            Some(refusal) => merged.note_refusal(key, refusal.clone()),
+            None => merged.lift_refusal(key),
+        }
+    }
     for (key, incident) in changes(base.troubles.all(), current.troubles.all()) {
         match incident {
             Some(incident) => merged.troubles.put(key.clone(), incident.clone()),

@@ -329,7 +329,8 @@ impl PushAdapter for UpdateUrlAdapter {
                 let value = steps[*index].values.first().and_then(|value| value.parse().ok());
                 value.is_some_and(|address| ignored.contains(&address))
             };
-            ended = ended.or_else(|| outcomes.iter().find_map(|one| ends(one.as_ref().err()?)));
+            ended =
+                ended.or_else(|| outcomes.iter().find_map(|one| one.as_ref().err()?.for_remaining_updates()));
             for ((_, indices), outcome) in call.names.iter().zip(outcomes) {
                 let of_index = |index: &usize| match &outcome {
                     Ok(_) if is_ignored(index) => Err(PushUpdateError::retryable(
@@ -377,21 +378,6 @@ fn known_server(
     let templates = query.iter().flat_map(QueryParameter::templates);
     let needs_fields = templates.flat_map(UpdateUrlTemplate::placeholders).any(|one| one.field().is_some());
     (!needs_fields).then_some((known.per_call, query))
-}
-
-/// The result for the remaining steps after a refusal that ends the update of the account; `None` if it
-/// continues.
-fn ends(error: &PushUpdateError) -> Option<PushUpdateError> {
-    if error.scope == ReplyScope::Account {
-        return Some(PushUpdateError { may_have_been_sent: false, ..error.clone() });
-    }
-    let class = error.fault.class;
-    // A provider that does not answer now will not answer the next call either, and each call would wait for
-    // its timeout.
-    matches!(class, FaultClass::Unavailable | FaultClass::Unconfirmed).then(|| {
-        let description = "nothing was sent, because the previous request got no response";
-        PushUpdateError::unsent(Fault::new(FaultClass::Unavailable, description))
-    })
 }
 
 /// The name relative to a zone; `None` for the zone apex.

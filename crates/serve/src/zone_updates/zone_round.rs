@@ -100,6 +100,7 @@ impl ZoneRound<'_> {
             dns: None,
             is_forced: false,
             regular_check: None,
+            listed_records: Arc::default(),
         }
     }
 

@@ -1,0 +1,297 @@
+//! Which records a refusal of a write-only provider suspends, and for how long.
+
+use super::fixture::{Account, FinishedRound, Play, Says, key, outcomes};
+use super::push::name_server;
+use crate::confirm::simulated::NEW;
+use async_trait::async_trait;
+use dynflare::report::{cause, clean::Cleaner};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_core::saved_state::SavedState;
+use dynflare_core::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
+use dynflare_provider::push::{
+    PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, RefusalKind,
+    ReplyScope, ShortDigest,
+};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+const HOUR: u64 = 60 * 60;
+
+/// A reply that refuses a request.
+type Reply = (FaultClass, ReplyScope);
+
+const BADAUTH: Reply = (FaultClass::Denied, ReplyScope::Account);
+const NOHOST: Reply = (FaultClass::NoSuchName, ReplyScope::Name);
+const ABUSE: Reply = (FaultClass::Barred, ReplyScope::Name);
+const BADIP: Reply = (FaultClass::Invalid, ReplyScope::Name);
+
+/// A provider with one name in each request.
+#[derive(Clone, Default)]
+struct Provider {
+    per_call: PushFamilyScope,
+    cooldown: Duration,
+    allows_retries: bool,
+    /// It refuses the requests that contain this text.
+    refusal: Option<(&'static str, Reply)>,
+    /// Each with its label and its types, such as `home A AAAA`.
+    requests: Arc<Mutex<Vec<String>>>,
+}
+
+#[async_trait]
+impl PushAdapter for Provider {
+    fn limits(&self) -> PushLimits {
+        PushLimits { cooldown: self.cooldown, refresh: None, names_per_call: 1, per_call: self.per_call }
+    }
+
+    fn settings_digest(&self, _salt: u64) -> ShortDigest {
+        [0; 3]
+    }
+
+    fn refusal_kind(&self, _refusal: &Fault) -> RefusalKind {
+        if self.allows_retries { RefusalKind::Unexplained } else { RefusalKind::Final }
+    }
+
+    async fn push(&self, updates: &[PushUpdate]) -> Vec<Result<PushOutcome, PushUpdateError>> {
+        let is_joint = self.per_call != PushFamilyScope::OneFamily;
+        let mut results = Vec::new();
+        let mut ended = None;
+        for request in updates.chunk_by(|one, next| is_joint && one.key.name == next.key.name) {
+            let result = ended.clone().map_or_else(|| self.answer(request), Err);
+            ended = result.as_ref().err().and_then(PushUpdateError::for_remaining_updates);
+            results.extend(vec![result; request.len()]);
+        }
+        results
+    }
+}
+
+impl Provider {
+    fn answer(&self, updates: &[PushUpdate]) -> Result<PushOutcome, PushUpdateError> {
+        let label = updates[0].key.name.as_str().trim_end_matches(".example.org");
+        let types: Vec<String> = updates.iter().map(|update| update.key.rtype.to_string()).collect();
+        let request = format!("{label} {}", types.join(" "));
+        self.requests.lock().expect("no panic").push(request.clone());
+
+        let Some((_, (class, scope))) = self.refusal.filter(|(text, _)| request.contains(text)) else {
+            return Ok(PushOutcome::Updated);
+        };
+        let suspension = Some(SuspensionPeriod::UntilChanged);
+        Err(PushUpdateError { scope, suspension, ..PushUpdateError::retryable(Fault::new(class, "refused")) })
+    }
+}
+
+/// A home whose rounds are ten minutes apart.
+struct Home {
+    provider: Provider,
+    state: SavedState,
+    now: u64,
+    address: &'static str,
+    /// What DNS returns for `home`. `None` if it is not asked.
+    in_dns: Option<&'static [&'static str]>,
+    last: Option<FinishedRound>,
+}
+
+impl Home {
+    /// A home in which the A record of `home` has worked.
+    async fn new(per_call: PushFamilyScope) -> Self {
+        let provider = Provider { per_call, ..Provider::default() };
+        let mut home = Self {
+            provider,
+            state: SavedState::default(),
+            now: 1_000_000,
+            address: NEW,
+            in_dns: None,
+            last: None,
+        };
+        assert_eq!(home.run(&["home A"]).await, ["home A"]);
+        home
+    }
+
+    /// Runs a round with these records, and returns its requests.
+    async fn run(&mut self, records: &[&str]) -> Vec<String> {
+        self.now += 600;
+        let keys: Vec<RrSetKey> = records.iter().map(|record| record_key(record)).collect();
+        let mut play = Play {
+            memory: self.state.clone(),
+            now: self.now,
+            v4: Says::Address(self.address),
+            ..Play::new(&Account::default())
+        };
+        if self.in_dns.is_some() {
+            play.name_servers = Some(name_server(self.in_dns).await);
+        }
+
+        let finished = play.pushes(&keys, self.provider.clone()).await;
+        self.state = finished.saved_state.clone();
+        self.last = Some(finished);
+        std::mem::take(&mut self.provider.requests.lock().expect("no panic"))
+    }
+
+    fn outcomes(&self) -> Vec<&'static str> {
+        outcomes(self.last.as_ref().expect("a round"))
+    }
+
+    fn hint(&self, record: usize) -> String {
+        let mut event = self.last.as_ref().expect("a round").records[record].clone();
+        event.record_text = Some(event.key.name.as_str().into());
+        cause::explain(&event, &Cleaner::default()).and_then(|why| why.hint).expect("a hint").into()
+    }
+
+    /// Gives the state the suspension that an earlier version has saved after this record was refused.
+    fn refuse_as_earlier_version(&mut self, record: &str, (class, scope): Reply) {
+        self.now += 600;
+        let key = Play::place(&record_key(record));
+        self.state.note_push(&key, self.now);
+        self.state.note_push_refused(&key, None);
+
+        let name = (scope == ReplyScope::Name).then_some(key.key.name);
+        let suspension = Suspension {
+            class,
+            what: "refused".into(),
+            said: None,
+            since: self.now,
+            until: None,
+            salt: 1,
+            mark: [0; 3],
+        };
+        self.state.stops.put(SuspensionScope { account: key.account, name }, suspension);
+    }
+}
+
+fn record_key(record: &str) -> RrSetKey {
+    let (label, rtype) = record.split_once(' ').expect("a label and a type");
+    key(&format!("{label}.example.org"), if rtype == "A" { RecordType::A } else { RecordType::Aaaa })
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_name_with_other_credentials_only_holds_up_new_records_while_it_is_listed() {
+    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    home.provider.refusal = Some(("cloud", BADAUTH));
+    home.address = "203.0.113.8";
+    let all = ["cloud A", "home A", "nas A"];
+
+    assert_eq!(home.run(&all).await, ["home A", "cloud A"]);
+    assert!(home.hint(2).starts_with("check that these credentials are also for cloud.example.org"));
+    home.address = "203.0.113.9";
+    assert_eq!(home.run(&all).await, ["home A"]);
+    assert_eq!(home.outcomes(), ["failed", "changed", "failed"]);
+
+    assert_eq!(home.run(&all[1..]).await, ["nas A"]);
+    assert_eq!(home.run(&all).await, [""; 0], "a removed record keeps its own suspension");
+    assert_eq!(home.outcomes(), ["failed", "unchanged", "unchanged"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_revoked_password_with_twenty_new_names_causes_two_requests() {
+    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    home.provider.refusal = Some(("", BADAUTH));
+    let new = (10..30)
+        .flat_map(|number| [format!("app{number} A"), format!("app{number} AAAA")])
+        .collect::<Vec<_>>();
+    let all = new.iter().map(String::as_str).chain(["home A"]).collect::<Vec<_>>();
+
+    let mut requests = Vec::new();
+    for address in [NEW, NEW, "203.0.113.8", "203.0.113.8", "203.0.113.9"] {
+        home.address = address;
+        requests.extend(home.run(&all).await);
+    }
+    assert_eq!(requests, ["app10 A", "home A"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_aaaa_record_spares_the_a_records_and_names_the_way_out() {
+    for per_call in [PushFamilyScope::OneFamily, PushFamilyScope::BothFamilies, PushFamilyScope::WholeName] {
+        for reply in [BADAUTH, BADIP, NOHOST] {
+            let mut home = Home::new(per_call).await;
+            home.provider.refusal = Some(("AAAA", reply));
+            assert_eq!(home.run(&["home A", "home AAAA"]).await, ["home AAAA"]);
+            assert!(
+                home.hint(1).starts_with("run `dynflare set home.example.org type=A`"),
+                "{}",
+                home.hint(1)
+            );
+
+            home.address = "203.0.113.8";
+            assert_eq!(home.run(&["home A", "home AAAA", "nas A"]).await, ["home A", "nas A"]);
+            assert_eq!(home.outcomes(), ["changed", "failed", "changed"]);
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_a_record_that_was_refused_together_with_its_aaaa_record_is_sent_alone() {
+    for reply in [BADAUTH, BADIP] {
+        let mut home = Home::new(PushFamilyScope::WholeName).await;
+        home.provider.refusal = Some(("AAAA", reply));
+        home.address = "203.0.113.8";
+        assert_eq!(home.run(&["home A", "home AAAA"]).await, ["home A", "home AAAA"]);
+
+        for allows_retries in [false, true] {
+            let mut home = Home::new(PushFamilyScope::WholeName).await;
+            let refusal = Some(("AAAA", reply));
+            home.provider =
+                Provider { refusal, allows_retries, cooldown: Duration::from_secs(60), ..home.provider };
+            home.address = "203.0.113.8";
+            assert_eq!(home.run(&["home A", "home AAAA"]).await, ["home A AAAA"]);
+            assert_eq!(home.run(&["home A", "home AAAA"]).await, ["home A"], "it has worked before");
+        }
+
+        let mut home = Home::new(PushFamilyScope::WholeName).await;
+        home.provider.refusal = Some(("AAAA", reply));
+        assert_eq!(home.run(&["nas A", "nas AAAA"]).await, ["nas A AAAA"]);
+        assert_eq!(home.run(&["nas A", "nas AAAA"]).await, [""; 0]);
+        assert_eq!(home.run(&["nas A"]).await, ["nas A"], "the user has set `type=A`");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn abuse_suspends_the_whole_name_and_its_records_fail_without_a_change() {
+    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    home.provider.refusal = Some(("home AAAA", ABUSE));
+    home.run(&["home A", "home AAAA"]).await;
+
+    assert_eq!(home.run(&["home A", "nas A"]).await, ["nas A"]);
+    assert_eq!(home.outcomes(), ["failed", "changed"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unknown_name_resumes_once_dns_has_lacked_it_and_has_it_again() {
+    for has_been_missing in [true, false] {
+        let mut home = Home::new(PushFamilyScope::WholeName).await;
+        home.provider.refusal = Some(("home", NOHOST));
+        home.in_dns = Some(if has_been_missing { &[] } else { &[NEW] });
+        home.address = "203.0.113.8";
+        assert_eq!(home.run(&["home A"]).await, ["home A"]);
+
+        home.provider.refusal = None;
+        home.in_dns = Some(&[NEW]);
+        home.address = NEW;
+        assert_eq!(home.run(&["home A"]).await, [""; 0]);
+        assert_eq!(home.outcomes(), ["failed"], "the next address would not be sent");
+
+        home.now += HOUR;
+        home.address = "203.0.113.9";
+        assert_eq!(home.run(&["home A"]).await.len(), usize::from(has_been_missing));
+        assert_eq!(home.outcomes(), [if has_been_missing { "changed" } else { "failed" }]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_suspensions_of_an_earlier_version_follow_the_same_rules() {
+    for (refused, reply, expected) in [
+        ("nas A", BADAUTH, &["home A"][..]),
+        ("home AAAA", BADAUTH, &["home A"]),
+        ("home AAAA", NOHOST, &["home A"]),
+        ("home AAAA", ABUSE, &[]),
+        ("home A", BADAUTH, &[]),
+        ("home A", NOHOST, &[]),
+    ] {
+        let mut home = Home::new(PushFamilyScope::OneFamily).await;
+        home.refuse_as_earlier_version(refused, reply);
+        home.address = "203.0.113.8";
+
+        let mut records = ["home A", refused].to_vec();
+        records.dedup();
+        assert_eq!(home.run(&records).await, expected, "{refused} {reply:?}");
+    }
+}
