@@ -27,8 +27,6 @@ pub enum DnsProvider {
     Cloudflare,
     /// Its records can be read. The zone may be private.
     Readable,
-    /// It is a name server itself, which may be private.
-    NameServer,
     /// It does not return records.
     WriteOnly,
 }
@@ -107,9 +105,9 @@ impl DnsFacts<'_> {
     fn continue_state(&self, earlier: &DnsState) -> DnsState {
         let mut state = earlier.clone();
 
-        // An earlier version has only saved the finding. It also took the account's own server for an agreement.
+        // An earlier version has only saved the finding.
         if state.expected.is_empty() {
-            state.is_proven |= state.is_agreement() && self.provider != DnsProvider::NameServer;
+            state.is_proven |= state.is_agreement();
             state.notified_error = state.notified_error.or(state.error().map(|error| error.since));
         }
 
@@ -300,7 +298,7 @@ impl DnsFacts<'_> {
     fn publication_time(&self, answer: &RrSet) -> u64 {
         match self.provider {
             DnsProvider::Cloudflare => PUBLICATION_TIME,
-            DnsProvider::Readable | DnsProvider::NameServer => ZONE_PUBLICATION_TIME,
+            DnsProvider::Readable => ZONE_PUBLICATION_TIME,
             // The name servers of some write-only providers are caches.
             DnsProvider::WriteOnly => PUBLICATION_TIME + u64::from(answer.ttl.unwrap_or_default()),
         }

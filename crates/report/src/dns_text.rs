@@ -49,10 +49,7 @@ pub fn explain_difference(
 }
 
 fn explain_error(error: &DnsDifference, record: DifferingRecord, found: &str, expected: &str) -> Explanation {
-    let way_out = format!(
-        "if public DNS should not show this record, {}",
-        set_command(record.name, "confirm", "false")
-    );
+    let way_out = format!("if public DNS should not show this record, {}", stop_comparing(record.name));
     if !error.is_sent_again {
         let cause = format!("the name servers return {found}, but the provider has {expected}");
         return Explanation::new(cause, format!("{CHECK_DOMAIN}; {way_out}"));
@@ -74,14 +71,10 @@ fn explain_warning(
     expected: &str,
 ) -> Explanation {
     let name = record.name;
-    let stop_comparing = set_command(name, "confirm", "false");
+    let stop_comparing = stop_comparing(name);
     let force = force_advice(record);
-    // The page only gets a button where the option is the likely solution.
-    let set_option = |purpose: &str, key, value| {
-        let command = format!("{purpose}, {}", set_command(name, key, value));
-        Hint::command(command, HintAction::set(name, key, value))
-    };
 
+    // The page only gets a button where the option is the likely solution.
     let (cause, hint): (String, Hint) = match kind {
         DnsWarningKind::NeverSeen => (
             format!(
@@ -89,12 +82,12 @@ fn explain_warning(
                  address there yet"
             ),
             Hint::from(format!("check that the name exists at the provider, and that the domain uses its name servers; {force}"))
-                .and(set_option("if public DNS should not show this name", "confirm", "false")),
+                .and(Hint::command(format!("if public DNS should not show this name, {stop_comparing}"), HintAction::set(name, "confirm", "false"))),
         ),
         DnsWarningKind::OnlyIpv4Seen => (
             format!("the public name servers have your IPv4 address, but no AAAA record with {expected}"),
             Hint::from(format!("add an AAAA record at the provider, because some ignore IPv6 without one; {force}"))
-                .and(set_option("to publish only IPv4", "type", "A")),
+                .and(Hint::command(format!("to publish only IPv4, {}", set_command(name, "type", "A")), HintAction::set(name, "type", "A"))),
         ),
         DnsWarningKind::UnknownProxyAddress => (
             format!("the name servers return {found}, which is not a known address of the proxy"),
@@ -127,6 +120,11 @@ fn force_advice(record: DifferingRecord) -> String {
         }
         Some(RepeatObstacle::UnsavedState) | None => "then run `dynflare update --force`".to_owned(),
     }
+}
+
+/// The command only changes names in the configuration file, and not those in a crontab.
+fn stop_comparing(name: &str) -> String {
+    format!("{}, or add `?confirm=false` to the record", set_command(name, "confirm", "false"))
 }
 
 fn set_command(name: &str, key: &str, value: &str) -> String {

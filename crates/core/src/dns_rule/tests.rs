@@ -106,7 +106,7 @@ impl Record {
 
 #[test]
 fn only_a_proven_record_is_an_error_and_the_proof_outlasts_a_new_address() {
-    for provider in [DnsProvider::Readable, DnsProvider::NameServer, DnsProvider::WriteOnly] {
+    for provider in [DnsProvider::Readable, DnsProvider::WriteOnly] {
         assert_eq!(Record::at(provider).check(&[OTHER]), Verdict::Warning(NeverSeen));
 
         let mut record = Record::proven_at(provider);
@@ -169,7 +169,7 @@ fn an_error_needs_three_looks_without_a_right_answer() {
 #[test]
 fn silence_keeps_a_difference_for_a_day_and_never_an_agreement() {
     for obstacle in [DnsObstacle::Silence, DnsObstacle::NoServers, DnsObstacle::LocalAnswer] {
-        let mut record = Record::proven_at(DnsProvider::NameServer);
+        let mut record = Record::proven_at(DnsProvider::Readable);
         assert_eq!(record.fail_to_look(obstacle), Verdict::CannotTell(obstacle));
         assert_eq!(record.check(&[""]), Verdict::Error);
         assert_eq!(record.state.take_news(), Some(DnsNews::Problem));
@@ -335,7 +335,11 @@ fn a_finding_without_a_state_keeps_its_meaning() {
         Record { state, ..Record::at(provider) }
     };
     assert_eq!(saved(DnsProvider::Readable, DnsFinding::Agrees).check(&[""]), Verdict::Error);
-    assert_eq!(saved(DnsProvider::NameServer, DnsFinding::Agrees).check(&[""]), Verdict::Warning(NeverSeen));
+
+    let mut record = saved(DnsProvider::Readable, DnsFinding::Agrees);
+    record.change("203.0.113.8");
+    record.facts.now += HOUR;
+    assert_eq!(record.check(&[OTHER]), Verdict::Error);
 
     let alarm = DnsFinding::Differs(DnsDifference { values: Vec::new(), since: 5, is_sent_again: false });
     for (provider, verdict, news) in [

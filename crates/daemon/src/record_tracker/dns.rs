@@ -1,7 +1,7 @@
 //! Saves what DNS has shown about a record, and creates the events for its news.
 
 use super::RecordTracker;
-use dynflare_core::dns_finding::DnsFinding;
+use dynflare_core::dns_finding::{DnsFinding, DnsObstacle};
 use dynflare_core::dns_state::{DnsNews, DnsState};
 use dynflare_core::incident::SentNotification;
 use dynflare_core::plan::PlanNote;
@@ -29,8 +29,10 @@ impl RecordTracker {
 
         if event.has_looked_at_dns && dns.finding() == Some(&DnsFinding::Agrees) {
             self.status.read = Some(now);
-            // The name servers have caught up after the confirmation had given up.
-            self.status.confirmation.take_if(|confirmation| confirmation.has_failed());
+        }
+        if is_confirmation_outdated(event) {
+            let is_unwanted = dns.finding() == Some(&DnsObstacle::NotAsked.into());
+            self.status.confirmation.take_if(|confirmation| is_unwanted || confirmation.has_failed());
         }
 
         // The news wait during a failure. If that was notified, the notification of its end includes them.
@@ -44,6 +46,17 @@ impl RecordTracker {
 
         let details = if ends_notified_failure { None } else { details };
         Some(HistoryEvent::new(now, self.status.record.clone(), details?))
+    }
+}
+
+/// Whether the name servers have caught up since the last change, or cannot show the record.
+fn is_confirmation_outdated(event: &RecordEvent) -> bool {
+    match event.dns_finding() {
+        Some(DnsFinding::Agrees) => event.has_looked_at_dns,
+        Some(DnsFinding::Unknown { reason }) => {
+            matches!(reason, DnsObstacle::NotAsked | DnsObstacle::NotPublic)
+        }
+        Some(DnsFinding::Publishing { .. } | DnsFinding::Differs(_)) | None => false,
     }
 }
 

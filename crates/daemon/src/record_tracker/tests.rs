@@ -103,6 +103,18 @@ fn a_failed_confirmation_ends_when_the_name_servers_have_the_values() {
 }
 
 #[test]
+fn a_confirmation_ends_when_the_user_turns_it_off() {
+    let mut tracker = RecordTracker::default();
+    tracker.status.confirmation =
+        Some(Confirmation { state: ConfirmationState::Confirmed, ..Confirmation::default() });
+
+    let mut state = SavedState::default();
+    let event = after_looks(&state, &[Err(DnsObstacle::NotAsked)]);
+    note(&mut tracker, &mut state, &event);
+    assert_eq!(tracker.complete_status().confirmation, None);
+}
+
+#[test]
 fn a_failure_ends_the_health_after_five_minutes_only_if_the_record_has_an_old_address() {
     let fault = Fault::new(FaultClass::Unavailable, "no answer");
     let failure =

@@ -180,7 +180,6 @@ impl Round {
         match self.adapter_of(index) {
             Some(Adapter::Records(_)) => DnsProvider::Cloudflare,
             Some(Adapter::Push(_)) => DnsProvider::WriteOnly,
-            _ if self.dns_view(index) == Ok(DnsView::OwnServer) => DnsProvider::NameServer,
             Some(Adapter::RrSets(_)) | None => DnsProvider::Readable,
         }
     }
