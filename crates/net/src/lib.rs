@@ -25,6 +25,7 @@ pub mod error;
 pub mod file_versions;
 pub mod forwarded;
 pub mod header_spelling;
+pub mod html;
 pub mod http;
 pub mod http_date;
 pub mod http_server;

@@ -1,6 +1,7 @@
 //! Prepares text from external sources for output: at most 200 characters, without control characters and
 //! known secrets.
 
+use dynflare_net::html;
 use dynflare_net::secret::Secret;
 use itertools::Itertools;
 
@@ -38,6 +39,17 @@ impl Cleaner {
             Some((end, _)) => format!("{}…", &line[..end]),
             None => line,
         }
+    }
+
+    /// Like [`Self::excerpt`], for the reply of a server or a program. An HTML page is reduced to its title.
+    pub fn reply(&self, text: &str) -> String {
+        if !html::is_page(text) {
+            return self.excerpt(text);
+        }
+
+        // A secret with `<` or `>` would no longer be recognized in the title.
+        let page = self.mask_secrets(text);
+        self.excerpt(html::title(&page).unwrap_or("an HTML page"))
     }
 
     /// Cleans a text without limiting its length, for values that must be complete and for messages that

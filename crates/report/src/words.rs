@@ -45,7 +45,7 @@ pub fn group<K: Ord, V>(items: impl IntoIterator<Item = (K, V)>) -> Vec<(K, Vec<
 pub fn fault_cause(fault: &Fault, cleaner: &Cleaner) -> String {
     let cause = cleaner.clean(&fault.what);
     let status = fault.status.as_ref().map(|status| cleaner.clean(status));
-    let response = fault.said.as_ref().map(|response| format!("\"{}\"", cleaner.excerpt(response)));
+    let response = fault.said.as_ref().map(|response| format!("\"{}\"", cleaner.reply(response)));
     let details: Vec<String> = status.into_iter().chain(response).collect();
     if details.is_empty() { cause } else { format!("{cause} ({})", details.join(" ")) }
 }
