@@ -255,16 +255,21 @@ impl Lab {
     }
 }
 
-fn find_fake(id: &str) -> &'static dyn Fake {
+pub(crate) fn find_fake(id: &str) -> &'static dyn Fake {
     crate::fakes::all().into_iter().find(|fake| fake.id() == id).expect("a fake")
 }
 
-fn is_success(outcome: &RecordOutcome) -> bool {
+pub(crate) fn is_success(outcome: &RecordOutcome) -> bool {
     matches!(outcome.severity(), OutcomeSeverity::UpToDate | OutcomeSeverity::Updated)
 }
 
 fn record_key(update: Update) -> AccountRrSetKey {
     AccountRrSetKey { account: "account".to_owned(), key: key(update.name, RecordType::A) }
+}
+
+/// A round that creates one record, for other tests to adapt.
+pub(crate) fn basic_round(adapter: Adapter, state: StateHandle) -> Round {
+    round(UPDATES[3], adapter, Network::new(NetworkSettings::default()), state)
 }
 
 fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle) -> Round {

@@ -8,16 +8,21 @@ mod cases;
 mod fake;
 mod fake_request;
 mod fakes;
+mod gateway;
 mod host_names;
+mod html_replies;
 mod intercepted;
 mod interrupted;
 mod limits;
+mod overload;
 mod peers;
 mod recorded;
+mod request_counts;
 mod running_fake;
 mod signature_check;
 mod signatures;
 mod store;
+mod zone_round;
 
 use dynflare_provider::{registry, rest};
 

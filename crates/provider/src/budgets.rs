@@ -5,9 +5,11 @@
 //! adapter sets its limits.
 //!
 //! A budget also paces the requests, so that a single run finishes within the provider's limits: it waits up to a minute
-//! for a documented rate, and repeats a request after a short `Retry-After`. Longer waits are errors.
+//! for a documented rate, and repeats a request after a short `Retry-After`. Longer waits are errors. Under an
+//! unknown limit, its [`Throttle`] finds the pace.
 
 use crate::fingerprint::fingerprint;
+use crate::throttle::{Throttle, ThrottleDecision, ThrottleEpoch};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::{MonotonicTime, RequestBudget};
 use dynflare_net::{RequestCounter, RequestEffect};
@@ -27,6 +29,10 @@ const RATE_RESERVE: usize = 2;
 /// The longest `Retry-After` after which a request is repeated, and how often.
 const MAX_RETRY_WAIT: Duration = Duration::from_secs(10);
 const MAX_RETRIES: usize = 2;
+/// How long nothing is sent after the throttle has given up, if the provider reports too many requests.
+const RATE_LIMIT_PAUSE: Duration = Duration::from_secs(60);
+/// The same if the provider is unavailable. It ends the rest of a round, and hardly delays the next one.
+const OUTAGE_PAUSE: Duration = Duration::from_secs(10);
 
 /// A limit that a provider documents: a number of requests in any period of a certain length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,6 +116,31 @@ struct State {
     rates: Vec<(RequestRate, RequestBudget)>,
     /// The end of a short pause that the provider asked for.
     resume: MonotonicTime,
+    throttle: Throttle,
+    /// The end of the pause after the throttle has given up on an unavailable provider.
+    outage_end: MonotonicTime,
+}
+
+/// What the result of a request shows about the provider's limits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum LimitSignal {
+    /// The provider has processed the request.
+    Processed,
+    /// Too many requests, with the time to wait. The request had no effect.
+    Wait(Duration),
+    /// Too many requests, without a time. The request had no effect.
+    TooManyRequests,
+    /// An unexplained refusal, which may be a limit or an outage. A write may have taken effect.
+    Unavailable,
+    /// Nothing, for example because there is no response.
+    Unknown,
+}
+
+/// Whether a request may be sent.
+#[derive(Debug, PartialEq, Eq)]
+enum Admission {
+    Now(ThrottleEpoch),
+    After(Duration),
 }
 
 /// Why no request may be sent, and for how long.
@@ -119,12 +150,20 @@ pub(super) enum BudgetError {
     CoolingDown(Duration),
     /// The request limit is reached.
     Exhausted(Duration),
+    /// The provider has refused several requests as unavailable.
+    Outage(Duration),
 }
 
 impl CredentialRequestBudget {
     pub(super) fn new(total: RequestBudget, rates: &[RequestRate]) -> Self {
         let rates = rates.iter().map(|rate| (*rate, rate.budget())).collect();
-        let state = State { total, rates, resume: MonotonicTime::START };
+        let state = State {
+            total,
+            rates,
+            resume: MonotonicTime::START,
+            throttle: Throttle::default(),
+            outage_end: MonotonicTime::START,
+        };
         Self { start: Instant::now(), state: Arc::new(Mutex::new(state)) }
     }
 
@@ -142,34 +181,111 @@ impl CredentialRequestBudget {
         attempt: impl Fn() -> F,
         requested_wait: impl Fn(&F::Output) -> Option<Duration>,
     ) -> Result<F::Output, BudgetError> {
+        let signal =
+            |outcome: &F::Output| requested_wait(outcome).map_or(LimitSignal::Unknown, LimitSignal::Wait);
+        self.send_throttled(effect, attempt, signal).await
+    }
+
+    /// Like [`Self::send`], and slows down after refusals that state no wait. A refused request is repeated until the
+    /// throttle gives up, unless it is a write that may have taken effect.
+    pub(super) async fn send_throttled<F: Future>(
+        &self,
+        effect: RequestEffect,
+        attempt: impl Fn() -> F,
+        signal: impl Fn(&F::Output) -> LimitSignal,
+    ) -> Result<F::Output, BudgetError> {
         let mut retries = 0;
+        let mut epoch = self.admit(effect).await?;
         loop {
-            while let Some(wait) = self.take(effect)? {
-                tokio::time::sleep(wait).await;
-            }
             let outcome = attempt().await;
-            let Some(wait) = requested_wait(&outcome) else { return Ok(outcome) };
-            let now = self.now();
-            let mut state = self.state.lock();
-            if wait > MAX_RETRY_WAIT || retries == MAX_RETRIES {
-                state.total.start_cooldown(now + wait, now);
+            let signal = signal(&outcome);
+
+            let is_repeated = match signal {
+                LimitSignal::Processed => {
+                    self.state.lock().throttle.note_success(epoch, self.now());
+                    false
+                }
+                LimitSignal::Wait(wait) => {
+                    retries += 1;
+                    let is_repeated = wait <= MAX_RETRY_WAIT && retries <= MAX_RETRIES;
+                    self.note_requested_wait(wait, is_repeated);
+                    is_repeated
+                }
+                LimitSignal::TooManyRequests => {
+                    self.note_refusal(effect, signal, epoch);
+                    true
+                }
+                LimitSignal::Unavailable => {
+                    self.note_refusal(effect, signal, epoch);
+                    effect == RequestEffect::Read
+                }
+                LimitSignal::Unknown => false,
+            };
+            if !is_repeated {
                 return Ok(outcome);
             }
+
+            epoch = match (self.admit(effect).await, signal) {
+                (Ok(epoch), _) => epoch,
+                (Err(error), LimitSignal::Wait(_)) => return Err(error),
+                // The provider's refusal explains more than the pause that it has caused.
+                (Err(_), _) => return Ok(outcome),
+            };
+        }
+    }
+
+    /// Waits until a request may be sent, and counts it.
+    async fn admit(&self, effect: RequestEffect) -> Result<ThrottleEpoch, BudgetError> {
+        loop {
+            match self.take(effect)? {
+                Admission::Now(epoch) => return Ok(epoch),
+                Admission::After(wait) => tokio::time::sleep(wait).await,
+            }
+        }
+    }
+
+    /// Other requests wait if the refused one is repeated, and otherwise fail.
+    fn note_requested_wait(&self, wait: Duration, is_repeated: bool) {
+        let now = self.now();
+        let mut state = self.state.lock();
+        if is_repeated {
             state.resume = state.resume.max(now + wait);
-            retries += 1;
+        } else {
+            state.total.start_cooldown(now + wait, now);
+        }
+    }
+
+    /// Slows down, and starts a pause if the throttle gives up.
+    fn note_refusal(&self, effect: RequestEffect, signal: LimitSignal, sent: ThrottleEpoch) {
+        let now = self.now();
+        let mut state = self.state.lock();
+        match state.throttle.note_refusal(effect, sent, now) {
+            ThrottleDecision::Continue => {}
+            ThrottleDecision::GiveUp if signal == LimitSignal::Unavailable => {
+                state.outage_end = now + OUTAGE_PAUSE
+            }
+            ThrottleDecision::GiveUp => state.total.start_cooldown(now + RATE_LIMIT_PAUSE, now),
         }
     }
 
     /// Counts a request that is about to be sent, or returns how long it must wait.
-    fn take(&self, effect: RequestEffect) -> Result<Option<Duration>, BudgetError> {
+    fn take(&self, effect: RequestEffect) -> Result<Admission, BudgetError> {
         let now = self.now();
         let mut state = self.state.lock();
         if let Some(wait) = state.total.cooldown_left(now) {
             return Err(BudgetError::CoolingDown(wait));
         }
-        if state.resume > now {
-            return Ok(Some(now.until(state.resume)));
+        if state.outage_end > now {
+            return Err(BudgetError::Outage(now.until(state.outage_end)));
         }
+
+        if state.resume > now {
+            return Ok(Admission::After(now.until(state.resume)));
+        }
+        if let Some(wait) = state.throttle.wait(effect, now) {
+            return Ok(Admission::After(wait));
+        }
+
         let is_write = effect == RequestEffect::Write;
         let take =
             |budget: &mut RequestBudget| if is_write { budget.take_reserved(now) } else { budget.take(now) };
@@ -177,12 +293,12 @@ impl CredentialRequestBudget {
         let mut rates = state.rates.clone();
         let applicable = rates.iter_mut().filter(|(rate, _)| is_write || !rate.is_for_writes);
         match applicable.filter_map(|(_, budget)| take(budget).err()).max() {
-            Some(wait) if wait <= MAX_PACING_WAIT => Ok(Some(wait)),
+            Some(wait) if wait <= MAX_PACING_WAIT => Ok(Admission::After(wait)),
             Some(wait) => Err(BudgetError::Exhausted(wait)),
             None => {
                 take(&mut state.total).map_err(BudgetError::Exhausted)?;
                 state.rates = rates;
-                Ok(None)
+                Ok(Admission::Now(state.throttle.note_sent(now)))
             }
         }
     }
@@ -195,11 +311,15 @@ impl CredentialRequestBudget {
 impl BudgetError {
     /// The fault for the request that was not sent to the provider with this name.
     pub(super) fn into_fault(self, provider: &str) -> Fault {
-        let (description, wait) = match self {
-            Self::CoolingDown(wait) => ("asked this account to wait", wait),
-            Self::Exhausted(wait) => ("has received the maximum number of requests for this account", wait),
+        use FaultClass::{RateLimited, Unavailable};
+        let (class, description, wait) = match self {
+            Self::CoolingDown(wait) => (RateLimited, "asked this account to wait", wait),
+            Self::Exhausted(wait) => {
+                (RateLimited, "has received the maximum number of requests for this account", wait)
+            }
+            Self::Outage(wait) => (Unavailable, "is temporarily unavailable", wait),
         };
-        Fault::new(FaultClass::RateLimited, format!("{provider} {description}, so nothing was sent"))
+        Fault::new(class, format!("{provider} {description}, so nothing was sent"))
             .with_retry_after(Some(wait))
     }
 }

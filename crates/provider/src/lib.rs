@@ -24,6 +24,7 @@ pub mod registry;
 pub mod rest;
 pub mod rfc2136;
 mod settings_text;
+mod throttle;
 pub mod update_url;
 mod wrong_zone;
 
@@ -32,6 +33,7 @@ pub use account_settings::AccountSettings;
 pub use budgets::{RequestBudgets, RequestRate};
 pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;
+pub use rest::SharedResponses;
 
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -156,6 +158,17 @@ pub trait RrSetAdapter: Send + Sync {
 
     /// The RRset with this name and type; empty if it does not exist.
     async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault>;
+
+    /// Like [`RrSetAdapter::get`], for one of several RRsets that are read at the same time. Calls with the same
+    /// `responses` send equal requests only once.
+    async fn get_shared(
+        &self,
+        zone: &ProviderZone,
+        key: &RrSetKey,
+        _responses: &SharedResponses,
+    ) -> Result<RrSet, Fault> {
+        self.get(zone, key).await
+    }
 
     /// The records with this name and type for a listing. Unlike [`RrSetAdapter::get`], it includes disabled
     /// ones.

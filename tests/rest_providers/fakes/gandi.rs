@@ -5,11 +5,21 @@ use crate::fake_request::Asked;
 use crate::host_names::HostNames;
 use crate::store::{FakeRecord, Store, absolute, page};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 
 pub(crate) struct Gandi;
 
 const NAMES: HostNames = HostNames::Relative;
 const TOKEN: &str = "s3cr3t-token";
+
+/// The RRset with this relative name and type, if it exists.
+fn rrset(store: &Store, zone: &str, name: &str, rtype: &str) -> Option<Value> {
+    let records = store.of(zone, Some(&absolute(name, zone)), Some(rtype));
+    let ttl = records.first()?.ttl;
+    let shown = |record: &&FakeRecord| NAMES.show_quoted(rtype, &record.value, zone);
+    let values: Vec<String> = records.iter().map(shown).collect();
+    Some(json!({ "rrset_name": name, "rrset_type": rtype, "rrset_ttl": ttl, "rrset_values": values }))
+}
 
 impl Fake for Gandi {
     fn id(&self) -> &'static str {
@@ -52,13 +62,13 @@ impl Fake for Gandi {
                 with(200, &Value::Array(page(&zones, number, size)))
             }
             (_, ["domains", zone, ..]) if store.zone(zone).is_none() => not_found(),
+            ("GET", ["domains", zone, "records", name]) => {
+                let records = store.of(zone, Some(&absolute(name, zone)), None);
+                let types: BTreeSet<&str> = records.iter().map(|record| record.rtype.as_str()).collect();
+                with(200, &types.into_iter().filter_map(|rtype| rrset(store, zone, name, rtype)).collect())
+            }
             ("GET", ["domains", zone, "records", name, rtype]) => {
-                let records = store.of(zone, Some(&absolute(name, zone)), Some(rtype));
-                let Some(first) = records.first() else { return not_found() };
-                let shown = |record: &&FakeRecord| NAMES.show_quoted(rtype, &record.value, zone);
-                let values: Vec<String> = records.iter().map(shown).collect();
-                let body = json!({ "rrset_name": name, "rrset_type": rtype, "rrset_ttl": first.ttl, "rrset_values": values });
-                with(200, &body)
+                rrset(store, zone, name, rtype).map_or_else(not_found, |set| with(200, &set))
             }
             ("PUT", ["domains", zone, "records", name, rtype]) => {
                 let values = asked.json["rrset_values"].as_array().cloned().unwrap_or_default();

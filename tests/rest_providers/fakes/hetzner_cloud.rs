@@ -40,6 +40,21 @@ fn listed(what: &str, all: &[Value], asked: &Asked) -> Reply {
     with(200, &json!({ "meta": { "pagination": pagination }, what: page(all, number, size) }))
 }
 
+/// The RRset with this relative name and type, if it exists.
+fn rrset(store: &Store, zone: &str, name: &str, rtype: &str) -> Option<Value> {
+    let records = store.of(zone, Some(&absolute(name, zone)), Some(rtype));
+    let first = records.first()?;
+    let values = records.iter().map(|record| {
+        let value = HostNames::Relative.show_quoted(rtype, &record.value, zone);
+        record.json(json!({ "value": value, "comment": "" }))
+    });
+    let values: Vec<Value> = values.collect();
+    let name = relative(&first.name, zone, "@");
+    let id = format!("{name}/{rtype}");
+    Some(json!({ "id": id, "name": name, "type": rtype, "ttl": first.own_ttl(), "labels": {},
+        "protection": { "change": first.is_foreign }, "records": values }))
+}
+
 /// The records in a request; `None` if one has an invalid format.
 fn records(asked: &Asked, zone: &str, rtype: &str, ttl: u32) -> Option<Vec<FakeRecord>> {
     let records = asked.json["records"].as_array().filter(|records| !records.is_empty())?;
@@ -92,21 +107,10 @@ impl Fake for HetznerCloud {
             (_, ["zones", ..], None) => refused(404, "not_found"),
             ("GET", ["zones", _], Some(zone)) => with(200, &json!({ "zone": shown(&zone) })),
             ("GET", ["zones", _, "rrsets"], Some(zone)) => {
-                let (Some(name), Some(rtype)) = (asked.asks("name"), asked.asks("type")) else {
-                    return unknown(asked);
-                };
-                let records = store.of(&zone.name, Some(&absolute(name, &zone.name)), Some(rtype));
-                let sets: Vec<Value> = records.first().map_or_else(Vec::new, |first| {
-                    let values = records.iter().map(|record| {
-                        let value = HostNames::Relative.show_quoted(rtype, &record.value, &zone.name);
-                        record.json(json!({ "value": value, "comment": "" }))
-                    });
-                    let values: Vec<Value> = values.collect();
-                    let name = relative(&first.name, &zone.name, "@");
-                    let id = format!("{name}/{rtype}");
-                    vec![json!({ "id": id, "name": name, "type": rtype, "ttl": first.own_ttl(), "labels": {},
-                        "protection": { "change": first.is_foreign }, "records": values })]
-                });
+                let Some(name) = asked.asks("name") else { return unknown(asked) };
+                let types = asked.query.iter().filter(|(key, _)| key == "type");
+                let sets: Vec<Value> =
+                    types.filter_map(|(_, rtype)| rrset(store, &zone.name, name, rtype)).collect();
                 listed("rrsets", &sets, asked)
             }
             // The API does not decode the name.

@@ -53,7 +53,10 @@ impl Fake for Ionos {
             }
             (_, ["zones", ..], None) => refused(404, "ZONE_NOT_FOUND"),
             ("GET", ["zones", _], Some(zone)) => {
-                let records = store.of(&zone.name, asked.asks("recordName"), asked.asks("recordType"));
+                let mut records = store.of(&zone.name, asked.asks("recordName"), None);
+                if let Some(types) = asked.asks("recordType") {
+                    records.retain(|record| types.split(',').any(|rtype| rtype == record.rtype));
+                }
                 let records: Vec<Value> = records.into_iter().map(shown).collect();
                 with(200, &json!({ "name": zone.name, "id": zone.id, "type": "NATIVE", "records": records }))
             }

@@ -100,10 +100,24 @@ macro_rules! cases {
             async fn $case() {
                 // Its limit of one request a second would take minutes. One case pauses the time itself.
                 let pauses_itself = stringify!($case) == "a_write_without_a_response_is_unconfirmed";
-                if crate::fake::Fake::id(&$fake) == "easydns" && !pauses_itself {
+                let is_slow = crate::fake::Fake::id(&$fake) == "easydns" && !pauses_itself;
+                // Without a stated wait, a refused request is repeated for seconds.
+                if is_slow || stringify!($case) == "waits_after_a_rate_limit" {
                     tokio::time::pause();
                 }
                 crate::cases::$case(&$fake).await;
+            }
+        )*
+    };
+}
+
+/// Creates a test with a paused clock for each of these cases in `overload.rs`.
+macro_rules! overload_cases {
+    ($fake:expr; $($case:ident)*) => {
+        $(
+            #[tokio::test(start_paused = true)]
+            async fn $case() {
+                crate::overload::$case(&$fake).await;
             }
         )*
     };
@@ -142,6 +156,13 @@ macro_rules! all_cases {
             updates_the_old_address_on_every_line
             waits_after_a_rate_limit
             writes_complete_host_names
+        }
+        overload_cases! { $fake;
+            gives_up_on_refused_writes
+            recovers_after_an_hour_of_503
+            reports_an_error_page_as_temporary_without_html
+            updates_eight_names_at_one_request_a_second
+            writes_no_duplicate_after_an_error_page
         }
     };
 }

@@ -16,7 +16,7 @@ use dynflare_core::plan::KnownValues;
 use dynflare_core::record::{AccountRrSetKey, Record, RrSet, RrSetKey};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::SavedState;
-use dynflare_provider::{Adapter, ProviderZone, RecordFilter};
+use dynflare_provider::{Adapter, ProviderZone, RecordFilter, SharedResponses};
 use itertools::Itertools;
 use parking_lot::MutexGuard;
 use std::collections::{BTreeMap, BTreeSet};
@@ -128,8 +128,12 @@ impl ZoneReconciler<'_> {
                 ExistingRecords::Records(listed.and_then(identity).map(by_name))
             }
             Adapter::RrSets(adapter) => {
+                let responses = &SharedResponses::default();
                 let read = |key: RrSetKey| {
-                    (key.clone(), async move { adapter.get(self.required_zone(), &key).await })
+                    (
+                        key.clone(),
+                        async move { adapter.get_shared(self.required_zone(), &key, responses).await },
+                    )
                 };
                 let sets = read_all(keys.into_iter().map(read).collect()).await;
                 ExistingRecords::RrSets(sets.into_iter().collect())

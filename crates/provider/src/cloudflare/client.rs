@@ -175,7 +175,9 @@ impl CloudflareClient {
     fn unsent(&self, error: BudgetError) -> Fault {
         let noun = self.credential.noun();
         let (cause, wait) = match error {
-            BudgetError::CoolingDown(wait) => (format!("the API has paused requests with this {noun}"), wait),
+            BudgetError::CoolingDown(wait) | BudgetError::Outage(wait) => {
+                (format!("the API has paused requests with this {noun}"), wait)
+            }
             BudgetError::Exhausted(wait) => {
                 ("the limit of 1,200 requests in five minutes is reached".to_owned(), wait)
             }

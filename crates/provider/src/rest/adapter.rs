@@ -8,6 +8,7 @@ use super::records::{NewRecord, NewRrSet, RecordQuery, RecordWritability};
 use super::response::{ApiResponse, JsonExt};
 use super::row::{ApiWrites, BulkRequest};
 use super::rrset_writes::{new_sets, write_rrsets};
+use super::shared_responses::SharedResponses;
 use super::zones::RestZoneCache;
 use crate::{ListedRecord, ProviderZone, RrSetAdapter, unchanged};
 use async_trait::async_trait;
@@ -44,20 +45,30 @@ impl RestAdapter {
     }
 
     fn query<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> RecordQuery<'a> {
-        RecordQuery { account: &self.client.account, zone, key, page: None }
+        RecordQuery { account: &self.client.account, zone, key, page: None, is_shared: false }
     }
 
     /// The records with this name and type, and the other data that a write must send back.
     async fn read(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<(CurrentRecords, Vec<Value>), Fault> {
+        self.read_with(zone, key, None).await
+    }
+
+    /// Like [`Self::read`]. With `shared`, the responses may be those to other reads of the same listing.
+    async fn read_with(
+        &self,
+        zone: &ProviderZone,
+        key: &RrSetKey,
+        shared: Option<&SharedResponses>,
+    ) -> Result<(CurrentRecords, Vec<Value>), Fault> {
         let row = self.client.row;
-        let query = self.query(zone, key);
+        let query = RecordQuery { is_shared: shared.is_some(), ..self.query(zone, key) };
         let request = |page: Option<&str>| (row.list_records)(&RecordQuery { page, ..query });
         let read = |response: &ApiResponse, page: Option<&str>| {
             let entries = row.read_records.read(&RecordQuery { page, ..query }, response);
             entries.map_err(|error| self.client.unread(response, &error))
         };
         let (mut records, mut rest) = (Vec::new(), Vec::new());
-        for entry in self.client.fetch_all_pages(RequestSubject::Record, request, read).await? {
+        for entry in self.client.fetch_all_pages(RequestSubject::Record, shared, request, read).await? {
             match entry {
                 ZoneEntry::Record(record) => records.push(record),
                 ZoneEntry::Other(value) => rest.push(value),
@@ -67,6 +78,27 @@ impl RestAdapter {
         let current = CurrentRecords::new(row, &query, records);
         self.note_routing_lines(key, &current);
         Ok((current, rest))
+    }
+
+    async fn read_rrset(
+        &self,
+        zone: &ProviderZone,
+        key: &RrSetKey,
+        shared: Option<&SharedResponses>,
+    ) -> Result<RrSet, Fault> {
+        // The configuration check cannot know this if the zone is `auto`.
+        let info = self.client.info;
+        if key.name == zone.name && !info.capabilities.apex {
+            let description = format!("{} does not support records for the zone itself", info.name);
+            return Err(Fault { hint: info.apex_hint(), ..Fault::new(FaultClass::Invalid, description) });
+        }
+        let (current, _) =
+            self.read_with(zone, key, shared).await.inspect_err(|fault| self.zones.forget_after(fault))?;
+        let set = current.rrset(self.client.info.min_ttl)?;
+        match self.min_ttl(zone, &set).await {
+            Some(min_ttl) => current.rrset(min_ttl),
+            None => Ok(set),
+        }
     }
 
     fn note_routing_lines(&self, key: &RrSetKey, current: &CurrentRecords) {
@@ -112,7 +144,9 @@ impl RestAdapter {
         steps: &[RrSetReplacement],
     ) -> Result<(), Fault> {
         let _guard = self.client.write_lock.lock().await;
-        let read = join_all(steps.iter().map(|step| self.read(zone, &step.expect.key))).await;
+        let fresh = SharedResponses::default();
+        let read =
+            join_all(steps.iter().map(|step| self.read_with(zone, &step.expect.key, Some(&fresh)))).await;
         let mut all_edits = Vec::new();
         for (step, read) in steps.iter().zip(&read) {
             let (current, _) = read.as_ref().map_err(Fault::clone)?;
@@ -146,18 +180,16 @@ impl RrSetAdapter for RestAdapter {
     }
 
     async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
-        // The configuration check cannot know this if the zone is `auto`.
-        let info = self.client.info;
-        if key.name == zone.name && !info.capabilities.apex {
-            let description = format!("{} does not support records for the zone itself", info.name);
-            return Err(Fault { hint: info.apex_hint(), ..Fault::new(FaultClass::Invalid, description) });
-        }
-        let (current, _) = self.read(zone, key).await.inspect_err(|fault| self.zones.forget_after(fault))?;
-        let set = current.rrset(self.client.info.min_ttl)?;
-        match self.min_ttl(zone, &set).await {
-            Some(min_ttl) => current.rrset(min_ttl),
-            None => Ok(set),
-        }
+        self.read_rrset(zone, key, None).await
+    }
+
+    async fn get_shared(
+        &self,
+        zone: &ProviderZone,
+        key: &RrSetKey,
+        responses: &SharedResponses,
+    ) -> Result<RrSet, Fault> {
+        self.read_rrset(zone, key, Some(responses)).await
     }
 
     async fn list(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<Vec<ListedRecord>, Fault> {

@@ -6,10 +6,11 @@ use super::refusal::ApiRefusal;
 use super::request::ApiRequest;
 use super::response::{ApiResponse, InvalidResponse};
 use super::row::{RestApi, RestProvider};
+use super::shared_responses::SharedResponses;
 use super::sign::totp;
 use crate::ProviderAccount;
 use crate::account::credential_header;
-use crate::budgets::{CredentialRequestBudget, RequestBudgets};
+use crate::budgets::{CredentialRequestBudget, LimitSignal, RequestBudgets};
 use crate::info::{AccountField, ProviderInfo};
 use dynflare_core::account_field::FieldRequirement;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -20,6 +21,7 @@ use dynflare_net::http_date;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network, RequestEffect};
 use itertools::Itertools;
 use parking_lot::Mutex;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::{Duration, UNIX_EPOCH};
 use tokio::sync::{Mutex as AsyncMutex, Semaphore};
@@ -33,9 +35,6 @@ const MAX_REQUESTS: usize = 600;
 const BUDGET_PERIOD: Duration = Duration::from_secs(5 * 60);
 /// Requests that are reserved for writes, so that an update can be completed after its reads.
 const RESERVED_FOR_WRITES: usize = 60;
-
-/// How long to wait after too many requests, if the API does not say it.
-const DEFAULT_RATE_LIMIT_WAIT: Duration = Duration::from_secs(60);
 
 /// The maximum number of concurrent reads per account. Writes are sent one at a time.
 const MAX_PARALLEL: usize = 4;
@@ -200,6 +199,7 @@ impl ApiClient {
     pub(super) async fn fetch_all_pages<T>(
         &self,
         subject: RequestSubject,
+        shared: Option<&SharedResponses>,
         api_request: impl Fn(Option<&str>) -> ApiRequest,
         read: impl Fn(&ApiResponse, Option<&str>) -> Result<ListPage<T>, Fault>,
     ) -> Result<Vec<T>, Fault> {
@@ -207,12 +207,10 @@ impl ApiClient {
         let mut page: Option<String> = None;
         for _ in 0..MAX_PAGES {
             let request = api_request(page.as_deref());
-            let response = match subject {
-                RequestSubject::Zone => self.read(request).await?,
-                RequestSubject::Record => match self.send_in_session(&request, RequestEffect::Read).await? {
-                    Reply::Refused(response, refusal) if refusal.class == FaultClass::NoSuchName => response,
-                    reply => self.require_accepted(reply, RequestEffect::Read, subject)?,
-                },
+            let fetch = Box::pin(self.fetch_page(&request, subject));
+            let response = match shared {
+                Some(shared) => shared.get_or_send(&request, fetch).await?,
+                None => Arc::new(fetch.await?),
             };
 
             let ListPage { items, next } = read(&response, page.as_deref())?;
@@ -223,6 +221,16 @@ impl ApiClient {
             }
         }
         Err(Fault::new(FaultClass::Unexpected, format!("a list from {} has too many pages", self.info.name)))
+    }
+
+    async fn fetch_page(&self, request: &ApiRequest, subject: RequestSubject) -> Result<ApiResponse, Fault> {
+        match subject {
+            RequestSubject::Zone => self.read(request.clone()).await,
+            RequestSubject::Record => match self.send_in_session(request, RequestEffect::Read).await? {
+                Reply::Refused(response, refusal) if refusal.class == FaultClass::NoSuchName => Ok(response),
+                reply => self.require_accepted(reply, RequestEffect::Read, subject),
+            },
+        }
     }
 
     /// The fault for a list that cannot be read. If the response is a refusal, the zone does not exist.
@@ -309,16 +317,26 @@ impl ApiClient {
                 Some(refusal) => Reply::Refused(response, refusal),
             })
         };
-        let wait = |result: &Result<Reply, Fault>| match result {
-            Ok(Reply::Refused(response, refusal)) if refusal.class == FaultClass::RateLimited => {
-                Some(self.requested_wait(response, refusal.class).unwrap_or(DEFAULT_RATE_LIMIT_WAIT))
-            }
-            _ => None,
+        let signal = |result: &Result<Reply, Fault>| match result {
+            Ok(Reply::Accepted(_)) => LimitSignal::Processed,
+            Ok(Reply::Refused(response, refusal)) => self.limit_signal(response, refusal.class),
+            Err(_) => LimitSignal::Unknown,
         };
 
-        match self.budget.send(effect, attempt, wait).await {
+        match self.budget.send_throttled(effect, attempt, signal).await {
             Ok(last_attempt) => last_attempt,
             Err(budget_error) => Err(budget_error.into_fault(self.info.name)),
+        }
+    }
+
+    /// What a refusal of this class shows about the API's limits.
+    fn limit_signal(&self, response: &ApiResponse, class: FaultClass) -> LimitSignal {
+        match (class, self.requested_wait(response, class)) {
+            (FaultClass::RateLimited, Some(wait)) => LimitSignal::Wait(wait),
+            (FaultClass::RateLimited, None) => LimitSignal::TooManyRequests,
+            (_, None) if response.is_unexplained_503() => LimitSignal::Unavailable,
+            (FaultClass::Unavailable, _) => LimitSignal::Unknown,
+            _ => LimitSignal::Processed,
         }
     }
 

@@ -315,7 +315,7 @@ mod tests {
         let zone = ProviderZone { name: name("example.org"), id: "1".to_owned() };
         let key = RrSetKey { name: name("home.example.org"), rtype: RecordType::A };
         let account = ProviderAccount { provider: provider.info, base: None, fields: [].into() };
-        let query = RecordQuery { account: &account, zone: &zone, key: &key, page: None };
+        let query = RecordQuery { account: &account, zone: &zone, key: &key, page: None, is_shared: false };
         CurrentRecords::new(provider, &query, records.to_vec())
     }
 

@@ -139,7 +139,10 @@ mod tests {
         let account = ProviderAccount { provider: super::super::ROWS[0].info, base: None, fields: [].into() };
         let zone = ProviderZone { name: name("example.org"), id: "1".to_owned() };
         let key = RrSetKey { name: name("www.example.org"), rtype: RecordType::A };
-        pointers.read_records(list, &RecordQuery { account: &account, zone: &zone, key: &key, page: None })
+        pointers.read_records(
+            list,
+            &RecordQuery { account: &account, zone: &zone, key: &key, page: None, is_shared: false },
+        )
     }
 
     #[test]

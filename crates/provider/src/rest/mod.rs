@@ -30,6 +30,7 @@ mod request;
 mod response;
 mod row;
 mod rrset_writes;
+mod shared_responses;
 mod sign;
 mod text;
 mod zones;
@@ -41,6 +42,7 @@ pub(crate) use data_format::unquoted;
 use dynflare_net::Network;
 use dynflare_net::base_url::{BaseUrl, BaseUrlError};
 pub use row::RestProvider;
+pub use shared_responses::SharedResponses;
 use std::sync::Arc;
 pub(crate) use text::parse_name;
 

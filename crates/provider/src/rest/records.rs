@@ -15,6 +15,8 @@ pub(super) struct RecordQuery<'a> {
     pub(super) key: &'a RrSetKey,
     /// [`ListPage::next`] of the previous page; `None` for the first one.
     pub(super) page: Option<&'a str>,
+    /// Whether other records are read at the same time, and equal requests are sent only once.
+    pub(super) is_shared: bool,
 }
 
 impl<'a> RecordQuery<'a> {
@@ -37,6 +39,11 @@ impl<'a> RecordQuery<'a> {
 
     pub(super) fn rtype(&self) -> &'static str {
         self.key.rtype.as_str()
+    }
+
+    /// Whether the request should ask for both A and AAAA if the API can do that, so that they share one response.
+    pub(super) fn is_for_both_families(&self) -> bool {
+        self.is_shared && self.key.rtype.family().is_some()
     }
 
     /// Whether an API's word for a record type is the requested type.
@@ -270,7 +277,8 @@ mod tests {
         let zone = ProviderZone { name: name("example.org"), id: "1".to_owned() };
         for (complete, short) in [("example.org", "@"), ("a.b.example.org", "a.b"), ("*.example.org", "*")] {
             let key = RrSetKey { name: name(complete), rtype: RecordType::A };
-            let query = RecordQuery { account: &account, zone: &zone, key: &key, page: None };
+            let query =
+                RecordQuery { account: &account, zone: &zone, key: &key, page: None, is_shared: false };
             assert_eq!(query.relative_name("@"), short);
             assert!(query.has_relative_name(short) && !query.has_relative_name("other"));
         }

@@ -6,7 +6,7 @@ use form_urlencoded::Serializer;
 use itertools::Itertools;
 use serde_json::Value;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) struct ApiRequest {
     pub(super) method: Method,
     /// The path below the base URL, percent-encoded, without the query.

@@ -1,5 +1,6 @@
 //! A response of an API, and access to its documented fields.
 
+use dynflare_net::html;
 use dynflare_net::http::HttpResponse;
 use dynflare_net::xml::{Element, MissingXmlNode};
 use serde_json::Value;
@@ -39,6 +40,11 @@ impl ApiResponse {
     /// The body as text.
     pub(super) fn text(&self) -> String {
         String::from_utf8_lossy(&self.http.body).into_owned()
+    }
+
+    /// Whether it has status 503 with an HTML page or no body. Proxies in front of APIs enforce limits in this way.
+    pub(super) fn is_unexplained_503(&self) -> bool {
+        self.status == 503 && (self.http.body.trim_ascii().is_empty() || html::is_page(&self.text()))
     }
 
     /// The body as XML.

@@ -108,7 +108,7 @@ impl RestAdapter {
         };
         let request = |page: Option<&str>| (list.request)(&ZoneListQuery { account: &client.account, page });
         let read = |response: &ApiResponse, page: Option<&str>| self.read_zones(list, response, page);
-        client.fetch_all_pages(RequestSubject::Zone, request, read).await
+        client.fetch_all_pages(RequestSubject::Zone, None, request, read).await
     }
 
     fn read_zones(

@@ -34,8 +34,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
         read: ZoneListReader::Names { list: "", name: "/fqdn", next: PAGES.next },
     }),
-    list_records: |query| ApiRequest::get(path(query)),
-    read_records: RecordListReader::RrSet { values: "/rrset_values", ttl: "/rrset_ttl" },
+    list_records: |query| {
+        ApiRequest::get(if query.is_for_both_families() { name_path(query) } else { path(query) })
+    },
+    read_records: RecordListReader::CustomIfFound(read_records),
     writes: ApiWrites::RrSets {
         replace: |set| {
             let body = json!({ "rrset_ttl": set.ttl, "rrset_values": set.values() });
@@ -48,6 +50,28 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 /// The pages of zones.
 const PAGES: Paging = Paging::by_number(("per_page", 100), "page");
 
+const RRSET: RecordPointers = RecordPointers {
+    id: None,
+    rtype: "/rrset_type",
+    name: JsonNamePointer::Relative("/rrset_name"),
+    records: Some("/rrset_values"),
+    value: "",
+    ttl: Some("/rrset_ttl"),
+    ..RecordPointers::DEFAULT
+};
+
+/// The path of the list of all RRsets with a name.
+fn name_path(query: &RecordQuery<'_>) -> String {
+    format!("/domains/{}/records/{}", query.zone.id, query.name_segment())
+}
+
+/// The path of one RRset.
 fn path(query: &RecordQuery<'_>) -> String {
-    format!("/domains/{}/records/{}/{}", query.zone.id, query.name_segment(), query.key.rtype)
+    format!("{}/{}", name_path(query), query.key.rtype)
+}
+
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+    let sets =
+        if query.is_for_both_families() { response.items("")? } else { std::slice::from_ref(&response.json) };
+    RRSET.read_records(sets, query).map(ListPage::last)
 }

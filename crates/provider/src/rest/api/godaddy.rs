@@ -156,9 +156,12 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     Ok(ListPage { items: zones, next: href.map(|(_, query)| query.to_owned()) })
 }
 
+/// Without `type`, the API returns all records of the name. `GoDaddy`'s own client relies on that:
+/// <https://github.com/godaddy/cli/blob/20d16a9/rust/src/dns/conflicts.rs>.
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
+    let rtype = if query.is_for_both_families() { None } else { Some(query.rtype()) };
     ApiRequest::get(records_path(query.zone))
-        .query("type", query.key.rtype)
+        .optional_query("type", rtype)
         .query("name", query.relative_name("@"))
         .query("pageSize", RECORDS)
         .query("page", query.page.unwrap_or("1"))

@@ -47,11 +47,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
         read: ZoneListReader::Custom(read_zones),
     }),
-    list_records: |query| {
-        ApiRequest::get(format!("/zones/{}/rrsets", query.zone.id))
-            .query("type", query.key.rtype)
-            .query("name", query.relative_name("@"))
-    },
+    list_records: records_request,
     read_records: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
     writes: ApiWrites::RrSets { replace: replace_request, delete: |set| ApiRequest::delete(path(set, "")) },
 };
@@ -67,6 +63,17 @@ const RRSET: RecordPointers =
 /// The path of an RRset, or of one of its actions.
 fn path(query: &RecordQuery<'_>, action: &str) -> String {
     format!("/zones/{}/rrsets/{}/{}{action}", query.zone.id, query.name_segment(), query.rtype())
+}
+
+/// `type` can be repeated, as in Hetzner's own library: <https://github.com/hetznercloud/hcloud-go>.
+fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
+    let request = ApiRequest::get(format!("/zones/{}/rrsets", query.zone.id));
+    let request = if query.is_for_both_families() {
+        request.query("type", "A").query("type", "AAAA")
+    } else {
+        request.query("type", query.key.rtype)
+    };
+    request.query("name", query.relative_name("@"))
 }
 
 fn change_ttl(set: &NewRrSet<'_>) -> ApiRequest {

@@ -30,9 +30,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         read: ZoneListReader::Json { list: "", id: "/id", name: "/name", next: NextPage::None },
     }),
     list_records: |query| {
+        // The API description has this list as its example.
+        let types = if query.is_for_both_families() { "A,AAAA" } else { query.rtype() };
         ApiRequest::get(format!("/zones/{}", query.zone.id))
             .query("recordName", &query.key.name)
-            .query("recordType", query.key.rtype)
+            .query("recordType", types)
     },
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites {

@@ -13,6 +13,8 @@ const INFO: ProviderInfo = ProviderInfo {
     id: "porkbun",
     name: "Porkbun",
     min_ttl: 600,
+    // According to its API description of 2026.
+    rates: &[RequestRate::requests(20, 2)],
     docs: "https://porkbun.com/api/json/v3/documentation",
     credential_page: Some("https://porkbun.com/account/api"),
     fields: &[

@@ -11,6 +11,8 @@ const INFO: ProviderInfo = ProviderInfo {
     id: "spaceship",
     name: "Spaceship",
     min_ttl: 60,
+    // <https://github.com/namecheap/terraform-provider-spaceship/blob/b661996/internal/docs/rate-limits.md>
+    rates: &[RequestRate::requests(300, 300)],
     docs: "https://docs.spaceship.dev/#tag/DNS-records",
     credential_page: Some("https://www.spaceship.com/application/api-manager/"),
     fields: &[
