@@ -272,6 +272,11 @@ pub(crate) fn basic_round(adapter: Adapter, state: StateHandle) -> Round {
     round(UPDATES[3], adapter, Network::new(NetworkSettings::default()), state)
 }
 
+/// A round that gives an A record a new address.
+pub(crate) fn address_round(adapter: Adapter, state: StateHandle) -> Round {
+    round(UPDATES[0], adapter, Network::new(NetworkSettings::default()), state)
+}
+
 fn round(update: Update, adapter: Adapter, network: Network, state: StateHandle) -> Round {
     let AccountRrSetKey { account, key } = record_key(update);
     let detected = |address: &str| DetectedAddress::Address(address.parse().expect("an address"));

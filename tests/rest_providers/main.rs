@@ -14,6 +14,7 @@ mod html_replies;
 mod intercepted;
 mod interrupted;
 mod limits;
+mod mistakes;
 mod overload;
 mod peers;
 mod recorded;
@@ -22,6 +23,7 @@ mod running_fake;
 mod signature_check;
 mod signatures;
 mod store;
+mod surprises;
 mod zone_round;
 
 use dynflare_provider::{registry, rest};

@@ -13,3 +13,5 @@ mod safe_changes;
 #[cfg(target_os = "linux")]
 pub(crate) mod whole_name;
 mod zone_search;
+#[cfg(target_os = "linux")]
+mod zone_ttl;

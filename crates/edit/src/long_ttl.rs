@@ -1,7 +1,23 @@
 //! A TTL with which visitors keep an old address for long.
 
-use dynflare_config::RecordSelector;
+use crate::lookup::FoundRecords;
+use dynflare_config::{RecordSelector, Settings, round_setup};
 use dynflare_core::quantity::format_rounded_duration;
+use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, NameServers as _};
+use futures_util::future::join_all;
+use itertools::Itertools as _;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The longest TTL that needs no note, in seconds.
+pub const MAX_USUAL_TTL: u32 = 300;
+
+/// What the user can do about a long TTL that is no option of the record.
+pub const ZONE_TTL_HINT: &str = "shorten the TTL of the zone at the provider, if it allows that";
+
+/// How long the name servers may take for all zones. Their answers only lead to notes.
+const DNS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The TTL of an existing record and the recommended one, in seconds.
 #[derive(Clone, Debug)]
@@ -28,4 +44,31 @@ impl LongTtl {
 /// What a long TTL means for the visitors of a name.
 pub fn describe_long_ttl(name: &str, ttl: u32) -> String {
     format!("visitors of {name} keep an old address for up to {}", format_rounded_duration(ttl.into()))
+}
+
+/// A note for each zone in which these address records get a long TTL, at a provider whose records have none of their own.
+pub(crate) async fn zone_ttl_notes(sets: Vec<FoundRecords>, settings: &Settings) -> Vec<String> {
+    let confirmer = Confirmer::new(round_setup::network(settings), ConfirmationSettings::default());
+    let deadline = Instant::now() + DNS_TIMEOUT;
+
+    let existing_first = sets.iter().sorted_by_key(|set| set.records.is_empty());
+    let one_per_zone = existing_first.unique_by(|set| set.zone.name.clone()).collect_vec();
+    let mut lookups = Vec::new();
+    for set in one_per_zone {
+        lookups.push(zone_ttl_note(&confirmer, set, deadline));
+    }
+    join_all(lookups).await.into_iter().flatten().collect()
+}
+
+async fn zone_ttl_note(confirmer: &Confirmer, set: &FoundRecords, deadline: Instant) -> Option<String> {
+    let zone = &set.zone.name;
+    // A new name is not in DNS yet, but most zones have an address themselves.
+    let apex = RrSetKey { name: zone.clone(), rtype: RecordType::A };
+    let key = if set.records.is_empty() { &apex } else { &set.key };
+
+    let question = DnsQuestion { zone: Some(zone), key, expected: &[], deadline };
+    let answers = confirmer.look_up(question).await.ok()?;
+    let ttl = answers.iter().filter_map(|answer| answer.ttl).max().filter(|ttl| *ttl > MAX_USUAL_TTL)?;
+
+    Some(format!("{}; {ZONE_TTL_HINT}", describe_long_ttl(set.key.name.as_str(), ttl)))
 }

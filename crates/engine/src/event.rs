@@ -46,6 +46,8 @@ pub struct RecordEvent {
     pub desired: Option<DesiredRrSet>,
     /// What the record contained before the update, if known.
     pub existing: Option<ExistingValues>,
+    /// The values of an A or AAAA record that are no addresses, and that the update does not replace.
+    pub non_addresses: Vec<String>,
     /// The record as the user wrote it, if known.
     pub record_text: Option<Arc<str>>,
     /// Whether the provider was asked.
@@ -70,6 +72,8 @@ pub struct RecordEvent {
     pub dns: Option<DnsState>,
     /// Whether name servers have answered in this round. Otherwise, `dns` follows from earlier rounds.
     pub has_looked_at_dns: bool,
+    /// The longest TTL in their answers, in seconds.
+    pub dns_ttl: Option<u32>,
     /// Why a write-only provider has not got the same values again, although there was a reason.
     pub repeat_obstacle: Option<RepeatObstacle>,
 }
@@ -96,6 +100,7 @@ impl RecordEvent {
             named_source: None,
             desired: None,
             existing: None,
+            non_addresses: Vec::new(),
             record_text: None,
             knowledge_origin: KnowledgeOrigin::Provider,
             next_try: None,
@@ -108,6 +113,7 @@ impl RecordEvent {
             is_name_proxied: None,
             dns: None,
             has_looked_at_dns: false,
+            dns_ttl: None,
             repeat_obstacle: None,
         }
     }

@@ -196,12 +196,22 @@ pub trait RrSetAdapter: Send + Sync {
         false
     }
 
+    /// The value that the provider lists instead of an address while a name leads to its parking page.
+    fn parking_value(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// Whether [`RrSetAdapter::get`] may lack a new record for some seconds.
+    fn may_list_late(&self) -> bool {
+        false
+    }
+
     /// Replaces one RRset in one step. If the RRset no longer has the expected values, it stays unchanged and
     /// the fault is `Unconfirmed`, so that the caller reads it again.
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault>;
 
     /// Writes an existing RRset without changing it, which shows whether the credentials may write. Returns `false` if the
-    /// provider has no such request.
+    /// provider has no such request, or refuses it as a duplicate.
     async fn rewrite(&self, zone: &ProviderZone, set: &RrSet) -> Result<bool, Fault> {
         self.replace(zone, &unchanged(set)).await.map(|()| true)
     }

@@ -38,7 +38,15 @@ pub fn warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<RecordWarning> {
 
 fn differences(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> {
     // The values of one record usually have the same options.
-    event.notes.iter().filter_map(|note| difference(event, note, cleaner)).dedup().collect()
+    let from_notes = event.notes.iter().filter_map(|note| difference(event, note, cleaner)).dedup();
+    from_notes.chain(event.non_addresses.iter().map(|value| non_address_warning(value, cleaner))).collect()
+}
+
+fn non_address_warning(value: &str, cleaner: &Cleaner) -> Explanation {
+    let value = cleaner.excerpt(value);
+    let cause =
+        format!("the value \"{value}\" is not an address, so it is kept; visitors may reach another server");
+    Explanation::new(cause, Hint::from("delete this value at the provider"))
 }
 
 fn address_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> {
@@ -68,7 +76,9 @@ pub fn correction_warning(recent: &[PastChange], now: u64) -> Option<RecordWarni
 
 /// Whether DNS differs from what the user asked for, although nothing has failed.
 pub fn has_difference(event: &RecordEvent) -> bool {
-    event.dns_error().is_some() || event.notes.iter().any(|note| is_difference(event, note))
+    event.dns_error().is_some()
+        || !event.non_addresses.is_empty()
+        || event.notes.iter().any(|note| is_difference(event, note))
 }
 
 /// Whether a note shows such a difference.

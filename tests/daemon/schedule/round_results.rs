@@ -72,6 +72,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
     };
     RecordEvent {
         existing: None,
+        non_addresses: Vec::new(),
         record_text: None,
         named_source: None,
         account: managed.account.clone(),
@@ -95,6 +96,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         dns: None,
         is_ipv6_refused: false,
         has_looked_at_dns: false,
+        dns_ttl: None,
         repeat_obstacle: None,
         next_try: None,
     }

@@ -175,6 +175,9 @@ impl Fake for ClassicGoDaddy {
                 let ttl = u32::try_from(ttls.min().expect("there is at least one")).expect("a TTL");
                 let values: Vec<String> =
                     records.iter().filter_map(|record| record["data"].as_str()).map(str::to_owned).collect();
+                if values.iter().any(|value| value == "Parked") {
+                    return error(422, "INVALID_RECORDS", "One or more of the given records is invalid");
+                }
                 store.replace(zone, (&absolute(name, zone), rtype), &values, ttl);
                 reply(200, "")
             }

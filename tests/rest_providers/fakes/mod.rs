@@ -31,7 +31,7 @@ mod gandi;
 mod gcore;
 mod gehirn;
 mod glesys;
-mod godaddy;
+pub(crate) mod godaddy;
 mod googleclouddns;
 mod hestiacp;
 mod hetzner_cloud;
@@ -128,6 +128,9 @@ macro_rules! all_cases {
     ($fake:expr) => {
         cases! { $fake;
             a_change_never_leaves_the_name_without_an_address
+            a_refused_aaaa_record_does_not_stop_the_others
+            a_refused_name_does_not_stop_the_others
+            a_test_write_is_no_failure
             a_write_during_an_outage_is_unconfirmed
             a_write_whose_connection_closes_is_unconfirmed
             a_write_without_a_response_is_unconfirmed
@@ -148,6 +151,7 @@ macro_rules! all_cases {
             reads_texts_as_they_were_written
             rejects_an_html_page_instead_of_a_response
             reports_a_missing_zone
+            reports_a_value_that_is_no_address
             reports_refused_credentials
             respects_the_minimum_ttl_of_the_provider
             sends_old_values_as_the_api_wrote_them
@@ -155,6 +159,7 @@ macro_rules! all_cases {
             supports_the_apex_and_wildcards
             updates_the_old_address_on_every_line
             waits_after_a_rate_limit
+            waits_for_a_record_that_is_listed_late
             writes_complete_host_names
         }
         overload_cases! { $fake;

@@ -4,7 +4,9 @@ use crate::fake::{Fake, Features, Reply, with};
 use crate::fake_request::Asked;
 use crate::running_fake::{World, key, name};
 use crate::store::{FakeRecord, Store, absolute, relative};
+use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType;
+use dynflare_provider::name_servers;
 use serde_json::{Value, json};
 
 pub(crate) struct Netcup;
@@ -95,9 +97,8 @@ impl Fake for Netcup {
             "updateDnsRecords" if !is_there => {
                 failed(5028, "Can not update (all) DNS records for zone. The zone could not be found.")
             }
-            // The API shows a zone of the newer CloudDNS as empty.
             "infoDnsRecords" if zone == CLOUD_DNS_ZONE => {
-                answered(asked, 2000, ("DNS records found", ""), &json!({ "dnsrecords": [] }))
+                failed(5029, "Can not get DNS records for zone. The zone does not contain any DNS records.")
             }
             "infoDnsRecords" => {
                 let mut records: Vec<Value> = store.of(zone, None, None).into_iter().map(shown).collect();
@@ -157,5 +158,13 @@ async fn names_the_right_provider_for_a_zone_at_cloud_dns() {
     let zone =
         world.adapter.find_zone(Some(&name(CLOUD_DNS_ZONE)), &at.name).await.expect("the zone is found");
     let fault = world.adapter.get(&zone, &at).await.expect_err("the API cannot change this zone");
-    assert!(fault.what.contains("`netcup-clouddns`"), "{fault}");
+    assert_eq!(fault.class, FaultClass::NoSuchZone);
+    assert!(fault.hint.is_some_and(|hint| hint.starts_with("use `netcup-clouddns`")));
+}
+
+#[test]
+fn recognizes_the_name_servers_of_cloud_dns() {
+    for server in ["netcup.firstns.cc.", "netcup.fourthns.systems"] {
+        assert_eq!(name_servers::operator(server).map(|info| info.id), Some("netcup-clouddns"));
+    }
 }

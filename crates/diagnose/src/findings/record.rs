@@ -3,10 +3,11 @@
 
 use super::FindingSubject::{OtherClients, Record};
 use super::{Finding, FindingLevel};
+use dynflare_config::AUTOMATIC_TTL;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{ObservedValue, PlanNote};
 use dynflare_core::record_policy::GraceState;
-use dynflare_edit::long_ttl::describe_long_ttl;
+use dynflare_edit::long_ttl::{MAX_USUAL_TTL, ZONE_TTL_HINT, describe_long_ttl};
 use dynflare_report::cause::{guard_cause, left_over_reason};
 use dynflare_report::clean::Cleaner;
 use dynflare_report::dns_text::remark;
@@ -15,9 +16,6 @@ use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::outcome_text::{outcome_text, step_lines};
 use dynflare_report::warning::{dns_problem, explain_warnings, has_difference, is_difference};
 use dynflare_report::words::{group, join_some, refusal_cause, refusal_hint};
-
-/// The longest TTL that needs no note, in seconds.
-const MAX_USUAL_TTL: u32 = 300;
 
 /// The findings about the records, from the results of a round that changes nothing.
 pub fn judge(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
@@ -93,19 +91,26 @@ fn dns_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
 fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
     let mut long_ttls = Vec::new();
     for event in events.iter().filter(|event| event.key.rtype.family().is_some()) {
-        if let Some(existing) = &event.existing
-            && !existing.is_proxied
-            && let Some(ttl) = existing.ttl
+        let listed_ttl = event.existing.as_ref().and_then(|existing| existing.ttl);
+        if event.is_proxied() != Some(true)
+            && let Some(ttl) = listed_ttl.max(event.dns_ttl)
             && ttl > MAX_USUAL_TTL
         {
-            long_ttls.push((&event.key.name, ttl));
+            // Otherwise, the name servers use a TTL that the provider does not show for the record.
+            let is_option = listed_ttl == Some(ttl) || listed_ttl == Some(AUTOMATIC_TTL);
+            long_ttls.push((&event.key.name, (ttl, is_option)));
         }
     }
 
     group(long_ttls).into_iter().map(|(name, ttls)| {
-        let message = describe_long_ttl(name.as_str(), ttls.into_iter().max().unwrap_or_default());
+        let (ttl, is_option) = ttls.into_iter().max().unwrap_or_default();
+        let note = Finding::note(Record, describe_long_ttl(name.as_str(), ttl));
+        if !is_option {
+            return note.hint(ZONE_TTL_HINT);
+        }
+
         let command = format!("if your provider allows a shorter TTL, run `dynflare set {name} ttl=60`");
-        Finding::note(Record, message).hint(Hint::command(command, HintAction::set(name, "ttl", 60)))
+        note.hint(Hint::command(command, HintAction::set(name, "ttl", 60)))
     })
 }
 

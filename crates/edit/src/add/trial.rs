@@ -7,7 +7,7 @@ use crate::EditError;
 use crate::entries::list_names;
 use crate::entry_parts::EntryHead;
 use crate::file_edit::FileEdit;
-use crate::long_ttl::LongTtl;
+use crate::long_ttl::{LongTtl, zone_ttl_notes};
 use crate::lookup::{self, FoundRecords, LookupResult, RecordPlace};
 use crate::name_answer::NameAnswer;
 use crate::prepared::{NamedRecord, PreparedEdit};
@@ -77,6 +77,7 @@ impl AccountTrial<'_> {
 
         let mut untested = Vec::new();
         let mut ipv4_only = Vec::new();
+        let mut with_zone_ttl = Vec::new();
         let mut moves = EntryMoves::to(self.info);
         for mut candidate in candidates {
             let found = results.by_ref().take(candidate.types.len()).collect_vec();
@@ -93,11 +94,17 @@ impl AccountTrial<'_> {
                 ipv4_only.push(candidate.entry.name().to_string());
             }
             self.accept(edit, &candidate, &found, &mut moves)?;
+
+            if self.has_ttl_only_in_dns(&candidate.entry) {
+                let sets = found.into_iter().flatten().flatten();
+                with_zone_ttl.extend(sets.filter(|set| set.key.rtype.family().is_some()));
+            }
         }
 
         moves.apply(self.account, edit)?;
         self.note_untested(edit, &untested);
         note_ipv4_only(edit, &ipv4_only);
+        edit.note_all(zone_ttl_notes(with_zone_ttl, &settings).await);
         Ok(rest)
     }
 
@@ -270,6 +277,13 @@ impl AccountTrial<'_> {
 
         edit.named.extend(types.iter().map(|rtype| (self.key(entry, *rtype), named.clone())));
         Ok(())
+    }
+
+    /// Whether only the name servers show the TTL of an entry, and may be asked.
+    fn has_ttl_only_in_dns(&self, entry: &NewEntry) -> bool {
+        !self.info.supports(AttributeKind::Ttl)
+            && self.info.has_public_zones()
+            && entry.record.is_compared_with_dns
     }
 
     /// The TTL of a new record. The TTL of an existing one only changes if the user agrees.

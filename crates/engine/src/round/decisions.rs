@@ -73,7 +73,8 @@ impl ZoneReconciler<'_> {
     ) -> Result<RecordDecision, Fault> {
         let round = &self.context.round;
         let managed = &round.records[target.index];
-        let desired = &target.desired;
+        let for_parked_name = self.with_parking_template(listing, &target.desired);
+        let desired = for_parked_name.as_ref().unwrap_or(&target.desired);
         let key = self.account_rrset_key(&desired.key);
 
         let mut policy = round.policy(managed);

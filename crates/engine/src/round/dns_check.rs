@@ -52,6 +52,7 @@ impl RoundContext {
             }
             event.dns = Some(state);
             event.has_looked_at_dns = record.looks.iter().any(Result::is_ok);
+            event.dns_ttl = record.looks.iter().flatten().flatten().filter_map(|answer| answer.ttl).max();
         }
     }
 

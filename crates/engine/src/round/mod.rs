@@ -24,6 +24,7 @@ mod isolation;
 mod managed_record;
 mod named_source;
 mod new_names;
+mod non_addresses;
 mod proxied_names;
 mod publication;
 mod push;

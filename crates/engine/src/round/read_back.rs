@@ -1,4 +1,4 @@
-//! Reads a record once after its creation.
+//! Reads a record after its creation, until the provider lists it.
 //!
 //! If an API lists names in another form than its adapter expects, the record always seems to be missing. Each check would
 //! create another one, and report a success.
@@ -6,7 +6,13 @@
 use super::existing_records::ExistingRecords;
 use super::reconcile::{RecordTarget, ZoneReconciler};
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_provider::Adapter;
 use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// The seconds before each further read. Together, they exceed the 30 seconds that Tencent Cloud documents for its lists.
+const READ_INTERVALS: [u64; 4] = [2, 4, 10, 20];
 
 /// The fault of a record that was created, but not found.
 pub(super) fn unlisted_fault() -> Fault {
@@ -36,22 +42,50 @@ impl ZoneReconciler<'_> {
         }
     }
 
-    /// The written records that were missing `before`, and still are. If reading fails, the response to the write counts.
+    /// The written records that were missing `before`, and stay missing. If the first read fails, the response to the write
+    /// counts.
     pub(super) async fn find_unlisted(
         &self,
         before: &ExistingRecords,
-        written: Vec<&RecordTarget>,
+        mut targets: Vec<&RecordTarget>,
     ) -> BTreeSet<usize> {
-        let created: Vec<_> = written.into_iter().filter(|target| self.is_missing(before, target)).collect();
-        if created.is_empty() {
+        targets.retain(|target| self.is_missing(before, target));
+        if targets.is_empty() {
             return BTreeSet::new();
         }
 
-        let after = self.read(created.iter().map(|target| target.desired.key.clone()).collect()).await;
-        created
-            .into_iter()
-            .filter(|target| self.is_missing(&after, target))
-            .map(|target| target.index)
-            .collect()
+        let after = self.read_targets(&targets).await;
+        targets.retain(|target| self.is_missing(&after, target));
+
+        let may_list_late = matches!(self.adapter, Adapter::RrSets(adapter) if adapter.may_list_late());
+        if may_list_late && !targets.is_empty() {
+            self.wait_until_listed(&mut targets).await;
+        }
+        targets.iter().map(|target| target.index).collect()
+    }
+
+    /// Reads the records again at growing intervals, and removes those that appear.
+    async fn wait_until_listed(&self, targets: &mut Vec<&RecordTarget>) {
+        // If this process ends while it waits, the next one must not create them again.
+        for target in &*targets {
+            self.state().note_unlisted(&self.account_rrset_key(&target.desired.key), true);
+        }
+        self.context.round.state.save().await;
+
+        for seconds in READ_INTERVALS {
+            let interrupt = self.context.round.interrupt.wait();
+            if targets.is_empty() || timeout(Duration::from_secs(seconds), interrupt).await.is_ok() {
+                return;
+            }
+
+            let listing = self.read_targets(targets).await;
+            let indices: Vec<usize> = targets.iter().map(|target| target.index).collect();
+            self.note_listed(&listing, &indices);
+            targets.retain(|target| self.state().is_unlisted(&self.account_rrset_key(&target.desired.key)));
+        }
+    }
+
+    async fn read_targets(&self, targets: &[&RecordTarget]) -> ExistingRecords {
+        self.read(targets.iter().map(|target| target.desired.key.clone()).collect()).await
     }
 }

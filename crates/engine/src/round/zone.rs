@@ -322,6 +322,7 @@ impl ListedZone<'_> {
     fn note_existing_values(&self, index: usize, event: &mut RecordEvent) {
         let context = self.reconciler.context;
         event.existing = self.listing.values(&context.round.records[index].template);
+        self.reconciler.add_non_addresses(&self.listing, event);
 
         // A statement of its own, so that the state is unlocked again before `note`.
         let unmanaged = unmanaged_values(event, &context.state());

@@ -208,6 +208,14 @@ impl RrSetAdapter for RestAdapter {
         self.client.info.has_public_zones()
     }
 
+    fn parking_value(&self) -> Option<&'static str> {
+        self.client.api.extras.parking_value()
+    }
+
+    fn may_list_late(&self) -> bool {
+        true
+    }
+
     fn has_routing_lines(&self, key: &RrSetKey) -> bool {
         self.routed_records.lock().contains(key)
     }
@@ -256,7 +264,7 @@ impl RrSetAdapter for RestAdapter {
             )
         });
         let Some(request) = update else { return Ok(false) };
-        self.client.write(request, RequestSubject::Record).await.map(|()| true)
+        self.client.write_unchanged(request).await
     }
 
     fn replace_all<'a>(

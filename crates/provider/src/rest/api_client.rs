@@ -160,6 +160,16 @@ impl ApiClient {
         self.send(request, RequestEffect::Write, subject).await.map(drop)
     }
 
+    /// Writes a record with the values that it has. Returns `false` if the API refuses that as a duplicate.
+    pub(super) async fn write_unchanged(&self, request: ApiRequest) -> Result<bool, Fault> {
+        let effect = RequestEffect::Write;
+        match self.send_in_session(&request, effect).await? {
+            // Rows use this class if the records are not as a write expects them. An outage has another one.
+            Reply::Refused(_, refusal) if refusal.class == FaultClass::Unconfirmed => Ok(false),
+            reply => self.complete(request, reply, effect, RequestSubject::Record).await.map(|_| true),
+        }
+    }
+
     /// Sends a request about a zone that changes nothing, and returns the response. A refusal is an error.
     pub(super) async fn read(&self, request: ApiRequest) -> Result<ApiResponse, Fault> {
         self.send(request, RequestEffect::Read, RequestSubject::Zone).await
@@ -168,12 +178,23 @@ impl ApiClient {
     /// Sends a request, and waits until the API has processed it.
     async fn send(
         &self,
-        mut request: ApiRequest,
+        request: ApiRequest,
         effect: RequestEffect,
         subject: RequestSubject,
     ) -> Result<ApiResponse, Fault> {
-        let mut response =
-            self.require_accepted(self.send_in_session(&request, effect).await?, effect, subject)?;
+        let reply = self.send_in_session(&request, effect).await?;
+        self.complete(request, reply, effect, subject).await
+    }
+
+    /// Waits until the API has processed the request that got this reply.
+    async fn complete(
+        &self,
+        mut request: ApiRequest,
+        reply: Reply,
+        effect: RequestEffect,
+        subject: RequestSubject,
+    ) -> Result<ApiResponse, Fault> {
+        let mut response = self.require_accepted(reply, effect, subject)?;
 
         for checks in 0..MAX_PROGRESS_CHECKS {
             let Some(progress) = (self.api.progress)(&self.account, &request, &response) else {
@@ -187,7 +208,7 @@ impl ApiClient {
             // The API has accepted the change, so it may take effect despite any later error.
             let unconfirmed = |fault: Fault| Fault { class: FaultClass::Unconfirmed, ..fault };
             let reply = self.send_in_session(&request, RequestEffect::Read).await.map_err(unconfirmed)?;
-            response = self.require_accepted(reply, RequestEffect::Read, subject).map_err(unconfirmed)?;
+            response = self.require_accepted(reply, effect, subject).map_err(unconfirmed)?;
         }
 
         let description = format!("{} accepted the change but has not completed it yet", self.info.name);
@@ -496,6 +517,10 @@ impl ApiClient {
         let fault = match (hint, class) {
             (Some(hint), _) => fault.with_hint(hint),
             (None, FaultClass::Denied) => fault.with_hint(self.credentials_hint()),
+            // A read contains no values or options.
+            (None, FaultClass::Invalid) if effect == RequestEffect::Read => {
+                fault.with_hint(format!("{}; also check the spelling of the name", self.credentials_hint()))
+            }
             // Temporary faults need no hint.
             _ if class.policy().is_temporary() => fault,
             _ => fault.with_hint(class.remedy()),

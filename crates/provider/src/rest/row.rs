@@ -154,6 +154,11 @@ pub(super) trait ApiExtras: Sync {
         None
     }
 
+    /// See [`RrSetAdapter::parking_value`](crate::RrSetAdapter::parking_value).
+    fn parking_value(&self) -> Option<&'static str> {
+        None
+    }
+
     /// The time limit for one exchange.
     fn timeout(&self) -> Duration {
         Duration::from_secs(15)

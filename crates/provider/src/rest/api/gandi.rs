@@ -1,6 +1,9 @@
 //! Gandi LiveDNS: <https://api.gandi.net/docs/livedns/>.
 //!
 //! The API returns 404 for both a missing RRset and a missing zone. Only a write shows the difference.
+//!
+//! Every token expires (<https://github.com/rmbolger/Posh-ACME/issues/554>). An API key of the older kind gets the same
+//! refusal as a token without permission (<https://github.com/caddy-dns/gandi/issues/5>).
 
 use crate::rest::prelude::*;
 
@@ -13,7 +16,7 @@ const INFO: ProviderInfo = ProviderInfo {
     credential_page: Some("https://admin.gandi.net/organizations/account/pat"),
     fields: &[AccountField::secret(
         "token",
-        "a personal access token with the permission to manage domain name technical configurations",
+        "a personal access token with the permission to manage domain name technical configurations; choose the longest validity, a year, and replace it before then",
     )
     .also_from_env(&["GANDI_PERSONAL_ACCESS_TOKEN"])],
     evidence: ProviderTestEvidence::Recorded("2020; compared in 2026"),
@@ -27,6 +30,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDot,
         auth: ApiAuth::Bearer("token"),
+        refusal,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -74,4 +78,17 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let sets =
         if query.is_for_both_families() { response.items("")? } else { std::slice::from_ref(&response.json) };
     RRSET.read_records(sets, query).map(ListPage::last)
+}
+
+fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
+    let refusal = ApiRefusal::from_status(response)?;
+    if refusal.class != FaultClass::Denied {
+        return Some(refusal);
+    }
+
+    Some(refusal.explained(
+        "Gandi LiveDNS rejected the credentials; its tokens expire after a year at most",
+        "create a new personal access token (not an API key) that may manage the technical configuration of the \
+         domain, and use it as `token`",
+    ))
 }

@@ -78,6 +78,7 @@ const CLASSIC: RestProvider = RestProvider {
         }),
         refusal: classic_refusal,
         rate_limit_delay: |response, _| response.json.number("/retryAfterSec").map(Duration::from_secs),
+        extras: &Extras,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -135,7 +136,15 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         let refusal = ApiRefusal { class: FaultClass::Unconfirmed, ..refusal };
         return Some(refusal.with_code("DUPLICATE_RECORD"));
     }
-    Some(refusal.with_optional_code(response.json.optional_text("/name")))
+
+    let refusal = refusal.with_optional_code(response.json.optional_text("/name"));
+    if response.status != 401 {
+        return Some(refusal);
+    }
+    Some(refusal.explained(
+        "GoDaddy rejected the credentials; its tokens expire after a year at most",
+        "create a new personal access token, and use it as `token`",
+    ))
 }
 
 /// `page` is the query of the link to the next page.
@@ -179,6 +188,12 @@ impl ApiExtras for Extras {
     fn row_for(&self, account: &ProviderAccount) -> Option<&'static RestProvider> {
         let is_classic = !account.fields.contains_key("token") && account.fields.contains_key("api_key");
         is_classic.then_some(&CLASSIC)
+    }
+
+    /// A new domain has it (<https://github.com/mikemyl/godyndns/issues/7>), and a write must not contain it
+    /// (<https://github.com/eXamadeus/godaddypy/issues/21>).
+    fn parking_value(&self) -> Option<&'static str> {
+        Some("Parked")
     }
 }
 

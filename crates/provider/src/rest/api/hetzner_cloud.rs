@@ -19,7 +19,7 @@ const INFO: ProviderInfo = ProviderInfo {
     credential_page: Some("https://console.hetzner.com/projects"),
     fields: &[AccountField::secret(
         "token",
-        "an API token with the permission Read & Write, created in the project that contains the zone",
+        "an API token with the permission Read & Write, created in the project that contains the zone; tokens of the old DNS Console do not work",
     )
     .also_from_env(&["HCLOUD_TOKEN", "HETZNER_API_TOKEN"])],
     evidence: ProviderTestEvidence::Recorded("2026"),
@@ -98,7 +98,20 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         _ => refusal.class,
     };
     let refusal = ApiRefusal { class, ..refusal }.with_code(code.unwrap_or_default());
-    Some(if code == Some("protected") { refusal.with_hint(PROTECTION_HINT) } else { refusal })
+
+    Some(match code {
+        Some("protected") => refusal.with_hint(PROTECTION_HINT),
+        Some("token_readonly") => refusal.explained(
+            "Hetzner rejected the credentials, because the token may only read",
+            "create a token with the permission Read & Write, and use it as `token`",
+        ),
+        // The old API is closed (<https://github.com/acmesh-official/acme.sh/issues/6554>).
+        Some("unauthorized") => refusal.explained(
+            "Hetzner rejected the credentials; tokens of the old DNS Console do not work",
+            "create a token in the project that contains the zone, and use it as `token`",
+        ),
+        _ => refusal,
+    })
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {

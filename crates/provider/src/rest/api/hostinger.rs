@@ -20,8 +20,11 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl_kind: MinTtlKind::FromOtherClients,
     docs: "https://developers.hostinger.com/#tag/dns-zone",
     credential_page: Some("https://hpanel.hostinger.com/profile/api"),
-    fields: &[AccountField::secret("token", "an API token of the account that owns the domain")
-        .also_from_env(&["HOSTINGER_API_TOKEN"])],
+    fields: &[AccountField::secret(
+        "token",
+        "an API token of the account that owns the domain; choose one that never expires",
+    )
+    .also_from_env(&["HOSTINGER_API_TOKEN"])],
     evidence: ProviderTestEvidence::Schema("version 1.42.5"),
     ..ProviderInfo::DEFAULT
 };
@@ -82,6 +85,13 @@ fn path(zone: &ProviderZone) -> String {
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
+    // Tokens can have an end date (<https://github.com/hostinger/api/blob/3859515/openapi.json>).
+    if response.status == 401 {
+        return Some(refusal.explained(
+            "Hostinger rejected the credentials; the token may have expired",
+            "create a new token that never expires, and use it as `token`",
+        ));
+    }
     if !refusal.message.starts_with(FOREIGN_DOMAIN) {
         return Some(refusal);
     }

@@ -1,17 +1,22 @@
 //! IONOS (hosting) DNS: <https://developer.hosting.ionos.com/docs/dns>.
 //!
-//! Lists have only one page. The documentation contains no minimum TTL, so that of other clients is used.
+//! Lists have only one page. The documentation contains no minimum TTL, so that of another client is used
+//! (<https://github.com/libdns/ionos/blob/6c2521d/client.go>). Even the list of zones can get status 400
+//! (<https://github.com/caddy-dns/ionos/issues/15>).
 
 use crate::rest::prelude::*;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "ionos",
     name: "IONOS",
-    min_ttl: 300,
+    min_ttl: 60,
     min_ttl_kind: MinTtlKind::FromOtherClients,
     docs: "https://developer.hosting.ionos.com/docs/dns",
     credential_page: Some("https://developer.hosting.ionos.com/keys"),
-    fields: &[AccountField::secret("api_key", "an API key in the form PREFIX.SECRET")],
+    fields: &[AccountField::secret(
+        "api_key",
+        "an API key in the form PREFIX.SECRET; join its public prefix and its secret with a dot",
+    )],
     evidence: ProviderTestEvidence::Recorded("2024"),
     ..ProviderInfo::DEFAULT
 };
@@ -52,6 +57,7 @@ pub(in crate::rest) const UNITED_DOMAINS: RestProvider = RestProvider {
     info: &ProviderInfo {
         id: "united-domains",
         name: "united-domains",
+        min_ttl: 300,
         docs: "https://www.united-domains.de/help/faq-article/getting-started-with-the-united-domains-dns-api/",
         credential_page: None,
         evidence: ProviderTestEvidence::OtherClients,

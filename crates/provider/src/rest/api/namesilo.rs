@@ -14,7 +14,7 @@ const INFO: ProviderInfo = ProviderInfo {
     credential_page: Some("https://www.namesilo.com/account/api-manager"),
     fields: &[AccountField::secret(
         "api_key",
-        "an API key, from https://www.namesilo.com/account/api-manager",
+        "an API key, from https://www.namesilo.com/account/api-manager; allow all addresses for it",
     )],
     evidence: ProviderTestEvidence::Recorded("2016, in the sandbox; compared in 2026"),
     ..ProviderInfo::DEFAULT
@@ -47,6 +47,9 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
 };
 
+/// The code of the message "This API account cannot be accessed from your IP".
+const ADDRESS_NOT_ALLOWED: &str = "113";
+
 /// The pages of zones.
 const PAGES: Paging = Paging::by_number(("pageSize", 100), "page");
 
@@ -67,7 +70,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
         // Completed; completed with some items skipped; nothing to do.
         "300" | "301" | "302" => return None,
         // Errors about the key, the client address or the account.
-        "110" | "111" | "112" | "113" => FaultClass::Denied,
+        "110" | "111" | "112" | ADDRESS_NOT_ALLOWED => FaultClass::Denied,
         // The zone does not exist, or belongs to another account.
         "200" => FaultClass::NoSuchZone,
         "115" | "201" | "210" => FaultClass::Unavailable,
@@ -76,7 +79,15 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
         "" => FaultClass::Unexpected,
         _ => FaultClass::Invalid,
     };
-    Some(ApiRefusal::new(class, root.text_at("reply/detail").unwrap_or_default()).with_code(code))
+    let refusal = ApiRefusal::new(class, root.text_at("reply/detail").unwrap_or_default()).with_code(code);
+    if code != ADDRESS_NOT_ALLOWED {
+        return Some(refusal);
+    }
+
+    Some(refusal.explained(
+        "NameSilo does not accept the API key from this machine's address",
+        "allow all addresses at https://www.namesilo.com/account/api-manager, because yours can change",
+    ))
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {

@@ -6,8 +6,11 @@
 //! list the zones of a customer. The meaning of the codes is known from recordings and from reports of users,
 //! because the documentation does not list them.
 //!
-//! New domains use CloudDNS, which has another API ([`netcup_clouddns`](super::netcup_clouddns)). This one shows them
-//! as empty zones, and records that it creates there are not published.
+//! New domains use CloudDNS, which has another API ([`netcup_clouddns`](super::netcup_clouddns)). netcup also moves
+//! older ones there. This API reports such a zone as empty or missing, with the code 5029 for a read
+//! (<https://github.com/stecklars/dynamic-dns-netcup-api/issues/42>) and 5028 for a write
+//! (<https://github.com/acmesh-official/acme.sh/issues/7188>). A zone without records gets 5029, too
+//! (<https://github.com/coldfix/certbot-dns-netcup/issues/45>).
 
 use crate::rest::prelude::*;
 
@@ -103,7 +106,9 @@ fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     if response.json.optional_text("/status") == Some("success") {
-        return None;
+        let is_empty = response.json.optional_text("/action") == Some("infoDnsRecords")
+            && response.items("/responsedata/dnsrecords").is_ok_and(<[Value]>::is_empty);
+        return is_empty.then(|| missing_zone(""));
     }
     let Some(code) = response.json.number("/statuscode") else {
         return Some(ApiRefusal::from_unknown_format(response));
@@ -115,21 +120,27 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         4001 => FaultClass::Denied,
         _ if response.json.optional_text("/action") == Some("login") => FaultClass::Denied,
         _ if about_credentials.iter().any(|field| output.contains(field)) => FaultClass::Denied,
-        5028 | 5029 if output.contains("not") && output.contains("found") => FaultClass::NoSuchZone,
+        5029 => FaultClass::NoSuchZone,
+        5028 if output.contains("not") && output.contains("found") => FaultClass::NoSuchZone,
         4000..5000 => FaultClass::Invalid,
         _ => FaultClass::Unexpected,
     };
-    Some(ApiRefusal::new(class, output).with_code(code.to_string()))
+
+    let refusal =
+        if class == FaultClass::NoSuchZone { missing_zone(output) } else { ApiRefusal::new(class, output) };
+    Some(refusal.with_code(code.to_string()))
+}
+
+fn missing_zone(message: &str) -> ApiRefusal {
+    ApiRefusal::new(FaultClass::NoSuchZone, message).explained(
+        "netcup's legacy API has no records for this zone, probably because the domain uses CloudDNS",
+        "use `netcup-clouddns` as the provider; if the domain does not use CloudDNS, check its spelling, and \
+         create any record in it first",
+    )
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let records = response.items("/responsedata/dnsrecords")?;
-    if records.is_empty() {
-        let description = "the zone is empty, so it probably uses CloudDNS, which needs the provider \
-                           `netcup-clouddns`; otherwise, create any record in the zone first";
-        return Err(InvalidResponse(description.to_owned()));
-    }
-    RECORD.read_records(records, query).map(ListPage::last)
+    RECORD.read_records(response.items("/responsedata/dnsrecords")?, query).map(ListPage::last)
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

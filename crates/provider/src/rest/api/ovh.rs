@@ -4,6 +4,9 @@
 //! (<https://help.ovhcloud.com/csm/en-api-getting-started-ovhcloud-api>). A list only contains IDs, and each
 //! record needs its own request. A TTL of 0 means the TTL of the zone. Changes take effect after the zone is
 //! refreshed.
+//!
+//! Keys expire unless their validity is "Unlimited". The messages about them are from
+//! <https://github.com/ovh/php-ovh/issues/56>.
 
 use crate::rest::prelude::*;
 use crate::rest::sign::hmac_sha1::sha1_hex;
@@ -20,7 +23,7 @@ const INFO: ProviderInfo = ProviderInfo {
     fields: &[
         AccountField::plain(
             "application_key",
-            "the application key, from https://eu.api.ovh.com/createToken/",
+            "the application key, from https://eu.api.ovh.com/createToken/; choose the validity \"Unlimited\" there",
         ),
         AccountField::secret(
             "application_secret",
@@ -98,7 +101,21 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let signed_wrongly =
         code == "INVALID_SIGNATURE" || error_message(response).starts_with("Invalid signature");
     let class = if signed_wrongly { FaultClass::Denied } else { refusal.class };
-    Some(ApiRefusal { class, ..refusal }.with_code(code))
+    let refusal = ApiRefusal { class, ..refusal }.with_code(code);
+
+    Some(match refusal.message.as_str() {
+        "This credential is not valid" => refusal.explained(
+            "OVHcloud rejected the credentials, because the consumer key has expired or was revoked",
+            "create new keys with the validity \"Unlimited\", and replace `application_key`, \
+             `application_secret` and `consumer_key`",
+        ),
+        "This call has not been granted" => refusal.explained(
+            "OVHcloud rejected the credentials, because the consumer key lacks a permission",
+            "create new keys whose `consumer_key` has GET access to /domain/zone, and GET, POST, PUT and DELETE \
+             access to /domain/zone/*",
+        ),
+        _ => refusal,
+    })
 }
 
 /// The first page is the list of IDs, and every other page is a single record. `page` contains the

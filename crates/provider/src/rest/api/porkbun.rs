@@ -2,7 +2,8 @@
 //!
 //! Every request is a POST with the keys in its body. Users must enable API access for each zone on Porkbun's
 //! website. If an update contains no notes, the existing ones are kept. Most failures have status 400. The field
-//! `code` shows the cause, or what the user has to do is in `next_action`.
+//! `code` shows the cause, or what the user has to do is in `next_action`. The codes are from Porkbun's API description
+//! (<https://github.com/david1gp/porkbun-client/blob/4718b332/spec/porkbun-openapi.json>).
 //!
 //! A new domain has an ALIAS record for a parking page, which conflicts with addresses. If other name servers serve a
 //! domain, requests still succeed, and only `warnings` shows that they have no effect.
@@ -20,7 +21,7 @@ const INFO: ProviderInfo = ProviderInfo {
     fields: &[
         AccountField::secret(
             "api_key",
-            "an API key, which starts with `pk1_`; API access must be enabled for the domain",
+            "an API key, which starts with `pk1_`; allow all addresses for it, and enable API access for the domain",
         ),
         AccountField::secret("secret_api_key", "the secret of the API key, which starts with `sk1_`"),
     ],
@@ -91,6 +92,25 @@ fn other_name_servers(response: &ApiResponse) -> Option<ApiRefusal> {
     })
 }
 
+/// The cause and the hint, if a setting at Porkbun blocks a valid key.
+fn restriction(code: &str) -> Option<(&'static str, &'static str)> {
+    Some(match code {
+        "API_ACCESS_DISABLED" => (
+            "API access is disabled for this domain at Porkbun",
+            "enable API access in the details of the domain on Porkbun's website",
+        ),
+        "IP_NOT_ALLOWED" => (
+            "Porkbun does not accept the API key from this machine's address",
+            "allow all addresses for the key at https://porkbun.com/account/api, because yours can change",
+        ),
+        "DOMAIN_NOT_ALLOWED" => (
+            "Porkbun does not accept the API key for this domain",
+            "add the domain to those of the key at https://porkbun.com/account/api",
+        ),
+        _ => return None,
+    })
+}
+
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let status = response.json.optional_text("/status");
     let refusal = match ApiRefusal::from_status(response) {
@@ -100,8 +120,13 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         Some(refusal) => refusal,
     };
     let code = response.json.optional_text("/code").unwrap_or_default();
+    if let Some((cause, hint)) = restriction(code) {
+        return Some(
+            ApiRefusal { class: FaultClass::Denied, ..refusal }.with_code(code).explained(cause, hint),
+        );
+    }
+
     let class = match (code, response.json.optional_text("/next_action/type")) {
-        ("API_ACCESS_DISABLED" | "DOMAIN_NOT_ALLOWED", _) => FaultClass::Denied,
         ("DOMAIN_NOT_FOUND" | "INVALID_DOMAIN", _) => FaultClass::NoSuchZone,
         ("RATE_LIMIT_EXCEEDED", _) => FaultClass::RateLimited,
         ("DUPLICATE_RECORD", _) => FaultClass::Unconfirmed,
