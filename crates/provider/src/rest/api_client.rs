@@ -208,6 +208,13 @@ impl ApiClient {
             // The API has accepted the change, so it may take effect despite any later error.
             let unconfirmed = |fault: Fault| Fault { class: FaultClass::Unconfirmed, ..fault };
             let reply = self.send_in_session(&request, RequestEffect::Read).await.map_err(unconfirmed)?;
+
+            // The API may not show a new record yet. Giving up would make the caller create it again.
+            let is_missing =
+                matches!(&reply, Reply::Refused(_, refusal) if refusal.class == FaultClass::NoSuchName);
+            if is_missing && subject == RequestSubject::Zone {
+                continue;
+            }
             response = self.require_accepted(reply, effect, subject).map_err(unconfirmed)?;
         }
 
