@@ -21,7 +21,7 @@ use crate::value::{ConfigValue, LocatedValue, TableEntry};
 use crate::{mask, pasted};
 use dynflare_core::encoding::UNREADABLE;
 use dynflare_net::secret::Secret;
-use dynflare_provider::registry::{self, AdapterKind};
+use dynflare_provider::registry::{self, AdapterKind, FieldVisibility, ProviderInfo};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
@@ -116,14 +116,14 @@ pub(super) fn parse_document(
 
     let errors = errors.iter().filter_map(toml::de::Error::span).map(|span| span.start).collect();
     let mut reader =
-        DocumentReader { text, source, errors, layers, diagnostics: Vec::new(), literal_secret: None };
+        DocumentReader { text, source, errors, layers, diagnostics: Vec::new(), literal_secrets: Vec::new() };
     reader.document(document.get_ref());
 
     // After a syntax error, the values are only used to find a running daemon.
     if !reader.layers.has_syntax_error {
         reader.layers.diagnostics.extend(reader.diagnostics);
     }
-    reader.literal_secret
+    reader.literal_secrets.into_iter().next()
 }
 
 struct DocumentReader<'w> {
@@ -133,7 +133,8 @@ struct DocumentReader<'w> {
     errors: Vec<usize>,
     layers: &'w mut Layers,
     diagnostics: Vec<Diagnostic>,
-    literal_secret: Option<ConfigLocation>,
+    /// The locations of the secrets that the file contains literally.
+    literal_secrets: Vec<ConfigLocation>,
 }
 
 impl DocumentReader<'_> {
@@ -256,6 +257,8 @@ impl DocumentReader<'_> {
     fn check_account_keys(&mut self, name: &str, table: &ConfigTable) {
         let type_name = table.get("type").and_then(|value| value.text().ok());
         let Some(info) = registry::find(type_name.unwrap_or(name)) else { return };
+        self.exempt_plain_fields(table, info);
+
         let mut table = table.clone();
         let is_useless =
             |entry: &mut TableEntry| info.adapter == AdapterKind::Records && entry.key == "refresh_after";
@@ -268,6 +271,22 @@ impl DocumentReader<'_> {
         let errors = KNOWN_KEYS.unknown_keys(&table, &place, &account_key_names(info));
         self.layers.has_misplaced_credentials |= !errors.is_empty();
         self.diagnostics.extend(errors);
+    }
+
+    /// Messages hide the value of every key that only some providers have, but only its provider knows whether it is secret.
+    fn exempt_plain_fields(&mut self, table: &ConfigTable, info: &ProviderInfo) {
+        let fields = info.fields.iter().filter(|field| field.visibility == FieldVisibility::Plain);
+        let keys = fields.flat_map(|field| field.aliases.iter().chain([&field.key]));
+
+        for value in keys.filter_map(|key| table.get(key)) {
+            // In a converted file, several values can have the same location.
+            if matches!(&value.value, ConfigValue::Secret(text) if !has_login(text.expose()))
+                && let Some(index) =
+                    self.literal_secrets.iter().position(|location| *location == value.location)
+            {
+                self.literal_secrets.remove(index);
+            }
+        }
     }
 
     /// `is_public` is false if the table is below a key that may contain secrets.
@@ -310,13 +329,13 @@ impl DocumentReader<'_> {
                     location = self.source.literal_location(inner_span);
                 }
                 if has_login(&text) {
-                    self.literal_secret.get_or_insert_with(|| location.clone());
+                    self.literal_secrets.push(location.clone());
                 }
                 ConfigValue::Text(text)
             }
             DeValue::String(text) => {
                 if split_reference(text).is_none() {
-                    self.literal_secret.get_or_insert_with(|| location.clone());
+                    self.literal_secrets.push(location.clone());
                 }
                 ConfigValue::Secret(Secret::new(text.clone().into_owned()))
             }

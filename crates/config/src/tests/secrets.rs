@@ -355,6 +355,9 @@ fn notes_that_every_user_can_read_a_secret() {
         ("[providers.cloudflare]\ntoken = \"t\"", true),
         ("proxy = \"http://me:t@proxy.example.org:3128\"", true),
         ("proxy = \"http://proxy.example.org:3128\"", false),
+        ("[providers.netcup]\ncustomer_number = \"1\"", false),
+        ("[providers.netcup]\ncustomer_number = \"1\"\napi_key = \"k\"", true),
+        ("[providers.dyndns2]\nserver = \"https://me:t@dyn.example.org\"", true),
     ] {
         let file = write_private(&directory, "dynflare.toml", format!("version = 1\n{text}\n"));
         std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o644))
