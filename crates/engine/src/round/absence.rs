@@ -74,8 +74,9 @@ impl RoundContext {
             let reports = self.detections.wait_for_all().await;
             let (own, others): (Vec<_>, Vec<_>) =
                 self.related(*index, &reports).cloned().partition(|report| report.family() == family);
-            if own.iter().all(|report| report.is_absent()) && others.iter().any(|report| !report.is_absent())
-            {
+            let is_reported_by_other = others.iter().any(|report| !report.is_absent())
+                || self.is_checked_without_ipv4(*index, &reports);
+            if own.iter().all(|report| report.is_absent()) && is_reported_by_other {
                 event.outcome = RecordOutcome::Absent(family);
                 event.detections = own;
             }
@@ -108,6 +109,16 @@ impl RoundContext {
         RecordEvent { detections, ..self.event(index, zone, outcome) }
     }
 
+    /// Whether this is an optional AAAA record whose A record is in another round, for example because it waits after a
+    /// failure. Only that round can tell whether the machine is offline.
+    fn is_checked_without_ipv4(&self, index: usize, reports: &[Arc<DetectionReport>]) -> bool {
+        let managed = &self.round.records[index];
+        managed.family_requirement == FamilyRequirement::IfPresent
+            && managed.template.key().rtype.family() == Some(Family::V6)
+            && self.can_detect(index, Family::V4)
+            && self.related(index, reports).all(|report| report.family() == Family::V6)
+    }
+
     /// Whether only the other address record of the name has values.
     fn has_only_other_family(&self, event: &RecordEvent) -> bool {
         let has_values = |family: Family| {
@@ -133,6 +144,8 @@ impl RoundContext {
             && self.related(index, reports).all(|report| report.is_absent())
             && event.notes.is_empty()
             && !self.has_only_other_family(event)
+            && !(matches!(event.outcome, RecordOutcome::Absent(_))
+                && self.is_checked_without_ipv4(index, reports))
             && event.detections.iter().any(|report| report.family() == family)
         {
             event.outcome = RecordOutcome::NotAgreed(family);
