@@ -17,7 +17,7 @@ use tokio::time::Instant;
 /// The time and query of each request.
 type Requests = Vec<(Instant, String)>;
 
-/// Updates names, each with its zone. `respond` gets the query of a request, and the earlier requests.
+/// Updates names, each with its zone or an empty text. `respond` gets the query of a request, and the earlier requests.
 async fn push(
     id: &str,
     names: &[(&str, &str)],
@@ -39,7 +39,7 @@ async fn push(
     let opened = update_url::open(&account, &Network::new(NetworkSettings::default()));
     let Some(Ok(Adapter::Push(adapter))) = opened else { panic!("{id} has no update URL") };
     let update = |(zone, full_name): &(&str, &str)| PushUpdate {
-        zone: Some(name(zone)),
+        zone: (!zone.is_empty()).then(|| name(zone)),
         key: key(full_name, A),
         values: vec!["192.0.2.1".to_owned()],
         other_family_values: Vec::new(),
@@ -106,4 +106,39 @@ async fn repeats_an_update_after_a_short_retry_after() {
     };
     let (results, queries) = push("desec-dyndns", &[("example.org", "example.org")], busy_at_first).await;
     assert_eq!((results, queries.len()), (vec![Ok(PushOutcome::Updated)], 2));
+}
+
+#[tokio::test]
+async fn desec_gets_plain_names_of_a_domain_together_and_each_alone_if_their_domains_differ() {
+    let desec = |query: &str, _: &Requests| {
+        if query.contains("a.co.test,") {
+            reply(400, "Cannot update subdomains from more than one domain.")
+        } else {
+            reply(200, "good")
+        }
+    };
+    let names = ["*.example.org", "nas.example.org", "www.example.org", "a.dedyn.io", "b.dedyn.io"];
+    let (results, queries) = push("desec-dyndns", &names.map(|name| ("", name)), desec).await;
+    assert_eq!((results, queries.len()), (vec![Ok(PushOutcome::Updated); 5], 3), "{queries:?}");
+
+    let (results, queries) = push("desec-dyndns", &[("", "a.co.test"), ("", "b.co.test")], desec).await;
+    assert_eq!((results, queries.len()), (vec![Ok(PushOutcome::Updated); 2], 3), "{queries:?}");
+}
+
+#[tokio::test]
+async fn a_refusal_names_the_usual_mistake_at_its_provider() {
+    type Respond = fn(&str, &Requests) -> Response<Bytes>;
+    let cases: [(&str, Respond, &str); 6] = [
+        ("freedns", |_, _| reply(404, "Error 404 : Page not found"), "/dynamic/v2/"),
+        ("he", |_, _| reply(200, "badauth"), "each name has its own key"),
+        ("ipv64", |_, _| reply(409, r#"{"info":"CNAME is set."}"#), "the name has a CNAME record"),
+        ("noip", |_, _| reply(200, "nohost"), "every 30 days"),
+        ("ovh-dynhost", |_, _| reply(400, r#"{"class":"Client::BadRequest"}"#), "the request was rejected"),
+        ("strato", |_, _| reply(200, "badauth"), "enabled for each name"),
+    ];
+    for (id, respond, expected) in cases {
+        let (results, _) = push(id, &[("", "home.example.org")], respond).await;
+        let [Err(error)] = &results[..] else { panic!("{id}: {results:?}") };
+        assert!(error.fault.what.contains(expected) && error.suspension.is_some(), "{id}: {error:?}");
+    }
 }

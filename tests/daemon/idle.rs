@@ -85,7 +85,7 @@ async fn an_update_that_cannot_be_read_back_is_durable_before_it_is_sent() {
 }
 
 /// Waits until the daemon has completed this many checks.
-async fn wait_for_checks(daemon: &Daemon, count: u64) {
+pub(super) async fn wait_for_checks(daemon: &Daemon, count: u64) {
     let completed = async || {
         let status: Value = serde_json::from_str(&daemon.asked(&["status", "--json"]).await.stdout).ok()?;
         status["status"]["counters"]["rounds"].as_u64()
@@ -113,6 +113,7 @@ async fn a_daemon_without_ipv6_only_reads_the_provider_once_it_has_an_address() 
         let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
         wait_for_checks(&daemon, 1).await;
         daemon.lab.folder.file("address", "203.0.113.7\n");
+        daemon.has_verified_token().await;
         daemon.lab.cloudflare.clear_log();
         wait_for_checks(&daemon, 3).await;
         assert_eq!(daemon.lab.cloudflare.log().len(), 0, "{name}: {:?}", daemon.lab.cloudflare.log());

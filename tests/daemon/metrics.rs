@@ -18,7 +18,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Metrics that have a value after the first round. Users refer to these names in alert rules and dashboards.
 const SERIES: [(&str, &str); 5] = [
-    ("dynflare_api_requests_total{account=\"cloudflare\"}", "4"),
+    ("dynflare_api_requests_total{account=\"cloudflare\"}", "5"),
     ("dynflare_changes_total", "1"),
     ("dynflare_record_right{account=\"cloudflare\",name=\"home.example.org\",type=\"A\"}", "1"),
     ("dynflare_round_duration_seconds_count", "1"),
@@ -41,6 +41,14 @@ async fn daemon() -> (Daemon, String) {
     let note: serde_json::Value = serde_json::from_str(&note).expect("an object a line");
     let at = note["text"].as_str().expect("a text").rsplit('/').next().expect("an address").to_owned();
     daemon.says("\"outcome\":\"changed\"").await;
+
+    // The last request verifies the token, after the round.
+    let (name, count) = SERIES[0];
+    let end = Instant::now() + PATIENCE;
+    while !get(&at, "/metrics").await.contains(&format!("{name} {count}\n")) {
+        assert!(Instant::now() < end, "{:?}", daemon.lab.cloudflare.log());
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
     (daemon, at)
 }
 

@@ -3,6 +3,7 @@
 #[cfg(target_os = "linux")]
 mod clock;
 #[cfg(target_os = "linux")]
+mod credentials;
 mod discovery;
 #[cfg(target_os = "linux")]
 mod idle;

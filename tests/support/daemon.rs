@@ -86,6 +86,16 @@ impl Daemon {
         }
     }
 
+    /// Waits for the request that follows the first successful check. Fails after a minute without it.
+    pub(crate) async fn has_verified_token(&self) {
+        let wait = async {
+            while !self.lab.cloudflare.log().iter().any(|request| request.path.contains("/verify")) {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+        };
+        tokio::time::timeout(MESSAGE_TIMEOUT, wait).await.expect("the daemon verifies its token");
+    }
+
     /// The reading end of the daemon's standard output.
     #[cfg(target_os = "linux")]
     pub(crate) fn stdout(&mut self) -> &ChildStdout {

@@ -187,3 +187,41 @@ async fn a_refusal_among_names_of_two_providers_names_the_refused_one() {
     result.shows(&["Which name", "Cannot update typo.example.com"]);
     assert!(home.record("nas.example.org").is_none());
 }
+
+#[tokio::test]
+async fn new_credentials_that_expire_soon_get_a_note() {
+    let home = Home::new().await;
+    let soon = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(60);
+    home.lab.cloudflare.add_token(NEW_TOKEN, FakePermissions::all().until(&soon.to_string()));
+
+    let option = home.token_option(NEW_TOKEN);
+    let init = format!("home.example.org --provider cloudflare --yes {option}");
+    let words = of_world(&home.lab).into_iter().chain(init.split(' ').map(str::to_owned)).collect();
+    let variables = vec![("HOME".to_owned(), home.lab.folder.path().display().to_string())];
+    assert_says(&program(words, variables).await.exits(0), "the token expires in");
+
+    for task in ["add nas.example.net --provider cloudflare", "login cloudflare"] {
+        assert_says(&home.type_in(&format!("{task} {option}")).await.exits(0), "the token expires in");
+    }
+}
+
+#[tokio::test]
+async fn the_file_with_a_new_account_causes_no_warning() {
+    use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+    use std::os::unix::fs::PermissionsExt;
+
+    let server = TestHttpServer::http(handler(|_| std::future::ready(reply(200, "good")))).await;
+    let home = Home::new().await;
+    let option = home.token_option("made-up");
+    let account = format!(
+        "--base-url {} --credential username=me --credential contact_email=me@example.com",
+        server.base()
+    );
+    home.type_in(&format!("add {ROUTER} --provider noip {account} {option}")).await.exits(0);
+
+    std::fs::set_permissions(home.path("dynflare.toml"), std::fs::Permissions::from_mode(0o644))
+        .expect("a file");
+    for command in ["update", "check"] {
+        home.type_in(command).await.exits(0).warns("");
+    }
+}

@@ -127,7 +127,7 @@ async fn a_name_server_shows_wildcards_aliases_and_the_other_family() {
     home.edit("\"home.", "\"cloudflare:home.");
 
     for (name, code, expected) in [
-        ("app", 0, "no longer leads to host.example.net"),
+        ("app", 0, "once it is updated, app.example.org no longer leads to host.example.net"),
         ("app.lab", 0, "no longer leads to 198.51.100.80 (from *.lab.example.org)"),
         ("shop", 0, "also has the AAAA record 2001:db8::80"),
         ("blog", 1, "host.example.net"),

@@ -11,6 +11,8 @@ mod ownership;
 #[cfg(unix)]
 mod paused;
 #[cfg(unix)]
+mod provider_facts;
+#[cfg(unix)]
 mod proxies;
 mod push;
 mod record_policies;

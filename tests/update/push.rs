@@ -225,7 +225,8 @@ async fn evaluates_each_name_separately_and_does_not_resend_a_refused_one() {
     let ran = world.run(records).await.exits(1);
     assert!(ran.stdout.contains("home.example.org A: set to 203.0.113.7"), "{ran:?}");
     assert!(ran.stderr.contains("cannot update nobody.example.org A at noip"), "{ran:?}");
-    assert!(ran.stderr.contains("the name does not exist in this account (HTTP 200 \"nohost\")"), "{ran:?}");
+    assert!(ran.stderr.contains("the name does not exist in this account;"), "{ran:?}");
+    assert!(ran.stderr.contains("every 30 days (HTTP 200 \"nohost\")"), "{ran:?}");
     world.targets();
     world.says("203.0.113.8");
     world.server.add("nobody.example.org");

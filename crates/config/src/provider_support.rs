@@ -3,7 +3,6 @@
 use super::diagnostic::Diagnostic;
 use super::record::RecordSettings;
 use dynflare_core::record::RecordType;
-use dynflare_provider::name_servers;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_provider::update_url;
 
@@ -18,9 +17,14 @@ fn unsupported_features(record: &RecordSettings, info: &ProviderInfo) -> Vec<Dia
     let key = record.key();
     let is_apex = record.zone.as_ref() == Some(&key.name);
     let unsupported_name = update_url::unsupported_name_reason(info.id, &key.name);
+    // Such a name only gets a note, so that the others are still updated.
+    let follows_other_name = update_url::subdomain_fault(info.id, &key.name).is_some();
     let features = [
         (!info.types.contains(&key.rtype), format!("records of type {}", key.rtype)),
-        (key.name.is_wildcard() && !info.capabilities.wildcard, "wildcards".to_owned()),
+        (
+            key.name.is_wildcard() && !info.capabilities.wildcard && !follows_other_name,
+            "wildcards".to_owned(),
+        ),
         (is_apex && !info.capabilities.apex, "records for the zone itself (`@`)".to_owned()),
         (
             record.zone.is_none() && !record.is_name_only() && requires_zone(info),
@@ -32,13 +36,7 @@ fn unsupported_features(record: &RecordSettings, info: &ProviderInfo) -> Vec<Dia
         ),
         (unsupported_name.is_some(), unsupported_name.unwrap_or_default()),
     ];
-    let hint = match name_servers::wildcard_adapter(info) {
-        Some(other) if key.name.is_wildcard() => {
-            Some(format!("use the provider `{}` for this record", other.id))
-        }
-        _ if is_apex && !info.capabilities.apex => info.apex_hint(),
-        _ => None,
-    };
+    let hint = if is_apex && !info.capabilities.apex { info.apex_hint() } else { None };
 
     let missing = features.into_iter().filter(|(is_missing, _)| *is_missing);
     let missing = missing.map(|(_, feature)| {

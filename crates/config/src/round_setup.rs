@@ -185,7 +185,7 @@ impl RoundSetup {
 
     /// Whether a single request to the provider sets both addresses of a record's name.
     pub fn sets_whole_names(&self, record: &ManagedRecord) -> bool {
-        match self.accounts.get(&record.adapter_key()) {
+        match self.adapter(record) {
             Some(Adapter::Push(push)) => push.limits().per_call != PushFamilyScope::OneFamily,
             Some(Adapter::Records(_) | Adapter::RrSets(_)) | None => false,
         }
@@ -193,10 +193,15 @@ impl RoundSetup {
 
     /// Whether DNS can show the name of a record. Some names only select a group of hosts at the provider.
     pub fn is_in_dns(&self, record: &ManagedRecord) -> bool {
-        match self.accounts.get(&record.adapter_key()) {
+        match self.adapter(record) {
             Some(Adapter::Push(push)) => push.is_in_dns(&record.template.key().name),
             Some(Adapter::Records(_) | Adapter::RrSets(_)) | None => true,
         }
+    }
+
+    /// The adapter that updates a record.
+    pub fn adapter(&self, record: &ManagedRecord) -> Option<&Adapter> {
+        self.accounts.get(&record.adapter_key())
     }
 
     /// The network of the rounds.

@@ -57,6 +57,8 @@ pub struct DnsFacts<'a> {
     pub has_routing_lines: bool,
     /// Whether this is an AAAA record, and the A record of its name [works](DnsState::is_working).
     pub has_working_ipv4: bool,
+    /// How many seconds a write-only provider may need to publish, if that is unusually long.
+    pub publication_time: Option<u64>,
     /// When these values were written or first read, if that is known.
     pub written: Option<u64>,
     /// The current time.
@@ -300,7 +302,9 @@ impl DnsFacts<'_> {
             DnsProvider::Cloudflare => PUBLICATION_TIME,
             DnsProvider::Readable => ZONE_PUBLICATION_TIME,
             // The name servers of some write-only providers are caches.
-            DnsProvider::WriteOnly => PUBLICATION_TIME + u64::from(answer.ttl.unwrap_or_default()),
+            DnsProvider::WriteOnly => {
+                self.publication_time.unwrap_or(PUBLICATION_TIME) + u64::from(answer.ttl.unwrap_or_default())
+            }
         }
     }
 

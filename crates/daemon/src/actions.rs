@@ -9,6 +9,7 @@ use dynflare_config::Settings;
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
 use dynflare_engine::round::{Round, RoundOutcome};
 use dynflare_net::BoxFuture;
+use dynflare_provider::{Adapter, CredentialPermissions};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -54,6 +55,14 @@ pub trait DaemonActions: Send + Sync {
     /// Asks one source for the address of a detection path. `None` if there is no usable answer.
     fn ask(&self, sentinel: Arc<Sentinel>, path: DetectionPath) -> BoxFuture<'static, Option<IpAddr>> {
         Box::pin(async move { sentinel.ask(&path).await })
+    }
+
+    /// Asks a provider about the credential of an account. `None` if it does not report that.
+    fn read_permissions(&self, adapter: Adapter) -> BoxFuture<'static, Option<CredentialPermissions>> {
+        Box::pin(async move {
+            let Adapter::Records(records) = &adapter else { return None };
+            Some(records.permissions_in_known_zones()?.await)
+        })
     }
 
     /// Loads the configuration.

@@ -139,7 +139,7 @@ impl RecordTracker {
             }
             // A block can end, or only apply to the current address. If the provider forbids retries, a suspension
             // prevents them.
-            AttemptOutcome::Failed(FaultClass::Barred, wait) if self.is_accepted => {
+            AttemptOutcome::Failed(FaultClass::Barred, wait) if self.is_accepted || event.is_suspended => {
                 AttemptOutcome::Failed(FaultClass::Denied, wait)
             }
             _ => outcome,

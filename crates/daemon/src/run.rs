@@ -3,6 +3,7 @@
 //! The loop makes no decisions. Rounds, confirmations, questions of the sentinel and loading the
 //! configuration run in separate tasks, so that they never block it.
 
+mod credentials;
 mod problems;
 mod regular_check;
 mod reload;
@@ -33,10 +34,10 @@ use dynflare_engine::confirm::Confirmer;
 use dynflare_engine::round::{Interrupt, ManagedRecord, RoundOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_net::file_versions::FileVersions;
-use dynflare_provider::RequestBudgets;
+use dynflare_provider::{CredentialPermissions, RequestBudgets};
 use dynflare_report::breakers::describe_open_breaker;
 use dynflare_report::clean::Cleaner;
-use dynflare_report::event::{LogEvent, RecordEvent};
+use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::{DaemonStatus, RoundStatus};
 use dynflare_report::words::pluralize;
@@ -67,6 +68,8 @@ enum BackgroundOutcome {
     Loaded(Box<ConfigLoadResult>),
     SentinelAnswered(DetectionPath, Option<IpAddr>),
     Withdrawn(Vec<RecordEvent>),
+    /// The answer about the credential of this account.
+    PermissionsRead(String, Box<CredentialPermissions>),
     /// A platform may still not answer.
     OutageHasLasted {
         since: u64,
@@ -109,6 +112,7 @@ pub(super) struct Daemon {
     /// The problems with their options that have been reported.
     option_problems: BTreeSet<String>,
     platform_outage: Option<problems::PlatformOutage>,
+    credentials: BTreeMap<String, credentials::CredentialState>,
     running: Option<RoundTask>,
     /// Whether a new status must be sent to the receiver of round events.
     round_report_due: bool,
@@ -165,6 +169,7 @@ impl Daemon {
             service_problems: BTreeSet::new(),
             option_problems: BTreeSet::new(),
             platform_outage: None,
+            credentials: BTreeMap::new(),
             running: None,
             round_report_due: false,
             unreported: Vec::new(),
@@ -284,6 +289,11 @@ impl Daemon {
             BackgroundOutcome::Withdrawn(events) => {
                 self.finish_withdrawal(events);
                 Some(DaemonEvent::Withdrawn)
+            }
+            BackgroundOutcome::PermissionsRead(account, permissions) => {
+                self.report_permissions(&account, &permissions);
+                self.publish_status();
+                None
             }
             BackgroundOutcome::OutageHasLasted { since } => {
                 self.report_platform_outage(since);
@@ -437,6 +447,10 @@ impl Daemon {
             if outcome == AttemptOutcome::NotAgreed && was_interrupted(&self.recorder.scheduler, record) {
                 continue;
             }
+            if matches!(event.outcome, RecordOutcome::Unchanged(_) | RecordOutcome::Changed(..)) {
+                self.check_credential(record);
+            }
+
             let RecordNews { is_new, changes, mut warnings, dns } =
                 self.recorder.note_result(record, &event, &mut self.state.lock(), now, &self.cleaner);
             warnings.extend(dns);

@@ -14,6 +14,7 @@ use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_provider::registry::AttributeKind;
+use dynflare_provider::update_url;
 use dynflare_report::clean::Cleaner;
 use dynflare_report::words::join_some;
 use std::collections::{BTreeMap, BTreeSet};
@@ -113,6 +114,7 @@ pub(super) fn find(
         concerns.extend(facts.revealed_address(change));
         concerns.extend(facts.other_family(change));
     }
+    concerns.extend(edit.named.keys().filter_map(|key| facts.missing_ipv4(key)));
 
     let cleaner = Cleaner::new(settings.secrets());
     for concern in &mut concerns {
@@ -175,7 +177,7 @@ impl Facts<'_> {
 
         let mut lost = before.clone();
         lost.sets.retain(|rtype, set| after.sets.get(rtype).is_none_or(|kept| kept.values != set.values));
-        let message = format!("{} no longer leads to {lost}", change.name());
+        let message = format!("once it is updated, {} no longer leads to {lost}", change.name());
         Some(NameConcern { kind: ConcernKind::Redirects, message, hint: None })
     }
 
@@ -223,6 +225,21 @@ impl Facts<'_> {
     fn is_updated(&self, key: &AccountRrSetKey) -> bool {
         let is_skipped = self.skipped.contains(key) && self.state.managed_values(key).is_empty();
         self.configured.contains_key(key) && !is_skipped
+    }
+
+    /// A name that only gets an IPv6 address, at a provider that then writes a wrong IPv4 address.
+    fn missing_ipv4(&self, key: &AccountRrSetKey) -> Option<NameConcern> {
+        let provider = provider_of(&self.edit.draft.file, &key.account)?;
+        let warning = update_url::ipv6_only_warning(provider.id)?;
+
+        let mut ipv4 = key.clone();
+        ipv4.key.rtype = RecordType::A;
+        if self.is_updated(&ipv4) || !self.is_updated(key) {
+            return None;
+        }
+
+        let message = format!("{} only gets an IPv6 address: {warning}", key.key.name);
+        Some(NameConcern { kind: ConcernKind::OtherFamily(None), message, hint: None })
     }
 
     fn other_family(&self, change: &AnswerChange) -> Option<NameConcern> {

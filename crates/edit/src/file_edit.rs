@@ -13,7 +13,7 @@ use dynflare_core::record_notation::split_options;
 use dynflare_net::encoding::from_form;
 use dynflare_net::secret::Secret;
 use dynflare_notify::kinds::{self, ChannelKind, ChannelTransport};
-use dynflare_provider::name_servers::wildcard_adapter;
+use dynflare_provider::name_servers::sibling_adapter;
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::Item;
@@ -43,8 +43,8 @@ pub(crate) enum FileEdit {
         /// The references that are saved instead of some of the values. The browser cannot set them.
         references: BTreeMap<String, String>,
     },
-    /// Adds an account with the credentials of `model`, for the adapter of the same provider that has wildcards.
-    AddWildcardAccount { name: String, model: String },
+    /// Adds an account with the credentials of `model`, for the other adapter of the same provider.
+    AddSiblingAccount { name: String, model: String },
     /// Removes the account with this name.
     RemoveAccount(String),
     /// Adds a notification target, whose keys and values are TOML.
@@ -53,13 +53,13 @@ pub(crate) enum FileEdit {
     RemoveNotification(String),
 }
 
-/// The adapter with wildcards that can share the token of an account. The token of another server is not shared.
-pub(super) fn wildcard_provider(file: &ConfigEditor, account: &str) -> Option<&'static ProviderInfo> {
+/// The other adapter that can share the token of an account. The token of another server is not shared.
+pub(super) fn sibling_provider(file: &ConfigEditor, account: &str) -> Option<&'static ProviderInfo> {
     let keys = file.keys(&["providers", account]);
     if !keys.contains(&"token") || keys.iter().any(|key| !matches!(*key, "proxy" | "token" | "type")) {
         return None;
     }
-    wildcard_adapter(provider_of(file, account)?)
+    sibling_adapter(provider_of(file, account)?)
 }
 
 impl FileEdit {
@@ -80,7 +80,7 @@ impl FileEdit {
                 let info = editable_provider(&draft.file, name, provider)?;
                 set_account(draft, name, info, values, references);
             }
-            Self::AddWildcardAccount { name, model } => add_wildcard_account(&mut draft.file, name, model)?,
+            Self::AddSiblingAccount { name, model } => add_sibling_account(&mut draft.file, name, model)?,
             Self::RemoveAccount(name) => {
                 let keys = provider_of(&draft.file, name).map(secret_keys).unwrap_or_default();
                 remove_table(draft, "providers", name, &keys);
@@ -115,7 +115,7 @@ impl FileEdit {
             }
             Self::NameAccount(_)
             | Self::RemoveRecords(_)
-            | Self::AddWildcardAccount { .. }
+            | Self::AddSiblingAccount { .. }
             | Self::RemoveAccount(_)
             | Self::RemoveNotification(_) => Ok(()),
             Self::SetAccount { values, .. } => {
@@ -294,12 +294,12 @@ fn remove_other_secrets(
     }
 }
 
-fn add_wildcard_account(file: &mut ConfigEditor, name: &str, model: &str) -> Result<(), EditError> {
-    let info = wildcard_provider(file, model).ok_or_else(|| refusal("this account needs the file"))?;
+fn add_sibling_account(file: &mut ConfigEditor, name: &str, model: &str) -> Result<(), EditError> {
+    let info = sibling_provider(file, model).ok_or_else(|| refusal("this account needs the file"))?;
 
     let previous = file.clone();
     file.copy_table_to(&previous, &["providers", model], &["providers", name]);
-    file.comment(&["providers", name], "The same account, for wildcards.");
+    file.comment(&["providers", name], "The same account, with the provider's other API.");
     file.set(&["providers", name, "type"], info.id);
     Ok(())
 }

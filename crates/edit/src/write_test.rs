@@ -10,7 +10,8 @@ use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_provider::Adapter;
-use dynflare_provider::permissions::ZonePermissions;
+use dynflare_provider::permissions::{CredentialPermissions, ZonePermissions};
+use dynflare_report::credential_text::expiry_warning;
 use dynflare_report::words::join_some;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,7 +29,10 @@ pub(super) async fn run(
 ) -> Result<Vec<String>, EditError> {
     let events = events.iter().filter(|event| event.account == account).collect_vec();
     let adapter = adapters.get(settings, account, None, &round_setup::network(settings));
-    let zones = zone_permissions(adapter.as_ref()).await;
+    let permissions = read_permissions(adapter.as_ref()).await;
+    let expiry =
+        permissions.as_ref().and_then(|permissions| expiry_warning(permissions, dynflare_engine::now()));
+    let zones = permissions.and_then(|permissions| permissions.zones.ok()).unwrap_or_default();
     let mut untested = untested_names(&events, &zones, settings)?;
 
     let sample = choose_sample(&events, &untested);
@@ -42,6 +46,7 @@ pub(super) async fn run(
     }
 
     let mut notes = inactive_zone_notes(&zones, &events);
+    notes.extend(expiry.map(|warning| format!("{}; {}", warning.cause, warning.hint)));
     if !untested.is_empty() {
         let names = join_some(&untested.into_iter().collect_vec());
         notes.push(format!(
@@ -142,11 +147,10 @@ fn read_only_error(name: &DomainName, fault: &Fault, settings: &Settings) -> Edi
     )
 }
 
-/// What the provider says about each zone of the credentials.
-async fn zone_permissions(adapter: Option<&Adapter>) -> Vec<ZonePermissions> {
-    let Some(Adapter::Records(records)) = adapter else { return Vec::new() };
-    let Some(request) = records.permissions() else { return Vec::new() };
-    request.await.zones.unwrap_or_default()
+/// What the provider says about the credentials.
+async fn read_permissions(adapter: Option<&Adapter>) -> Option<CredentialPermissions> {
+    let Some(Adapter::Records(records)) = adapter else { return None };
+    Some(records.permissions()?.await)
 }
 
 /// A note for each zone of these records in which writes succeed without an effect.

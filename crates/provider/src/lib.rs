@@ -100,6 +100,11 @@ pub trait RecordAdapter: Send + Sync {
         None
     }
 
+    /// The same for the zones that the adapter has already found, so that only the validity needs a request.
+    fn permissions_in_known_zones(&self) -> Option<BoxFuture<'_, CredentialPermissions>> {
+        None
+    }
+
     /// Finds the zone that contains `name`: `zone` if given, otherwise the longest match in the account.
     async fn find_zone(&self, zone: Option<&DomainName>, name: &DomainName) -> Result<ProviderZone, Fault>;
 

@@ -115,8 +115,8 @@ pub fn suitable_adapter(
         name == zone || name.parent().is_some_and(|parent| DYNU_DOMAINS.contains(&parent.as_str()))
     };
     let other = match operator.id {
-        // The REST API usually has a minimum of an hour, but only it has documented wildcards.
-        "desec" if !names.iter().any(DomainName::is_wildcard) => "desec-dyndns",
+        // The REST API usually has a minimum of an hour.
+        "desec" => "desec-dyndns",
         // The REST API cannot change the addresses of a domain itself, and each free name is a domain.
         "dynu" if names.iter().any(is_domain) => "dynu-dyndns",
         own => own,
@@ -124,8 +124,8 @@ pub fn suitable_adapter(
     registry::find(other).unwrap_or(operator)
 }
 
-/// The other adapter of a provider that can update wildcards with the same credentials.
-pub fn wildcard_adapter(info: &ProviderInfo) -> Option<&'static ProviderInfo> {
+/// The other adapter of a provider that accepts the same credentials.
+pub fn sibling_adapter(info: &ProviderInfo) -> Option<&'static ProviderInfo> {
     if info.id == "desec-dyndns" { registry::find("desec") } else { None }
 }
 
@@ -183,7 +183,7 @@ mod tests {
         for (server, name, zone, expected) in [
             ("ns1.desec.io", "myhome.dedyn.io", "dedyn.io", "desec-dyndns"),
             ("ns1.dynu.com", "myhome.freeddns.org", "freeddns.org", "dynu-dyndns"),
-            ("ns1.desec.io", "example.org *.example.org", "example.org", "desec"),
+            ("ns1.desec.io", "example.org *.example.org", "example.org", "desec-dyndns"),
             ("ns1.dynu.com", "myhome.dynuddns.com", "dynuddns.com", "dynu-dyndns"),
             ("ns1.dynu.com", "nas.example.org example.org", "example.org", "dynu-dyndns"),
             ("ns1.dynu.com", "example.org", "example.org", "dynu-dyndns"),

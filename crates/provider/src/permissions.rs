@@ -1,5 +1,5 @@
-//! The permissions of a credential, as far as its provider reports them. `dynflare doctor` uses them to find
-//! missing and excessive permissions. Reading them changes nothing.
+//! The permissions of a credential, as far as its provider reports them. They show missing and excessive
+//! permissions, and an expiry date. Reading them changes nothing.
 
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;

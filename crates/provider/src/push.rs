@@ -30,6 +30,11 @@ pub trait PushAdapter: Send + Sync {
         true
     }
 
+    /// How long the name servers may need for an update, if that is unusually long.
+    fn publication_time(&self) -> Option<Duration> {
+        None
+    }
+
     /// What a refusal that suspends updates until the settings change says about retries. The fault may be from the saved
     /// state of an earlier version, so only its class and the start of its reply are reliable.
     fn refusal_kind(&self, _refusal: &Fault) -> RefusalKind {
@@ -117,7 +122,7 @@ pub enum RefusalKind {
     Final,
     /// The provider gives a reason, and allows retries.
     Explained,
-    /// The provider sends the same reply for every problem, including temporary ones.
+    /// The provider sends the same reply for temporary problems, or for every problem.
     Unexplained,
 }
 

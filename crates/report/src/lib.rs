@@ -12,6 +12,7 @@ pub mod breakers;
 pub mod cause;
 pub mod clean;
 pub mod container;
+pub mod credential_text;
 pub mod detection_text;
 pub mod dns_text;
 pub mod event;

@@ -99,6 +99,11 @@ async fn the_provider_is_only_read_after_a_new_answer_of_a_name_server() {
         home.run(&[&format!("cloudflare:{ZONE}:A:home"), &format!("cloudflare:{ZONE}:A:www")], &account);
 
     let answers = home.wait_for_check(1);
+    let end = Instant::now() + PATIENCE;
+    while !fake.log().iter().any(|request| request.path.contains("/verify")) {
+        assert!(Instant::now() < end, "the token is never verified");
+        std::thread::sleep(Duration::from_millis(50));
+    }
     fake.clear_log();
     assert_eq!((home.wait_for_check(2) - answers, fake.log().len()), (1, 0), "one source, and no request");
     let status = home.status(&[]);

@@ -168,6 +168,13 @@ impl Drop for Whole {
 }
 
 impl DaemonActions for Scripted {
+    fn read_permissions(
+        &self,
+        _: dynflare_provider::Adapter,
+    ) -> BoxFuture<'static, Option<dynflare_provider::CredentialPermissions>> {
+        Box::pin(std::future::ready(None))
+    }
+
     fn round(
         &self,
         round: Round,

@@ -98,6 +98,13 @@ async fn month_with_cron(seed: u64) {
 }
 
 impl DaemonActions for Home {
+    fn read_permissions(
+        &self,
+        _: dynflare_provider::Adapter,
+    ) -> BoxFuture<'static, Option<dynflare_provider::CredentialPermissions>> {
+        Box::pin(std::future::ready(None))
+    }
+
     fn round(&self, round: Round, _: RoundCause, late: LateResultSender) -> BoxFuture<'static, RoundOutcome> {
         Box::pin(self.clone().check(round, Some(late)))
     }

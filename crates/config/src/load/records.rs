@@ -14,7 +14,7 @@ use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::registry::{AttributeKind, ProviderInfo};
 use dynflare_provider::update_url::{self, CredentialReach};
 use itertools::Itertools;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 impl ConfigReader<'_> {
     /// Returns the records of the topmost layer that has any. The records of the other layers are only
@@ -130,6 +130,7 @@ impl ConfigReader<'_> {
         }
         self.check_credentials(&unique);
         self.note_provider_problems(&unique);
+        self.note_name_problems(&unique);
         self.note_nested_names(&unique);
         *records = unique;
     }
@@ -183,6 +184,29 @@ impl ConfigReader<'_> {
             }
             if let Some(warning) = info.warning {
                 self.add(ConfigNotice::new_note(warning, Some(&record.location)).before_changes());
+            }
+        }
+    }
+
+    /// Notes the names that their provider does not update as the user expects.
+    fn note_name_problems(&mut self, records: &[RecordSettings]) {
+        let with_ipv4 = records.iter().filter(|record| record.key().rtype == RecordType::A);
+        let with_ipv4: BTreeSet<_> = with_ipv4.map(|record| (&record.account, &record.key().name)).collect();
+
+        for record in records.iter().unique_by(|record| (&record.account, &record.key().name)) {
+            let Some(info) = self.layers.provider(&record.account) else { continue };
+            let name = &record.key().name;
+
+            if let Some(fault) = update_url::subdomain_fault(info.id, name) {
+                self.add(
+                    ConfigNotice::new_note(fault.what, Some(&record.location)).with_optional_hint(fault.hint),
+                );
+            }
+            if let Some(warning) = update_url::ipv6_only_warning(info.id)
+                && !with_ipv4.contains(&(&record.account, name))
+            {
+                let message = format!("{name} only gets an IPv6 address: {warning}");
+                self.add(ConfigNotice::new_note(message, Some(&record.location)).before_changes());
             }
         }
     }

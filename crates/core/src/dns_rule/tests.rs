@@ -37,6 +37,7 @@ impl Record {
             is_proxied: false,
             has_routing_lines: false,
             has_working_ipv4: false,
+            publication_time: None,
             written: Some(0),
             now: HOUR,
         };
@@ -141,6 +142,20 @@ fn each_kind_of_provider_has_its_time_to_publish() {
         record.facts.now += 1;
         assert_eq!(record.check(&[OWN]), Verdict::Error);
     }
+}
+
+#[test]
+fn a_slow_provider_causes_no_error_within_its_own_time_to_publish() {
+    let mut record = Record::proven_at(DnsProvider::WriteOnly);
+    record.facts.publication_time = Some(HOUR);
+    record.change("203.0.113.8");
+
+    record.facts.now += HOUR;
+    assert_eq!(record.check(&[OWN]), Verdict::Recent);
+    assert!(!record.needs_repeat(&[OWN], PushRepeats::default()));
+
+    record.facts.now += 60;
+    assert_eq!(record.check(&[OWN]), Verdict::Error);
 }
 
 #[test]

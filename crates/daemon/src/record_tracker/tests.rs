@@ -29,6 +29,7 @@ fn after_looks(state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
         is_proxied: false,
         has_routing_lines: false,
         has_working_ipv4: false,
+        publication_time: None,
         written: Some(0),
         now: 1_000,
     };
@@ -143,4 +144,13 @@ fn a_warning_is_shown_again_once_a_slow_provider_has_answered() {
     tracker.status.unanswered = Some(90);
     note(&mut tracker, &mut state, &event);
     assert_eq!(tracker.complete_status().warnings, [warning]);
+}
+
+#[test]
+fn a_suspended_block_is_checked_again_after_a_restart() {
+    let outcome = RecordOutcome::Failed(Fault::new(FaultClass::Barred, "abuse"), ApplyProgress::Nothing);
+    let event = RecordEvent { outcome, is_suspended: true, ..unchanged() };
+
+    let attempt = RecordTracker::default().note_attempt(&event);
+    assert_eq!(attempt, AttemptOutcome::Failed(FaultClass::Denied, None));
 }

@@ -9,12 +9,10 @@ use dynflare_provider::permissions::{
     CredentialPermissions, CredentialValidity, PermissionScope, ZonePermissions,
 };
 use dynflare_report::clean::Cleaner;
-use dynflare_report::words::{format_duration, join_some, pluralize};
+use dynflare_report::credential_text::{CredentialWarning, expiry_warning, read_only_warning, renewal_hint};
+use dynflare_report::words::{join_some, pluralize};
 use std::collections::BTreeSet;
 use std::fmt::Display;
-
-/// The time before the expiry at which a warning begins, in seconds: two weeks.
-const EXPIRY_WARNING: u64 = 14 * 86_400;
 
 /// The facts about one account.
 #[derive(Clone, Copy, Debug)]
@@ -96,16 +94,12 @@ fn permission_findings(
         return vec![finding];
     }
 
-    let mut findings = Vec::new();
+    let to_finding =
+        |warning: CredentialWarning| facts.finding(FindingLevel::Warning, warning.cause).hint(warning.hint);
+    let mut findings = Vec::from_iter(expiry_warning(permissions, facts.now).map(to_finding));
     let mut summary = match validity {
         CredentialValidity::Valid { until: Some(until), .. } => {
-            let remaining = until - facts.now;
-            let end = http_date::format_utc_minutes(*until);
-            if remaining < EXPIRY_WARNING {
-                let message = format!("the {noun} expires in {}, on {end}", format_duration(remaining));
-                findings.push(facts.finding(FindingLevel::Warning, message).hint(renewal_hint(page)));
-            }
-            format!("the {noun} is valid until {end}")
+            format!("the {noun} is valid until {}", http_date::format_utc_minutes(*until))
         }
         CredentialValidity::Valid { until: None, .. } => format!("the {noun} is valid and does not expire"),
         _ => format!("the {noun} is accepted"),
@@ -117,7 +111,7 @@ fn permission_findings(
             let names = if names.is_empty() { "no zone".to_owned() } else { join_some(&names) };
             summary.extend(["; it has access to ", &names]);
             findings.extend(inactive_zones(visible, facts, cleaner));
-            findings.extend(missing_permissions(permissions, visible, facts));
+            findings.extend(read_only_warning(permissions, facts.zones).map(to_finding));
             if permissions.scope == PermissionScope::Limited {
                 findings.extend(excessive_permissions(permissions, visible, facts, cleaner));
             }
@@ -165,10 +159,6 @@ fn invalid_credential(
     }
 }
 
-fn renewal_hint(page: &str) -> String {
-    format!("extend it, or create a new one ({page})")
-}
-
 /// Reports zones of records that the provider does not serve (yet, or any more), because the registrar has
 /// other name servers.
 fn inactive_zones(
@@ -195,24 +185,6 @@ fn inactive_zones(
         findings.push(Finding::warning(FindingSubject::Record, message).hint(hint));
     }
     findings
-}
-
-fn missing_permissions(
-    permissions: &CredentialPermissions,
-    visible: &[ZonePermissions],
-    facts: &CredentialFacts<'_>,
-) -> Option<Finding> {
-    let read_only =
-        visible.iter().filter(|zone| facts.zones.contains(&zone.name) && zone.can_write == Some(false));
-    let read_only: Vec<&DomainName> = read_only.map(|zone| &zone.name).collect();
-    if read_only.is_empty() {
-        return None;
-    }
-
-    let zones = join_some(&read_only);
-    let message = format!("the {} can read {zones}, but not edit DNS records there", permissions.noun);
-    let finding = facts.finding(FindingLevel::Warning, message);
-    Some(finding.hint(format!("add the permission Zone.DNS:Edit for {zones} ({})", permissions.page_url)))
 }
 
 fn excessive_permissions(
@@ -326,7 +298,7 @@ mod tests {
                 "`cf`: the token is accepted; it has access to example.org",
             ),
             (
-                token(Ok(good(Some(NOW + EXPIRY_WARNING))), zones()),
+                token(Ok(good(Some(NOW + 14 * 86_400))), zones()),
                 FindingLevel::Ok,
                 "`cf`: the token is valid until 2026-12-02 11:06 UTC; it has access to example.org",
             ),

@@ -260,6 +260,7 @@ mod tests {
             is_proxied: false,
             has_routing_lines: false,
             has_working_ipv4: false,
+            publication_time: None,
             written: Some(0),
             now: NOW,
         };

@@ -2,7 +2,7 @@
 
 use super::trial::{AccountTrial, TrialKind};
 use super::{AddError, AddOptions, MissingAccount, NewEntry};
-use crate::file_edit::{FileEdit, wildcard_provider};
+use crate::file_edit::{FileEdit, sibling_provider};
 use crate::prepared::PreparedEdit;
 use crate::{EditError, accounts, lookup};
 use dynflare_command::output_file::unused_name;
@@ -69,7 +69,7 @@ impl<'s> AccountSearch<'s> {
         if !self.options.has_credentials {
             for &(account, info) in &saved {
                 self.try_same_provider(edit, account, info).await?;
-                self.try_wildcard_adapter(edit, account).await?;
+                self.try_sibling_adapter(edit, account).await?;
             }
         }
         Ok(())
@@ -117,12 +117,11 @@ impl<'s> AccountSearch<'s> {
         self.try_account(edit, account, info, TrialKind::Guessed, is_at_provider).await
     }
 
-    /// Gives the wildcards that an account has refused to another adapter with the same credentials.
-    async fn try_wildcard_adapter(&mut self, edit: &mut PreparedEdit, model: &str) -> Result<(), EditError> {
-        let Some(info) = wildcard_provider(&edit.draft.file, model) else { return Ok(()) };
-        let needs_adapter = |entry: &NewEntry| match entry.provider {
-            Some(named) => named.id == info.id && entry.account.is_none(),
-            None => entry.name().is_wildcard() && entry.was_refused_by(model),
+    /// Lets the other adapter of a provider use the credentials of an account, if the user has named that adapter.
+    async fn try_sibling_adapter(&mut self, edit: &mut PreparedEdit, model: &str) -> Result<(), EditError> {
+        let Some(info) = sibling_provider(&edit.draft.file, model) else { return Ok(()) };
+        let needs_adapter = |entry: &NewEntry| {
+            entry.account.is_none() && entry.provider.is_some_and(|named| named.id == info.id)
         };
         if !self.pending.iter().any(needs_adapter) {
             return Ok(());
@@ -132,9 +131,8 @@ impl<'s> AccountSearch<'s> {
         let existing = accounts::all(&edit.draft)?;
         let name = unused_name(info.id, |name| !existing.contains_key(name));
         accounts::name_default_account(&mut extended)?;
-        extended.apply(&FileEdit::AddWildcardAccount { name: name.clone(), model: model.to_owned() })?;
-        extended
-            .note(format!("the new account `{name}` has the token of `{model}`, and can update wildcards"));
+        extended.apply(&FileEdit::AddSiblingAccount { name: name.clone(), model: model.to_owned() })?;
+        extended.note(format!("the new account `{name}` has the token of `{model}`"));
 
         let count = self.pending.len();
         self.try_account(&mut extended, &name, info, TrialKind::New, needs_adapter).await?;

@@ -17,7 +17,7 @@ use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
-use dynflare_provider::{Adapter, NEW_RECORD_TTL, rest};
+use dynflare_provider::{Adapter, NEW_RECORD_TTL, rest, update_url};
 use dynflare_report::hint::{Hint, HintAction};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
@@ -185,6 +185,12 @@ impl AccountTrial<'_> {
             let cause = format!("{} only has names below {}", self.info.name, join_and(&own_zones));
             let error = EditError::usage(&format!("cannot add {name}"), &cause, None);
             return Ok(Some(self.missing_zone_refusal(error)));
+        }
+
+        if let Some(fault) = update_url::subdomain_fault(self.info.id, name) {
+            let error = EditError::usage(&format!("cannot add {name}"), &fault.what, fault.hint.as_deref());
+            // Another account would not help, but the user can correct the name for a new one.
+            return if self.kind == TrialKind::New { Ok(Some(self.refusal(error))) } else { Err(error) };
         }
 
         // Only the configuration shows whether such an account can have a further name.

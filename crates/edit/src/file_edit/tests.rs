@@ -132,9 +132,32 @@ fn the_browser_cannot_name_files_or_programs() {
 }
 
 #[test]
-fn an_account_for_wildcards_only_gets_a_token_of_the_same_server() {
+fn an_account_for_the_other_adapter_only_gets_a_token_of_the_same_server() {
     let table = "[providers.desec-dyndns]\ntoken = \"file:token\"\n";
-    let edit = FileEdit::AddWildcardAccount { name: "desec".to_owned(), model: "desec-dyndns".to_owned() };
+    let edit = FileEdit::AddSiblingAccount { name: "desec".to_owned(), model: "desec-dyndns".to_owned() };
     assert!(edited(table, &edit).ends_with("[providers.desec]\ntoken = \"file:token\"\ntype = \"desec\"\n"));
     assert!(edit.apply(&mut draft(&format!("{table}base_url = \"https://dyn.example.org\"\n"))).is_err());
+}
+
+#[cfg(unix)]
+#[test]
+fn no_new_account_puts_a_secret_into_the_public_file() {
+    use dynflare_config::SecretsToRead;
+    use std::os::unix::fs::PermissionsExt;
+
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    for info in registry::all().into_iter().filter(|info| !info.setup_fields().is_empty()) {
+        let values: Vec<_> = info.setup_fields().iter().map(|field| (field.key, "example.org")).collect();
+        let mut draft = draft_in(directory.path(), "version = 1\n");
+        account(info.id, info.id, &values).apply(&mut draft).expect("a valid change");
+
+        std::fs::write(&draft.path, draft.file.to_string()).expect("the file can be written");
+        std::fs::set_permissions(&draft.path, std::fs::Permissions::from_mode(0o644)).expect("a file");
+        let mut arguments = ConfigArguments::default();
+        arguments.set_config(Some(draft.path.clone()));
+
+        let loaded = dynflare_config::load(&Environment::default(), &arguments, SecretsToRead::None);
+        let (_, notices) = loaded.unwrap_or_else(|errors| panic!("{}: {errors:?}", info.id));
+        assert!(notices.is_empty(), "{}: {notices:?}", info.id);
+    }
 }

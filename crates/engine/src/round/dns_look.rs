@@ -171,9 +171,15 @@ impl Round {
             is_proxied,
             has_routing_lines,
             has_working_ipv4: false,
+            publication_time: self.publication_time(index),
             written,
             now: self.now,
         }
+    }
+
+    fn publication_time(&self, index: usize) -> Option<u64> {
+        let Adapter::Push(adapter) = self.adapter_of(index)? else { return None };
+        Some(adapter.publication_time()?.as_secs())
     }
 
     fn dns_provider(&self, index: usize) -> DnsProvider {

@@ -60,6 +60,16 @@ pub(super) struct CloudflareZone {
     #[serde(default)]
     pub(super) status: String,
     pub(super) plan: Option<CloudflarePlan>,
+    /// What the credential may do in it.
+    pub(super) permissions: Option<Vec<String>>,
+    pub(super) account: Option<CloudflareZoneAccount>,
+}
+
+/// The account that a zone belongs to.
+#[derive(Clone, Debug, Deserialize)]
+pub(super) struct CloudflareZoneAccount {
+    #[serde(default)]
+    pub(super) id: String,
 }
 
 /// The plan of a zone.

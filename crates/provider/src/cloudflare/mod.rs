@@ -37,6 +37,7 @@ use dynflare_core::plan::RecordChange;
 use dynflare_core::record::Record;
 use dynflare_net::BoxFuture;
 use dynflare_net::Network;
+use std::future::ready;
 
 /// The provider's row in the registry.
 pub const INFO: ProviderInfo = ProviderInfo {
@@ -114,6 +115,10 @@ impl Cloudflare {
 impl RecordAdapter for Cloudflare {
     fn permissions(&self) -> Option<BoxFuture<'_, super::CredentialPermissions>> {
         Some(Box::pin(token_verification::fetch_permissions(&self.api)))
+    }
+
+    fn permissions_in_known_zones(&self) -> Option<BoxFuture<'_, super::CredentialPermissions>> {
+        Some(Box::pin(token_verification::verify_with_zones(&self.api, ready(Ok(self.zones.listed())))))
     }
 
     async fn preconnect(&self) {

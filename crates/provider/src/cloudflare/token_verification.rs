@@ -7,6 +7,7 @@
 //! <https://developers.cloudflare.com/api/resources/accounts/subresources/tokens/methods/verify/>
 
 use super::client::CloudflareClient;
+use super::json::CloudflareZone;
 use super::records::segment;
 use super::settings::CloudflareCredential;
 use super::zones::all_zones;
@@ -20,22 +21,6 @@ use std::collections::BTreeSet;
 /// The maximum number of accounts in which a token is verified.
 const MAX_ACCOUNTS: usize = 3;
 
-/// A zone with the credential's permissions.
-#[derive(Debug, Deserialize)]
-struct ZoneWithPermissions {
-    name: String,
-    #[serde(default)]
-    status: String,
-    permissions: Option<Vec<String>>,
-    account: Option<ZoneAccount>,
-}
-
-#[derive(Debug, Deserialize)]
-struct ZoneAccount {
-    #[serde(default)]
-    id: String,
-}
-
 #[derive(Debug, Deserialize)]
 struct VerifiedToken {
     #[serde(default)]
@@ -46,8 +31,14 @@ struct VerifiedToken {
 
 /// Reads the permissions of the credential.
 pub(super) async fn fetch_permissions(api: &CloudflareClient) -> CredentialPermissions {
-    let pages = all_zones();
-    let zones = api.list::<ZoneWithPermissions>(&pages);
+    verify_with_zones(api, api.list(&all_zones())).await
+}
+
+/// The same for these zones.
+pub(super) async fn verify_with_zones(
+    api: &CloudflareClient,
+    zones: impl Future<Output = Result<Vec<CloudflareZone>, Fault>>,
+) -> CredentialPermissions {
     let (zones, validity, scope) = match &api.credential {
         CloudflareCredential::Token(_) => {
             let (zones, verified) = tokio::join!(zones, verify(api, "/user/tokens/verify".to_owned()));
@@ -76,7 +67,7 @@ pub(super) async fn fetch_permissions(api: &CloudflareClient) -> CredentialPermi
 /// valid even if no endpoint confirms it.
 async fn of_account(
     api: &CloudflareClient,
-    zones: &Result<Vec<ZoneWithPermissions>, Fault>,
+    zones: &Result<Vec<CloudflareZone>, Fault>,
     failure: Fault,
 ) -> Result<CredentialValidity, Fault> {
     // Both requests fail for the same reason, and the fault of the zone list describes it better.
@@ -107,7 +98,7 @@ async fn verify(api: &CloudflareClient, path: String) -> Result<CredentialValidi
     })
 }
 
-fn read(zone: ZoneWithPermissions) -> Option<ZonePermissions> {
+fn read(zone: CloudflareZone) -> Option<ZonePermissions> {
     let name = parse_name(&zone.name)?;
     let permissions = zone.permissions.unwrap_or_default();
     let writes = (!permissions.is_empty()).then(|| permissions.iter().any(|one| one == "#dns_records:edit"));

@@ -10,6 +10,7 @@ use crate::ProviderZone;
 use crate::rest::parse_name;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
+use itertools::Itertools;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,6 +30,7 @@ struct CachedZone {
     zone: ProviderZone,
     status: Status,
     free: bool,
+    listed: CloudflareZone,
 }
 
 /// The status of a zone. The preferred one is last.
@@ -122,6 +124,16 @@ impl CloudflareZoneCache {
         Ok(names.into_iter().filter_map(|name| best(&all, name)).collect())
     }
 
+    /// The zones that were found so far, as the API has listed them.
+    pub(super) fn listed(&self) -> Vec<CloudflareZone> {
+        let by_name: Vec<CachedZone> =
+            self.by_name.lock().values().filter_map(|flight| flight.peek()).flatten().collect();
+        let all = self.all.peek().unwrap_or_default();
+
+        let zones = all.iter().chain(&by_name).unique_by(|known| &known.zone.id);
+        zones.map(|known| known.listed.clone()).collect()
+    }
+
     /// Clears the cache, because a zone may have been deleted and added again with another ID.
     pub(super) fn clear(&self) {
         self.by_name.lock().clear();
@@ -180,8 +192,8 @@ fn known(zone: CloudflareZone) -> Option<CachedZone> {
         "moved" => Status::Moved,
         _ => Status::Other,
     };
-    let free = zone.plan.and_then(|plan| plan.legacy_id).is_some_and(|plan| plan == "free");
-    Some(CachedZone { zone: ProviderZone { name, id: zone.id }, status, free })
+    let free = zone.plan.as_ref().and_then(|plan| plan.legacy_id.as_deref()) == Some("free");
+    Some(CachedZone { zone: ProviderZone { name, id: zone.id.clone() }, status, free, listed: zone })
 }
 
 /// The preferred zone with this name.

@@ -152,8 +152,12 @@ impl UpdateUrlAdapter {
         let sent: Vec<IpAddr> = addresses.filter_map(|address| address.parse().ok()).collect();
         // A name and its wildcard are sent as one name.
         let names = self.sent_names(call);
-        let parsed = self.definition.replies.read(&reply, names.len(), &sent);
-        let results: Vec<_> = parsed.into_iter().map(|parsed| parsed.into_result(response.status)).collect();
+        let rules = &self.definition.replies;
+        let mut results = Vec::new();
+        for (parsed, name) in rules.read(&reply, names.len(), &sent).into_iter().zip(&names) {
+            results.push(rules.check_name(rules.with_usual_cause(parsed), name).into_result(response.status));
+        }
+
         let of_name = |name: &DomainName| {
             let sent = self.sent_name(name);
             let position = names.iter().position(|name| *name == sent);
@@ -164,15 +168,22 @@ impl UpdateUrlAdapter {
         (results, self.definition.replies.ignored(&body, &sent))
     }
 
-    /// A call for each name, if a call with several names was refused without a reason. One of them may be the cause.
+    /// A call for each name, if a call with several names was refused without a reason, or perhaps because they are in
+    /// different zones. One of them may be the cause.
     fn split_refused(&self, call: &UpdateUrlCall, results: &NameResults) -> Option<Vec<UpdateUrlCall>> {
         let error = results.first()?.as_ref().err()?;
-        let is_unexplained = error.suspension.is_some()
-            && error.scope == ReplyScope::Name
-            && self.refusal_kind(&error.fault) == RefusalKind::Unexplained;
+        let is_unexplained =
+            error.suspension.is_some() && self.refusal_kind(&error.fault) == RefusalKind::Unexplained;
+        let may_have_other_zone = self.definition.one_zone
+            && matches!(
+                error.fault.class,
+                FaultClass::Invalid | FaultClass::NoSuchName | FaultClass::Unexpected
+            );
+        let may_be_one_name = error.scope == ReplyScope::Name && (is_unexplained || may_have_other_zone);
+
         let names = call.names.chunk_by(|(one, _), (next, _)| self.sent_name(one) == self.sent_name(next));
         let calls = names.map(|names| UpdateUrlCall { names: names.to_vec(), ..call.clone() });
-        (is_unexplained && self.sent_names(call).len() > 1).then(|| calls.collect())
+        (may_be_one_name && self.sent_names(call).len() > 1).then(|| calls.collect())
     }
 
     /// Adds a hint to the refusal of a request with two addresses, if the server may accept only one.
@@ -295,7 +306,14 @@ impl PushAdapter for UpdateUrlAdapter {
 
     fn settings_digest(&self, salt: u64) -> ShortDigest {
         // A changed definition of the user must change the digest, too.
-        let variant = settings_text::text_for_digest(&self.variant);
+        let variant = if self.definition.digest_without_wildcard {
+            settings_text::text_for_digest(&RequestVariant {
+                wildcard: WildcardHandling::None,
+                ..self.variant.clone()
+            })
+        } else {
+            settings_text::text_for_digest(&self.variant)
+        };
         let label = self.definition.label_parameter.as_deref().unwrap_or_default();
         let [a, b, c, ..] =
             self.account.digest(&[&salt.to_le_bytes(), variant.as_bytes(), label.as_bytes()].concat());
@@ -304,6 +322,10 @@ impl PushAdapter for UpdateUrlAdapter {
 
     fn is_in_dns(&self, name: &DomainName) -> bool {
         self.account.provider.has_dns_records() && !GROUP_NAMES.contains(&name.as_str())
+    }
+
+    fn publication_time(&self) -> Option<Duration> {
+        self.definition.publication_time
     }
 
     fn refusal_kind(&self, refusal: &Fault) -> RefusalKind {

@@ -11,6 +11,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use itertools::Itertools;
 use std::collections::BTreeMap;
+use std::iter::successors;
 
 /// The content of one request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -113,6 +114,11 @@ impl Planner<'_> {
     fn group_by_name<'u>(&mut self, updates: &'u [PushUpdate]) -> Vec<NameUpdates<'u>> {
         let mut names: BTreeMap<&DomainName, NameUpdates<'_>> = BTreeMap::new();
         for (index, update) in updates.iter().enumerate() {
+            if let Some(fault) = self.definition.subdomain_fault(&update.key.name) {
+                self.refusals.push((index, PushUpdateError::unsent(fault)));
+                continue;
+            }
+
             match check_support(self.definition, self.variant, update) {
                 Ok(family) => {
                     let of_name = names.entry(&update.key.name).or_default();
@@ -312,11 +318,15 @@ pub(super) fn zone<'a>(definition: &'a UpdateUrlDefinition, step: &'a PushUpdate
     if definition.zones.is_empty() { own } else { name.longest_zone(&definition.zones) }
 }
 
-/// The zone that a request can contain names of, if it is known.
+/// The zone that a request can contain names of. For a record without a zone, the last two labels are a guess that is never
+/// sent. If the provider refuses such a request, the adapter sends each name alone.
 fn common_zone(definition: &UpdateUrlDefinition, step: &PushUpdate) -> Option<DomainName> {
-    let zone = zone(definition, step)?;
-    if !definition.public_zones.contains(zone) {
-        return Some(zone.clone());
+    let guess = || {
+        successors(Some(step.key.name.clone()), DomainName::parent).find(|name| name.labels().count() == 2)
+    };
+    let zone = zone(definition, step).cloned().or_else(guess)?;
+    if !definition.public_zones.contains(&zone) {
+        return Some(zone);
     }
 
     // Every subdomain of a public zone is a zone of its own.
@@ -479,8 +489,8 @@ url = "https://example.com/update"
             shown(limits, &steps),
             ["a.example.org[0],x.a.example.org[1] 192.0.2.1", "b.example.org[2] 192.0.2.1"]
         );
-        let unknown = steps.map(|step| PushUpdate { zone: None, ..step });
-        assert_eq!(shown(limits, &unknown).len(), 3, "names of unknown zones are sent separately");
+        let unknown = steps.clone().map(|step| PushUpdate { zone: None, ..step });
+        assert_eq!(shown(limits, &unknown), shown(limits, &steps), "the zone is guessed");
     }
 
     #[test]

@@ -13,6 +13,7 @@ use super::template::{UpdateUrlPlaceholder, UpdateUrlTemplate};
 use crate::push::PushFamilyScope;
 use crate::{ProviderAccount, RequestRate};
 use dynflare_core::address::Family;
+use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_net::http::BaseUrl;
 use dynflare_net::http::header::HeaderName;
@@ -48,6 +49,10 @@ pub struct UpdateUrlDefinition {
     pub(super) warning: Option<String>,
     /// See [`ProviderInfo::note`](crate::registry::ProviderInfo::note).
     pub(super) note: Option<String>,
+    /// What goes wrong if a name only gets an IPv6 address, and how to avoid that.
+    pub(super) ipv6_only_warning: Option<String>,
+    /// How long the name servers may need for an update, if that is unusually long.
+    pub(super) publication_time: Option<Duration>,
     /// What one set of credentials can update.
     pub reach: CredentialReach,
     /// The credentials, sorted.
@@ -71,6 +76,10 @@ pub struct UpdateUrlDefinition {
     /// The provider's own zones, if it has any. It only supports names in them, and a record need not contain
     /// the zone.
     pub zones: Vec<DomainName>,
+    /// Whether only names directly below these zones can be updated, and all deeper ones have their addresses.
+    pub(super) subdomains_follow: bool,
+    /// Whether the digest of the settings leaves out `wildcard`, because a release without it has saved digests.
+    pub(super) digest_without_wildcard: bool,
     /// The value of `{host}` for the zone apex.
     pub(super) apex: String,
     /// If the provider refuses a full name, the call is repeated with the zone instead, and with the rest of the name
@@ -397,6 +406,9 @@ impl UpdateUrlDefinition {
             is_dyndns2: dyndns2,
             echo: form.echo,
             has_unexplained_refusals: form.unexplained_refusals,
+            is_abuse_temporary: form.temporary_abuse,
+            has_names: form.names_in_reply,
+            usual_causes: form.usual_causes,
         };
         let mut reply_examples = form.expect;
         if dyndns2 {
@@ -423,6 +435,8 @@ impl UpdateUrlDefinition {
             closed: form.closed,
             warning: form.warning,
             note: form.note,
+            ipv6_only_warning: form.ipv6_only_warning,
+            publication_time: errors.parse_duration("publication_time", form.publication_time.as_deref()),
             reach: form.scope,
             fields,
             families,
@@ -435,6 +449,8 @@ impl UpdateUrlDefinition {
             one_zone: limits.one_zone,
             public_zones,
             zones,
+            subdomains_follow: form.subdomains_follow,
+            digest_without_wildcard: form.digest_without_wildcard,
             apex: form.apex.unwrap_or_else(|| "@".to_owned()),
             variants,
             replies,
@@ -462,6 +478,15 @@ impl UpdateUrlDefinition {
     pub fn unsupported_name_reason(&self, name: &DomainName) -> Option<String> {
         let elsewhere = !self.zones.is_empty() && name.longest_zone(&self.zones).is_none();
         elsewhere.then(|| format!("names outside {}", self.zones.iter().join(", ")))
+    }
+
+    /// Why a name gets no update of its own, if it always has the addresses of a name above it.
+    pub(super) fn subdomain_fault(&self, name: &DomainName) -> Option<Fault> {
+        let zone = name.longest_zone(&self.zones).filter(|_| self.subdomains_follow)?;
+        let (_, label) = name.relative_to(zone)?.rsplit_once('.')?;
+
+        let fault = Fault::new(FaultClass::Invalid, format!("names below {label}.{zone} already follow it"));
+        Some(fault.with_hint(format!("use only {label}.{zone}, and leave out {name}")))
     }
 
     /// Whether a record must contain its zone, because calls contain the zone or a name relative to it.

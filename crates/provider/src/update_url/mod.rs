@@ -25,6 +25,7 @@ pub use info::OWN;
 pub(super) use info::{all as infos, find as info, with_variables};
 
 use super::{Adapter, ProviderAccount};
+use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::Network;
@@ -93,6 +94,16 @@ pub fn needs_zone(id: &str) -> bool {
 /// The names that the provider does not support, as text, if `name` is one of them.
 pub fn unsupported_name_reason(id: &str, name: &DomainName) -> Option<String> {
     builtin(id)?.unsupported_name_reason(name)
+}
+
+/// Why a name gets no update of its own, if the provider gives it the addresses of a name above it.
+pub fn subdomain_fault(id: &str, name: &DomainName) -> Option<Fault> {
+    builtin(id)?.subdomain_fault(name)
+}
+
+/// What goes wrong if a name at this provider only gets an IPv6 address, and how to avoid that.
+pub fn ipv6_only_warning(id: &str) -> Option<&'static str> {
+    builtin(id)?.ipv6_only_warning.as_deref()
 }
 
 /// Opens an account. Nothing is sent until the first update. `None` if the provider does not belong to this

@@ -6,8 +6,11 @@ use super::dyndns2;
 use super::stored_definition::ReplyMeaning;
 use crate::push::{PushOutcome, PushUpdateError, RefusalKind, ReplyScope};
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
 use dynflare_core::suspension::SuspensionPeriod;
+use itertools::Itertools;
 use serde::Deserialize;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -16,12 +19,19 @@ const MAX_EXAMINED: usize = 64 * 1024;
 
 /// The reply rules of a definition.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about a provider")]
 pub(super) struct ReplyRules {
     pub(super) rules: Vec<ReplyRule>,
     pub(super) is_dyndns2: bool,
     pub(super) echo: Option<EchoRule>,
     /// Whether the reply that means `denied` is also sent for every other problem.
     pub(super) has_unexplained_refusals: bool,
+    /// Whether a block for abuse ends by itself.
+    pub(super) is_abuse_temporary: bool,
+    /// Whether a successful reply contains the names that were updated.
+    pub(super) has_names: bool,
+    /// What usually leads to a refusal with this meaning, as a sentence in lower case.
+    pub(super) usual_causes: BTreeMap<ReplyMeaning, String>,
 }
 
 /// Whether a successful reply must repeat the addresses.
@@ -100,7 +110,13 @@ impl ReplyRules {
     pub(super) fn refusal_kind(&self, refusal: &Fault) -> RefusalKind {
         let reply = refusal.said.as_deref().unwrap_or_default().to_ascii_lowercase();
         let is_dyndns2 = self.is_dyndns2 && dyndns2::read(&reply, 1, &[]).is_some();
-        if refusal.class == FaultClass::Barred || is_dyndns2 || reply.contains("badauth") {
+        // Each retry would overwrite the other name again.
+        let has_updated_other_name =
+            self.has_names && self.rules.iter().any(|rule| is_success(rule.means) && rule.fits(200, &reply));
+
+        if refusal.class == FaultClass::Barred {
+            if self.is_abuse_temporary { RefusalKind::Unexplained } else { RefusalKind::Final }
+        } else if is_dyndns2 || has_updated_other_name || reply.contains("badauth") {
             RefusalKind::Final
         } else if refusal.class == FaultClass::Denied && self.has_unexplained_refusals {
             RefusalKind::Unexplained
@@ -112,7 +128,11 @@ impl ReplyRules {
     /// The meaning of a reply for each name of a call that sent these addresses.
     pub(super) fn read(&self, reply: &ProviderReply<'_>, names: usize, sent: &[IpAddr]) -> Vec<ParsedReply> {
         let body = reply.body.trim();
-        if let Some(rule) = self.rules.iter().find(|rule| rule.fits(reply.status, body)) {
+        // The text of such a page is not from the provider's service, and may contain any of its words.
+        let is_error_page = reply.is_error_page();
+        let mut rules = self.rules.iter().filter(|rule| !is_error_page || !rule.statuses().is_empty());
+
+        if let Some(rule) = rules.find(|rule| rule.fits(reply.status, body)) {
             let scope = rule.about.unwrap_or(usual(rule.means));
             let wait = rule.wait.as_deref().and_then(|wait| duration(wait).ok());
             let wait = wait.or(reply.retry_after.filter(|_| rule.means == ReplyMeaning::RetryLater));
@@ -125,10 +145,34 @@ impl ReplyRules {
             }
             return vec![self.echoed(parsed, sent); names];
         }
-        match self.is_dyndns2.then(|| dyndns2::read(body, names, sent)).flatten() {
+        match (self.is_dyndns2 && !is_error_page).then(|| dyndns2::read(body, names, sent)).flatten() {
             Some(response) => response.into_iter().map(|response| self.echoed(response, sent)).collect(),
             None => vec![by_status(reply); names],
         }
+    }
+
+    /// Adds the usual cause to a refusal. It is part of the description, because a suspension saves no hint.
+    pub(super) fn with_usual_cause(&self, mut parsed: ParsedReply) -> ParsedReply {
+        if let Some(cause) = parsed.meaning.and_then(|meaning| self.usual_causes.get(&meaning)) {
+            parsed.description = format!("{}; {cause}", parsed.description);
+        }
+        parsed
+    }
+
+    /// Makes a success a refusal if the reply only contains other names than `name`.
+    pub(super) fn check_name(&self, parsed: ParsedReply, name: &str) -> ParsedReply {
+        if !self.has_names || !parsed.meaning.is_some_and(is_success) {
+            return parsed;
+        }
+
+        let names = domain_names(&parsed.message);
+        if names.is_empty() || names.iter().any(|other| other.as_str() == name) {
+            return parsed;
+        }
+
+        let description =
+            format!("this token is for {}, which has got the address instead", names.iter().join(", "));
+        ParsedReply::new(Some(ReplyMeaning::Denied), ReplyScope::Name, &description, &parsed.message)
     }
 
     /// The sent addresses that a successful reply leaves out although it repeats others. An unknown server that
@@ -140,8 +184,7 @@ impl ReplyRules {
 
     /// If the definition requires it, a success only counts if the reply repeats every sent address.
     fn echoed(&self, parsed: ParsedReply, sent: &[IpAddr]) -> ParsedReply {
-        let success = matches!(parsed.meaning, Some(ReplyMeaning::Updated | ReplyMeaning::Unchanged));
-        if self.echo != Some(EchoRule::Always(true)) || !success {
+        if self.echo != Some(EchoRule::Always(true)) || !parsed.meaning.is_some_and(is_success) {
             return parsed;
         }
         let echoed = addresses(&parsed.message);
@@ -150,6 +193,25 @@ impl ReplyRules {
             None => parsed,
         }
     }
+}
+
+impl ProviderReply<'_> {
+    /// Whether it is the HTML page of a gateway or of a rate limiter.
+    fn is_error_page(&self) -> bool {
+        matches!(self.status, 429 | 502..=599) && self.body.to_ascii_lowercase().contains("<html")
+    }
+}
+
+fn is_success(meaning: ReplyMeaning) -> bool {
+    matches!(meaning, ReplyMeaning::Updated | ReplyMeaning::Unchanged)
+}
+
+/// The domain names in a reply. Unlike an address or a number, their last label begins with a letter.
+fn domain_names(text: &str) -> Vec<DomainName> {
+    let has_top_level =
+        |word: &&str| word.rsplit_once('.').is_some_and(|(_, last)| last.starts_with(char::is_alphabetic));
+    let words = text.split(|c: char| c.is_whitespace() || c == ',').map(|word| word.trim_end_matches('.'));
+    words.filter(has_top_level).filter_map(|word| DomainName::parse(word).ok()).unique().collect()
 }
 
 /// The addresses in a reply.

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[expect(clippy::struct_excessive_bools, reason = "each flag is a key of the file")]
 pub(super) struct StoredDefinition {
     pub(super) id: String,
     pub(super) name: String,
@@ -27,12 +28,16 @@ pub(super) struct StoredDefinition {
     pub(super) closed: Option<String>,
     pub(super) warning: Option<String>,
     pub(super) note: Option<String>,
+    pub(super) ipv6_only_warning: Option<String>,
+    pub(super) publication_time: Option<String>,
     #[serde(default)]
     pub(super) scope: CredentialReach,
     pub(super) url: PerFamily<String>,
     pub(super) method: Option<RequestMethod>,
     pub(super) query: Option<Vec<QueryParameter>>,
     pub(super) wildcard: Option<WildcardHandling>,
+    #[serde(default)]
+    pub(super) digest_without_wildcard: bool,
     pub(super) offline: Option<OfflineRequest>,
     pub(super) basic: Option<String>,
     #[serde(default)]
@@ -44,9 +49,17 @@ pub(super) struct StoredDefinition {
     #[serde(default)]
     pub(super) zones: Vec<String>,
     #[serde(default)]
+    pub(super) subdomains_follow: bool,
+    #[serde(default)]
     pub(super) reply: Vec<ReplyRule>,
     #[serde(default)]
     pub(super) unexplained_refusals: bool,
+    #[serde(default)]
+    pub(super) temporary_abuse: bool,
+    #[serde(default)]
+    pub(super) names_in_reply: bool,
+    #[serde(default)]
+    pub(super) usual_causes: BTreeMap<ReplyMeaning, String>,
     pub(super) echo: Option<EchoRule>,
     #[serde(default)]
     pub(super) limits: StoredLimits,
@@ -123,7 +136,7 @@ pub(super) enum OfflineRequestFamilies {
 }
 
 /// The meaning of a reply.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReplyMeaning {
     /// The addresses were updated.

@@ -13,6 +13,7 @@ use crate::push::{PushAdapter, PushFamilyScope, PushUpdate};
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
+use dynflare_core::suspension::SuspensionPeriod;
 use dynflare_net::secret::Secret;
 use dynflare_net::{BaseUrl, Network, NetworkSettings};
 use std::collections::BTreeSet;
@@ -76,6 +77,50 @@ fn empty_and_html_replies_never_count_as_success() {
             );
         }
     }
+}
+
+#[test]
+fn error_pages_and_rate_limits_are_temporary_at_every_provider() {
+    let usual =
+        "<html><head><title>502 Bad Gateway</title></head><body>Error: the request failed</body></html>";
+    for definition in all() {
+        let mut replies = vec![(429, String::new()), (429, "Too Many Requests".to_owned())];
+        // A page may contain any word that has a meaning at the provider.
+        let examples = definition.reply_examples.iter().map(|example| example.body.replace("{ip}", V4));
+        for page in examples.map(|text| format!("<html>\n{text}\n</html>")).chain([usual.to_owned()]) {
+            replies.extend([429, 502, 503].map(|status| (status, page.clone())));
+        }
+
+        for (status, body) in replies {
+            let reply = ProviderReply { status, body: &body, retry_after: None };
+            let parsed = definition.replies.read(&reply, 1, &[V4.parse().expect("an address")]).remove(0);
+            let result = parsed.into_result(status);
+            let is_temporary = result.as_ref().is_err_and(|error| {
+                error.fault.class.policy().is_temporary()
+                    && error.suspension != Some(SuspensionPeriod::UntilChanged)
+            });
+            assert!(is_temporary, "{}: {status} {body:?}: {result:?}", definition.id);
+        }
+    }
+}
+
+fn adapter(definition: &UpdateUrlDefinition) -> UpdateUrlAdapter {
+    UpdateUrlAdapter::new(definition.clone(), &account(&definition.variants[0]), &network())
+        .expect("an account")
+}
+
+#[test]
+fn wildcards_at_desec_do_not_change_the_saved_digests() {
+    let definition = super::find("desec-dyndns").expect("a definition");
+    let mut released = UpdateUrlDefinition { digest_without_wildcard: false, ..definition.clone() };
+    released.variants[0].wildcard = WildcardHandling::None;
+    assert_eq!(adapter(&definition).settings_digest(7), adapter(&released).settings_digest(7));
+}
+
+#[test]
+fn namecheap_may_need_an_hour_to_publish() {
+    let definition = super::find("namecheap-dynamic").expect("a definition");
+    assert_eq!(adapter(&definition).publication_time().map(|time| time.as_secs()), Some(3_600));
 }
 
 /// A credential with characters that must be encoded.

@@ -50,6 +50,13 @@ fn outcome(round: &Round) -> RoundOutcome {
 }
 
 impl DaemonActions for Actions {
+    fn read_permissions(
+        &self,
+        _: dynflare_provider::Adapter,
+    ) -> BoxFuture<'static, Option<dynflare_provider::CredentialPermissions>> {
+        Box::pin(std::future::ready(None))
+    }
+
     fn round(
         &self,
         round: Round,

@@ -1,0 +1,170 @@
+//! What single update URLs do differently, tested with the real binary and a server that gives a chosen reply.
+
+use crate::support::lab::{Ran, program};
+use dynflare_testkit::folder::Folder;
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use serde_json::Value;
+use std::fs;
+use std::future::ready;
+use std::sync::{Arc, Mutex};
+
+const IPV4: &str = "203.0.113.7";
+const HOUR: u64 = 3_600;
+
+/// The next reply, and the queries so far.
+type Exchanges = Arc<Mutex<(String, Vec<String>)>>;
+
+/// A machine with one account.
+struct Machine {
+    folder: Folder,
+    exchanges: Exchanges,
+    _server: TestHttpServer,
+}
+
+impl Machine {
+    async fn new(id: &str, records: &[&str], body: &str) -> Self {
+        let exchanges: Exchanges = Arc::new(Mutex::new((body.to_owned(), Vec::new())));
+        let shared = Arc::clone(&exchanges);
+        let server = TestHttpServer::http(handler(move |request| {
+            let mut exchanges = shared.lock().expect("the mutex is not poisoned");
+            exchanges.1.push(request.uri().query().unwrap_or_default().to_owned());
+            ready(reply(200, exchanges.0.clone()))
+        }))
+        .await;
+
+        let folder = Folder::new();
+        let address = folder.file("address", IPV4);
+        let mut config = format!(
+            "version = 1\nrecords = {records:?}\npool = ['file:{}']\nquorum = 1\nconfirm = false\n\
+             allow = ['203.0.113.0/24', '2001:db8::/32']\n[providers.{id}]\nbase_url = '{}'\n",
+            address.display(),
+            server.base()
+        );
+        for field in dynflare_provider::registry::find(id).expect("a provider").fields {
+            config.extend([field.key, " = 'env:SECRET'\n"]);
+        }
+        folder.file("dynflare.toml", &config);
+        Self { folder, exchanges, _server: server }
+    }
+
+    async fn run(&self, command: &str) -> Ran {
+        let [config, state] =
+            ["dynflare.toml", "state"].map(|name| self.folder.path().join(name).display().to_string());
+        let words = command.split(' ').chain(["--config", &config, "--state-dir", &state]);
+        program(words.map(str::to_owned).collect(), vec![("SECRET".to_owned(), "s3cr3t".to_owned())]).await
+    }
+
+    fn set_reply(&self, body: &str) {
+        body.clone_into(&mut self.exchanges.lock().expect("the mutex is not poisoned").0);
+    }
+
+    fn take_queries(&self) -> Vec<String> {
+        std::mem::take(&mut self.exchanges.lock().expect("the mutex is not poisoned").1)
+    }
+
+    /// Moves the times of updates and refusals in the saved state back.
+    fn pass_time(&self, seconds: u64) {
+        let path = self.folder.path().join("state/memory.json");
+        let mut state: Value =
+            serde_json::from_slice(&fs::read(&path).expect("a saved state")).expect("JSON");
+
+        for (list, pointer) in [("places", "/written"), ("places", "/sent/at"), ("stops", "/since")] {
+            let entries = state.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
+            for time in entries.filter_map(|entry| entry.pointer_mut(pointer)) {
+                *time = time.as_u64().map(|time| time - seconds).into();
+            }
+        }
+        fs::write(path, state.to_string()).expect("the file can be written");
+    }
+}
+
+#[track_caller]
+fn assert_warns(ran: &Ran, text: &str) {
+    assert!(ran.stderr.contains(text), "{text}: {ran:?}");
+}
+
+#[tokio::test]
+async fn only_abuse_at_strato_is_tried_again() {
+    for (id, refusal, is_retried) in
+        [("strato", "abuse", true), ("strato", "badauth", false), ("noip", "abuse", false)]
+    {
+        let machine = Machine::new(id, &[&format!("{id}:auto:A:home.example.org")], refusal).await;
+        machine.run("update").await.exits(1);
+        let paused = machine.run("update").await;
+        assert_eq!(
+            paused.stderr.contains("another client or the router also sends"),
+            is_retried,
+            "{paused:?}"
+        );
+        assert_eq!(machine.take_queries().len(), 1);
+
+        machine.set_reply("good");
+        machine.pass_time(HOUR);
+        machine.run("update").await.exits(i32::from(!is_retried));
+        assert_eq!(machine.take_queries().len(), usize::from(is_retried), "{id}: {refusal}");
+    }
+}
+
+#[tokio::test]
+async fn a_token_for_another_name_stops_even_if_it_has_worked() {
+    let both = format!(
+        "Updated vps.mooo.com from 192.0.2.9 to {IPV4}\nUpdated HOME.mooo.com from 192.0.2.9 to {IPV4}"
+    );
+    let machine = Machine::new("freedns", &["freedns:auto:A:home.mooo.com"], &both).await;
+    machine.run("update").await.exits(0);
+
+    machine.folder.file("address", "203.0.113.8");
+    machine.set_reply("Updated vps.mooo.com from 192.0.2.9 to 203.0.113.8");
+    for _ in 0..2 {
+        assert_warns(&machine.run("update").await.exits(1), "this token is for vps.mooo.com");
+        machine.pass_time(24 * HOUR);
+    }
+    assert_eq!(machine.take_queries().len(), 2);
+}
+
+#[tokio::test]
+async fn ipv64_only_gets_the_changed_address() {
+    let machine = Machine::new("ipv64", &["ipv64:auto:A+AAAA:home.ipv64.net"], r#"{"info":"good"}"#).await;
+    let first = machine.run("update -v").await.exits(0);
+    assert!(!format!("{first:?}").contains("delete"), "{first:?}");
+
+    for address in [IPV4, "203.0.113.8"] {
+        machine.take_queries();
+        machine.pass_time(HOUR);
+        machine.folder.file("address", &format!("{address}\n2001:db8::7\n"));
+        machine.run("update").await.exits(0);
+    }
+    assert_eq!(machine.take_queries(), ["domain=home.ipv64.net&ip=203.0.113.8"]);
+}
+
+#[tokio::test]
+async fn names_below_a_duck_dns_name_are_explained_and_stop_no_other() {
+    const CAUSE: &str = "names below home.duckdns.org already follow it";
+    let records = ["duckdns:auto:A:*.home.duckdns.org", "duckdns:auto:A:home.duckdns.org"];
+    let machine = Machine::new("duckdns", &records, &format!("OK\n{IPV4}\n\nUPDATED")).await;
+
+    assert_warns(&machine.run("check").await.exits(0), CAUSE);
+    let update = machine.run("update").await.exits(1);
+    assert!(
+        update.stdout.contains("home.duckdns.org A: set to") && update.stderr.contains(CAUSE),
+        "{update:?}"
+    );
+
+    let add = machine.run("add jitsi.home.duckdns.org").await.exits(2);
+    assert!(add.stderr.contains(CAUSE) && !add.stderr.contains("token"), "{add:?}");
+    assert_eq!(machine.take_queries().len(), 1);
+
+    machine.run("remove *.home.duckdns.org --yes").await.exits(0);
+    machine.run("update").await.exits(0).warns("");
+}
+
+#[tokio::test]
+async fn only_ipv6_at_inwx_dyndns_recommends_the_other_provider() {
+    const ADVICE: &str = "127.0.0.1; use the provider `inwx`";
+    let machine = Machine::new("inwx-dyndns", &["inwx-dyndns:auto:A+AAAA:home.example.org"], "good").await;
+    machine.folder.file("address", &format!("{IPV4}\n2001:db8::7\n"));
+    machine.run("check").await.exits(0).warns("");
+
+    assert_warns(&machine.run("set home.example.org type=AAAA --yes").await.exits(0), ADVICE);
+    assert_warns(&machine.run("update").await.exits(0), ADVICE);
+}
