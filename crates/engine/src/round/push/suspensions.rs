@@ -259,6 +259,9 @@ impl ZoneReconciler<'_> {
     fn suspension_hint(&self, active: &ActiveSuspension, state: &SavedState) -> String {
         let is_retried = self.retries(&active.suspension.fault(), state).is_some();
         let advice = match (&active.reach, is_retried) {
+            (_, true) if active.suspension.class == FaultClass::Barred => {
+                "stop other clients that update this name, such as the router: the update is tried again by itself"
+            }
             (SuspensionReach::NewRecords(name), _) if self.has_worked(state) => {
                 return format!("{}; until then, new records of this account wait", own_account_advice(name));
             }
