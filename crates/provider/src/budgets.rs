@@ -212,13 +212,10 @@ impl CredentialRequestBudget {
                     is_repeated
                 }
                 LimitSignal::TooManyRequests => {
-                    self.note_refusal(effect, signal, epoch);
+                    self.note_too_many_requests(effect, epoch);
                     true
                 }
-                LimitSignal::Unavailable => {
-                    self.note_refusal(effect, signal, epoch);
-                    effect == RequestEffect::Read
-                }
+                LimitSignal::Unavailable => self.note_unavailable(effect, epoch),
                 LimitSignal::Unknown => false,
             };
             if !is_repeated {
@@ -256,16 +253,29 @@ impl CredentialRequestBudget {
     }
 
     /// Slows down, and starts a pause if the throttle gives up.
-    fn note_refusal(&self, effect: RequestEffect, signal: LimitSignal, sent: ThrottleEpoch) {
+    fn note_too_many_requests(&self, effect: RequestEffect, sent: ThrottleEpoch) {
         let now = self.now();
         let mut state = self.state.lock();
-        match state.throttle.note_refusal(effect, sent, now) {
-            ThrottleDecision::Continue => {}
-            ThrottleDecision::GiveUp if signal == LimitSignal::Unavailable => {
-                state.outage_end = now + OUTAGE_PAUSE
-            }
-            ThrottleDecision::GiveUp => state.total.start_cooldown(now + RATE_LIMIT_PAUSE, now),
+        if state.throttle.note_refusal(effect, sent, now) == ThrottleDecision::GiveUp {
+            state.total.start_cooldown(now + RATE_LIMIT_PAUSE, now);
         }
+    }
+
+    /// Slows down, and returns whether the request is repeated. If the throttle gives up, the account pauses, unless
+    /// the provider has just processed another request: then the fault may concern only the name that is being read.
+    fn note_unavailable(&self, effect: RequestEffect, sent: ThrottleEpoch) -> bool {
+        let now = self.now();
+        let mut state = self.state.lock();
+        let is_read = effect == RequestEffect::Read;
+        if state.throttle.note_refusal(effect, sent, now) == ThrottleDecision::Continue {
+            return is_read;
+        }
+
+        let is_single_read = is_read && state.throttle.is_single_fault(now);
+        if !is_single_read {
+            state.outage_end = now + OUTAGE_PAUSE;
+        }
+        false
     }
 
     /// Counts a request that is about to be sent, or returns how long it must wait.
@@ -393,6 +403,22 @@ mod tests {
             let last = Duration::from_secs(waits[attempts - 1]);
             assert_eq!(budget.take(READ), Err(BudgetError::CoolingDown(last)));
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn one_read_that_keeps_failing_does_not_pause_the_account_but_a_second_one_does() {
+        let budget = CredentialRequestBudget::of_rates(&[]);
+        let send = |effect, signal: LimitSignal| {
+            budget.send_throttled(effect, move || ready(signal), |signal| *signal)
+        };
+
+        assert!(send(READ, LimitSignal::Processed).await.is_ok());
+        assert!(send(READ, LimitSignal::Unavailable).await.is_ok());
+        assert!(send(WRITE, LimitSignal::Processed).await.is_ok());
+
+        assert!(send(READ, LimitSignal::Unavailable).await.is_ok());
+        assert!(send(READ, LimitSignal::Unavailable).await.is_ok());
+        assert_eq!(budget.take(WRITE), Err(BudgetError::Outage(OUTAGE_PAUSE)));
     }
 
     #[tokio::test(start_paused = true)]

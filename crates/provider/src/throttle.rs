@@ -30,6 +30,9 @@ const IDLE_TIME: Duration = Duration::from_secs(60);
 pub(super) struct Throttle {
     slowdown: Option<Slowdown>,
     epoch: ThrottleEpoch,
+    last_success: Option<MonotonicTime>,
+    /// Includes the refusals that do not count because their requests were sent together.
+    refusals_since_success: usize,
 }
 
 /// Changes with each counted refusal. Requests that were sent together are refused together, and only count once.
@@ -79,6 +82,9 @@ impl Throttle {
 
     /// Notes that the provider has processed a request that was sent in this epoch.
     pub(super) fn note_success(&mut self, sent: ThrottleEpoch, now: MonotonicTime) {
+        self.last_success = Some(now);
+        self.refusals_since_success = 0;
+
         let Some(slowdown) = &mut self.slowdown else { return };
         slowdown.last_activity = now;
         if sent != self.epoch {
@@ -92,6 +98,12 @@ impl Throttle {
         }
     }
 
+    /// Whether the provider has processed a request lately, and has since refused no more than one request's attempts.
+    pub(super) fn is_single_fault(&self, now: MonotonicTime) -> bool {
+        self.refusals_since_success <= MAX_REFUSALS
+            && self.last_success.is_some_and(|success| now.since(success) < IDLE_TIME)
+    }
+
     /// Notes that the provider has refused a request that was sent in this epoch.
     pub(super) fn note_refusal(
         &mut self,
@@ -99,6 +111,7 @@ impl Throttle {
         sent: ThrottleEpoch,
         now: MonotonicTime,
     ) -> ThrottleDecision {
+        self.refusals_since_success += 1;
         let is_counted = sent == self.epoch;
         if is_counted {
             self.epoch.0 += 1;
