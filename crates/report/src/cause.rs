@@ -124,7 +124,7 @@ fn ipv6_hint(event: &RecordEvent, fault: &Fault) -> Hint {
     let command = format!("run `dynflare set {} type=A` if you need no IPv6", quote(name));
 
     let mut advice =
-        "otherwise, check that the provider has an AAAA record for this name, and lets you update it"
+        "otherwise, check the credentials, and that the provider has an AAAA record for this name that you may update"
             .to_owned();
     if event.is_suspended {
         advice.push_str("; then run `dynflare update --retry-stopped`");

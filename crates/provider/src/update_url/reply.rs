@@ -170,8 +170,10 @@ impl ReplyRules {
             return parsed;
         }
 
-        let description =
-            format!("this token is for {}, which has got the address instead", names.iter().join(", "));
+        let description = format!(
+            "this token is for {}, which has got the address instead; list that name if this one is its alias",
+            names.iter().join(", ")
+        );
         ParsedReply::new(Some(ReplyMeaning::Denied), ReplyScope::Name, &description, &parsed.message)
     }
 

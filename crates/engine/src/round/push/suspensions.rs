@@ -283,7 +283,9 @@ impl ZoneReconciler<'_> {
 }
 
 fn own_account_advice(name: &DomainName) -> String {
-    format!("check that these credentials are also for {name}; if it has its own, give it a separate account")
+    format!(
+        "check that these credentials are also for {name} and have not changed; if it has its own, give it a separate account"
+    )
 }
 
 /// The answer of the provider as a fault, with the time of the last request.
