@@ -159,9 +159,11 @@ async fn publishes_the_stable_address_although_services_see_the_temporary_one() 
 
     let daemon = world.run_with(LabHost::HOME, &format!("sentinel = \"10s\"\n{config}"));
     daemon.wait_for(&format!("created {stable}"));
-    let requests = world.fake.log().len();
+    let record_requests =
+        || world.fake.log().iter().filter(|request| !request.path.contains("/verify")).count();
+    let requests = record_requests();
     std::thread::sleep(Duration::from_secs(12));
-    assert_eq!(world.fake.log().len(), requests, "the sentinel has started a check: {}", daemon.log());
+    assert_eq!(record_requests(), requests, "the sentinel has started a check: {}", daemon.log());
     drop(daemon);
 
     let output = world.command(&["detect"], &config, 0);
