@@ -72,6 +72,7 @@ struct Write {
 }
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "these facts are independent of each other")]
 struct RecordFacts {
     in_dns: StoredRecord,
     /// What Dynflare has last read or written.

@@ -120,15 +120,16 @@ impl Confirmer {
             let mut parent_search = pin!(async { self.find_enclosing_zone(name.parent()?).await });
             let own_zone = |outcome: ServerSearchOutcome| Some((name.clone(), outcome.into_servers()?));
 
-            let outcome = match timeout(PARENT_DELAY, &mut own_search).await {
-                Ok(outcome) => outcome,
-                Err(_) => tokio::select! {
+            let outcome = if let Ok(outcome) = timeout(PARENT_DELAY, &mut own_search).await {
+                outcome
+            } else {
+                tokio::select! {
                     biased;
                     outcome = &mut own_search => outcome,
                     parent = &mut parent_search => {
                         return if parent.is_some() { parent } else { own_zone(own_search.await) };
                     }
-                },
+                }
             };
 
             // A resolver that has answered neither search until now is silent, and is not waited for any longer.

@@ -156,7 +156,7 @@ impl RoundContext {
                 }
             }
         }
-        pending().await
+        pending::<()>().await;
     }
 }
 

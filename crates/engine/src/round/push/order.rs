@@ -104,7 +104,10 @@ impl ZoneReconciler<'_> {
             };
             batches.entry(rank).or_default().extend(positions);
         }
-        batches.values_mut().for_each(|positions| positions.sort_unstable());
+
+        for positions in batches.values_mut() {
+            positions.sort_unstable();
+        }
         batches
     }
 
