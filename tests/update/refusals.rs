@@ -269,6 +269,7 @@ async fn the_daemon_soon_repeats_a_single_refused_request_of_a_token_that_has_wo
 async fn the_daemon_tries_again_after_a_block_of_its_address() {
     let mut daemon = Daemon::start(&["--json"]).await;
     daemon.says("\"outcome\":\"changed\"").await;
+    daemon.has_verified_token().await;
     daemon.lab.cloudflare.fail_next(RequestFilter::Read, ScriptedFailure::html(403, "error code: 1020"));
     daemon.signal(Signal::USR1);
     daemon.says("\"class\":\"barred\"").await;
