@@ -208,12 +208,14 @@ async fn world(provider: &'static str, more: &[(&'static str, &str)]) -> World {
             ] },
         ],
         "gateway/locations": [
-            { "id": "g1", "name": "My Office", "client_default": true, "ecs_support": false, "ip": "2001:db8::53",
+            { "id": "g1", "name": "My Office", "client_default": true, "ecs_support": false,
+              "ip": "2001:db8::53",
               "max_ttl": { "mode": "override", "ttl_secs": 60 }, "future_setting": 1,
               "networks": [{ "network": "203.0.113.5/32" }, { "network": "198.51.100.0/24" }] },
         ],
         "access/groups": [
-            { "id": "a1", "name": "admins", "exclude": [], "is_default": [{ "everyone": {} }], "require": [{ "email_domain": { "domain": "example.org" } }],
+            { "id": "a1", "name": "admins", "exclude": [], "is_default": [{ "everyone": {} }],
+              "require": [{ "email_domain": { "domain": "example.org" } }],
               "include": [
                   { "email": { "email": "a@example.org" } }, { "ip": { "ip": "198.51.100.0/24" } }
               ] },

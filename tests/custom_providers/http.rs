@@ -72,7 +72,8 @@ fn config(base: &str, more: &str) -> String {
          url = \"{base}/set/{{zone}}/{{host}}?t={{secret:token}}\"\n\
          headers = {{ Authorization = \"Bearer {{secret:token}}\" }}\n\
          body = \
-         '{{\"name\":\"{{name}}\",\"type\":\"{{type}}\",\"value\":\"{{ip}}\",\"ttl\":{{ttl}},\"k\":\"{{secret:quoted}}\"}}'\n\
+         '{{\"name\":\"{{name}}\",\"type\":\"{{type}}\",\"value\":\"{{ip}}\",\"ttl\":{{ttl}},\
+         \"k\":\"{{secret:quoted}}\"}}'\n\
          contains = \"OK\"\n\
          {more}\n\
          [providers.mine.secrets]\n\
@@ -83,7 +84,8 @@ fn config(base: &str, more: &str) -> String {
 
 const EXPECTED: &str = "PUT /set/example.org/home?t=s3cr3t%2Ftoken Bearer s3cr3t/token \
                         application/json \
-                        {\"name\":\"home.example.org\",\"type\":\"A\",\"value\":\"203.0.113.7\",\"ttl\":120,\"k\":\"a\\\"b\\\\c\"}";
+                        {\"name\":\"home.example.org\",\"type\":\"A\",\"value\":\"203.0.113.7\",\
+                        \"ttl\":120,\"k\":\"a\\\"b\\\\c\"}";
 
 #[tokio::test]
 async fn reads_a_readable_value_first_and_writes_it_only_once() {

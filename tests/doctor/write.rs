@@ -231,8 +231,7 @@ async fn warns_that_a_write_without_an_answer_may_still_take_effect() {
 }
 
 #[tokio::test]
-async fn an_unclear_write_is_not_repeated_if_the_name_has_got_a_foreign_address_of_the_other_family()
- {
+async fn an_unclear_write_is_not_repeated_after_a_foreign_address_of_the_other_family() {
     let lab = lab().await;
     let cloudflare = lab.cloudflare.clone();
     cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::Cut);

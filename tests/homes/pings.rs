@@ -59,8 +59,7 @@ async fn the_pings_of_the_daemon_follow_its_health_check() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_failed_run_pings_success_only_for_a_temporary_fault_that_is_not_notified_and_delays_no_address()
- {
+async fn a_failed_run_pings_success_only_for_a_quiet_temporary_fault_that_delays_no_address() {
     let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
     home.add_name();
 

@@ -321,7 +321,10 @@ fn update(query: &str, store: &FakeCloudflare, state: &mut State) -> Response<By
 fn read_failover(path: &str) -> Response<Bytes> {
     let set = |role: &str, address: &str| {
         format!(
-            "<ResourceRecordSet><Name>{NAME}.</Name><Type>A</Type><SetIdentifier>{role}</SetIdentifier><Failover>{role}</Failover><TTL>60</TTL><ResourceRecords><ResourceRecord><Value>{address}</Value></ResourceRecord></ResourceRecords></ResourceRecordSet>"
+            "<ResourceRecordSet><Name>{NAME}.</Name><Type>A</Type>\
+             <SetIdentifier>{role}</SetIdentifier><Failover>{role}</Failover><TTL>60</TTL>\
+             <ResourceRecords><ResourceRecord><Value>{address}</Value></ResourceRecord>\
+             </ResourceRecords></ResourceRecordSet>"
         )
     };
 

@@ -75,8 +75,7 @@ async fn status_and_doctor_show_that_the_resolver_fails_for_the_zone() {
 
 /// Duck DNS has nine slow servers, which answer queries for unusual types wrongly.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_overwritten_address_is_restored_although_some_lookups_fail_and_three_servers_are_silent()
- {
+async fn an_overwritten_address_is_restored_despite_failed_lookups_and_three_silent_servers() {
     let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
     let servers: [_; 9] = ScriptedServer::start_name_servers(&home);
     let resolver = ScriptedServer::start_resolver(&home);

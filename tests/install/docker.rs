@@ -135,7 +135,8 @@ impl Host {
             .expect(&page);
 
         let form = format!(
-            "form_token={token}&names={name}.example.org&provider=cloudflare&has_credentials=true&token={TOKEN}"
+            "form_token={token}&names={name}.example.org&provider=cloudflare&has_credentials=true\
+             &token={TOKEN}"
         );
         let page = self.request(&format!("http://{HOME}:9153/add"), &["--data", &form]);
         assert!(

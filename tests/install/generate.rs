@@ -318,7 +318,8 @@ fn the_init_scripts_have_valid_syntax_with_every_path() {
 #[test]
 fn the_launchd_plist_and_the_windows_task_are_valid() {
     let program = "import \
-                   plistlib,sys;d=plistlib.load(open(sys.argv[1],'rb'));print(d['ProgramArguments'],d['KeepAlive'])";
+                   plistlib,sys;d=plistlib.load(open(sys.argv[1],'rb'));\
+                   print(d['ProgramArguments'],d['KeepAlive'])";
     let path = root().join("etc/launchd/io.github.dynflare.plist");
     if !installed(&["python3"]) {
         return;

@@ -225,15 +225,20 @@ fn found(location: &str) -> Vec<u8> {
 fn description(control: &str) -> String {
     format!(
         "<?xml version=\"1.0\"?><root \
-         xmlns=\"urn:schemas-upnp-org:device-1-0\"><device><serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType><controlURL>{control}</controlURL></service></serviceList></device></root>"
+         xmlns=\"urn:schemas-upnp-org:device-1-0\"><device><serviceList><service>\
+         <serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>\
+         <controlURL>{control}</controlURL></service></serviceList></device></root>"
     )
 }
 
 fn envelope(address: &str) -> String {
     format!(
         "<?xml version=\"1.0\"?><s:Envelope \
-         xmlns:s=\"http://schemas.xmlsoap.org/soap/envelope/\"><s:Body><u:GetExternalIPAddressResponse \
-         xmlns:u=\"urn:schemas-upnp-org:service:WANIPConnection:1\"><NewExternalIPAddress>{address}</NewExternalIPAddress></u:GetExternalIPAddressResponse></s:Body></s:Envelope>"
+         xmlns:s=\"http://schemas.xmlsoap.org/soap/envelope/\"><s:Body>\
+         <u:GetExternalIPAddressResponse \
+         xmlns:u=\"urn:schemas-upnp-org:service:WANIPConnection:1\">\
+         <NewExternalIPAddress>{address}</NewExternalIPAddress></u:GetExternalIPAddressResponse>\
+         </s:Body></s:Envelope>"
     )
 }
 

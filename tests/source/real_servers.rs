@@ -290,8 +290,7 @@ async fn every_kind_of_source_returns_the_correct_address_and_follows_a_change()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn behind_carrier_grade_nat_all_sources_return_the_carriers_address_and_the_report_mentions_it()
- {
+async fn behind_carrier_grade_nat_all_sources_return_the_carriers_address_with_a_remark() {
     let Some(world) = World::new(LabTopology::CarrierGrade) else { return };
     let (four, six) = (outside_and(&[]), outside_and(&["interface"]));
     let found = world.detect(("203.0.113.5", &four), ("2001:db8:1:100::50", &six));

@@ -8,10 +8,16 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 const DESCRIPTION: &str = "<?xml version=\"1.0\"?><root \
-                           xmlns=\"urn:schemas-upnp-org:device-1-0\"><device><friendlyName>Router</friendlyName><serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType><serviceId>x</serviceId><controlURL>/ctl</controlURL></service></serviceList></device></root>";
+    xmlns=\"urn:schemas-upnp-org:device-1-0\"><device>\
+    <friendlyName>Router</friendlyName><serviceList><service>\
+    <serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>\
+    <serviceId>x</serviceId><controlURL>/ctl</controlURL></service></serviceList></device></root>";
 
 const ANSWER: &str = "<?xml version=\"1.0\"?><s:Envelope \
-                      xmlns:s=\"http://schemas.xmlsoap.org/soap/envelope/\"><s:Body><u:GetExternalIPAddressResponse><NewExternalIPAddress>203.0.113.7</NewExternalIPAddress></u:GetExternalIPAddressResponse></s:Body></s:Envelope>";
+    xmlns:s=\"http://schemas.xmlsoap.org/soap/envelope/\"><s:Body>\
+    <u:GetExternalIPAddressResponse>\
+    <NewExternalIPAddress>203.0.113.7</NewExternalIPAddress>\
+    </u:GetExternalIPAddressResponse></s:Body></s:Envelope>";
 
 /// Answers one request. Like some routers, it compares the names of headers literally.
 async fn serve(mut tcp: TcpStream, description: Vec<u8>) {

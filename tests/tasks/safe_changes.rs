@@ -587,8 +587,7 @@ async fn remove_offers_to_forget_an_account_without_names() {
 }
 
 #[tokio::test]
-async fn given_credentials_become_an_account_if_the_saved_one_has_another_server_or_may_not_write_the_name()
- {
+async fn given_credentials_become_an_account_if_the_saved_one_cannot_write_the_name() {
     let servers = [(); 2].map(|()| TestNameServer::start(NameServerKind::Bind));
     let (home, [Some(first), Some(second)]) = (Home::new().await, servers) else { return };
     let add = async |name: &str, server: &TestNameServer, key| {

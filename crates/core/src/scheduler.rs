@@ -6,13 +6,13 @@
 //! latest. This is the only timer of the daemon, so no other one can be forgotten.
 //!
 //! ```text
-//!            Loaded           ┌── an event, the schedule or a retry is due: Round ────┐
-//!   Idle ◀─────────── Loading │                                                       ▼
-//!    │ ▲                 ▲    │                                                     Round ──┐
-//!    │ └─────────────────┼────┴───────────────── RoundEnded, or DropRound ──────────┘  ▲    │ an event, a changed
-//!    │ the configuration │                                                             └────┘ file: StopAsking
-//!    └───── changed: Load┘
-//!   any ── Stop ──▶ Stopping: StopAsking, DropRound after 1.5 s ─▶ Withdraw (on_stop), 1.5 s ─▶ End
+//!   Idle    ── the configuration changed: Load ──────────────────▶ Loading
+//!   Loading ── Loaded ───────────────────────────────────────────▶ Idle
+//!   Idle    ── an event, the schedule or a retry is due: Round ──▶ Round
+//!   Round   ── an event, a changed file: StopAsking ─────────────▶ Round
+//!   Round   ── RoundEnded, or DropRound ─────────────────────────▶ Idle
+//!   any     ── Stop: StopAsking, DropRound after 1.5 s ──────────▶ Stopping
+//!   Stopping ─ Withdraw (on_stop), 1.5 s ────────────────────────▶ End
 //! ```
 //!
 //! A round does not wait for slow providers. Until a provider has answered, nothing more is sent to

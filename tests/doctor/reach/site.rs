@@ -135,7 +135,12 @@ impl Site {
         let body = format!(
             "<s:Envelope \
              xmlns:s=\"http://schemas.xmlsoap.org/soap/envelope/\"><s:Body><u:AddPortMapping \
-             xmlns:u=\"{service}\"><NewRemoteHost></NewRemoteHost><NewExternalPort>{port}</NewExternalPort><NewProtocol>TCP</NewProtocol><NewInternalPort>{device_port}</NewInternalPort><NewInternalClient>{device}</NewInternalClient><NewEnabled>1</NewEnabled><NewPortMappingDescription>test</NewPortMappingDescription><NewLeaseDuration>0</NewLeaseDuration></u:AddPortMapping></s:Body></s:Envelope>"
+             xmlns:u=\"{service}\"><NewRemoteHost></NewRemoteHost>\
+             <NewExternalPort>{port}</NewExternalPort><NewProtocol>TCP</NewProtocol>\
+             <NewInternalPort>{device_port}</NewInternalPort>\
+             <NewInternalClient>{device}</NewInternalClient><NewEnabled>1</NewEnabled>\
+             <NewPortMappingDescription>test</NewPortMappingDescription>\
+             <NewLeaseDuration>0</NewLeaseDuration></u:AddPortMapping></s:Body></s:Envelope>"
         );
         let (action, url) = (
             format!("SOAPAction: \"{service}#AddPortMapping\""),

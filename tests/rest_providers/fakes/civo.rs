@@ -14,7 +14,8 @@ fn refused(status: u16, code: &str) -> Reply {
 }
 
 fn shown(record: &FakeRecord) -> Value {
-    json!({ "id": format!("76cc107f-{}", record.id), "type": record.rtype.to_lowercase(), "value": record.value,
+    json!({ "id": format!("76cc107f-{}", record.id), "type": record.rtype.to_lowercase(),
+        "value": record.value,
         "name": relative(&record.name, &record.zone, "@"), "ttl": record.ttl, "priority": 0 })
 }
 

@@ -127,7 +127,8 @@ impl Fake for Desec {
                     .map(|record| HostNames::Dotted.show_quoted(rtype, &record.value, zone));
                 let values: Vec<String> = shown.collect();
                 let name = relative(&first.name, zone, "");
-                let set = json!({ "domain": zone, "subname": name, "name": format!("{}.", first.name),
+                let set = json!({ "domain": zone, "subname": name,
+                    "name": format!("{}.", first.name),
                     "type": rtype, "ttl": first.ttl, "records": values });
                 with(200, &json!([set]))
             }

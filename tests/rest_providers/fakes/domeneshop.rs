@@ -15,7 +15,8 @@ fn refused(status: u16, code: &str) -> Reply {
 }
 
 fn shown(record: &FakeRecord) -> Value {
-    json!({ "id": record.id.parse::<u64>().expect("a number"), "host": relative(&record.name, &record.zone, "@"),
+    json!({ "id": record.id.parse::<u64>().expect("a number"),
+        "host": relative(&record.name, &record.zone, "@"),
         "ttl": record.ttl, "type": record.rtype, "data": record.value })
 }
 

@@ -20,7 +20,8 @@ fn failed(code: &str) -> Reply {
 
 fn entry(zone: &str, name: &str, rtype: &str, value: &str, is_editable: bool) -> Value {
     let editable = if is_editable { "1" } else { "0" };
-    json!({ "account_id": "1", "zone": zone, "record": name, "type": rtype, "value": value, "comment": "",
+    json!({ "account_id": "1", "zone": zone, "record": name, "type": rtype, "value": value,
+        "comment": "",
         "editable": editable })
 }
 

@@ -50,7 +50,8 @@ impl Fake for EdgeDns {
         let header = asked.header("authorization").unwrap_or_default();
         let Some((signed, signature)) = header.split_once("signature=") else { return false };
         let start = "EG1-HMAC-SHA256 \
-                     client_token=akab-client-s3cr3t;access_token=akab-access-s3cr3t;timestamp=20260528T20:26:40+0000;nonce=";
+                     client_token=akab-client-s3cr3t;access_token=akab-access-s3cr3t;\
+                     timestamp=20260528T20:26:40+0000;nonce=";
         if !signed.starts_with(start) || signed.len() < start.len() + 16 {
             return false;
         }

@@ -21,7 +21,8 @@ const TOKEN: &str = "s3cr3t-token";
 /// <https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/status/>.
 fn status(code: u16, reason: &str, details: &Value) -> Reply {
     let message = format!("dnsendpoints.externaldns.k8s.io: {reason}");
-    let body = json!({ "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "message": message,
+    let body = json!({ "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure",
+        "message": message,
                        "reason": reason, "details": details, "code": code });
     with(code, &body)
 }

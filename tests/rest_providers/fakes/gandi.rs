@@ -50,7 +50,8 @@ impl Fake for Gandi {
     fn shut_out(&self) -> Reply {
         with(
             401,
-            &json!({ "object": "HTTPUnauthorized", "cause": "Unauthorized", "code": 401, "message": "The \
+            &json!({ "object": "HTTPUnauthorized", "cause": "Unauthorized", "code": 401,
+                "message": "The \
                 server could not verify that you authorized to access the document you \
                 requested." }),
         )

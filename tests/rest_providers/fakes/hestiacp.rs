@@ -81,17 +81,17 @@ impl Fake for HestiaCp {
             return exit(3, &format!("Error: dns domain {zone} doesn't exist"));
         }
         match (command, arguments) {
-            (
-                "v-list-dns-records", ["json"]
-            ) => list(store.of(zone, None, None).into_iter().map(|record| {
-                let FakeRecord { id, rtype, value, ttl, .. } = record;
-                let value = if rtype == "TXT" { format!("\"{value}\"") } else { value.clone() };
-                let suspended = if record.is_disabled { "yes" } else { "no" };
-                let shown =
-                    json!({ "RECORD": relative(&record.name, zone, "@"), "TYPE": rtype, "PRIORITY": "",
+            ("v-list-dns-records", ["json"]) => {
+                list(store.of(zone, None, None).into_iter().map(|record| {
+                    let FakeRecord { id, rtype, value, ttl, .. } = record;
+                    let value = if rtype == "TXT" { format!("\"{value}\"") } else { value.clone() };
+                    let suspended = if record.is_disabled { "yes" } else { "no" };
+                    let shown = json!({ "RECORD": relative(&record.name, zone, "@"), "TYPE": rtype,
+                        "PRIORITY": "",
                     "VALUE": value, "ID": id, "SUSPENDED": suspended, "TTL": ttl.to_string() });
-                (id.clone(), shown)
-            })),
+                    (id.clone(), shown)
+                }))
+            }
             ("v-add-dns-record", [name, rtype, value, "", "", "yes", ttl]) => {
                 // Without a TTL, the record gets that of the zone.
                 let ttl = ttl.parse().unwrap_or(14_400);
@@ -120,9 +120,9 @@ impl Fake for HestiaCp {
                 exit(0, "")
             }
             ("v-delete-dns-record", [id, "yes"]) if store.remove(id) => exit(0, ""),
-            ("v-delete-dns-record", [id, "yes"]) => exit(
-                3, &format!("Error: {zone} id {id} doesn't exist")
-            ),
+            ("v-delete-dns-record", [id, "yes"]) => {
+                exit(3, &format!("Error: {zone} id {id} doesn't exist"))
+            }
             _ => exit(1, "Error: not enough arguments"),
         }
     }

@@ -19,7 +19,8 @@ fn refused(status: u16, code: &str) -> Reply {
 }
 
 fn action(status: &str) -> Value {
-    json!({ "id": 604_989_101_983_358_u64, "status": status, "command": "set_rrset_records", "progress": 0,
+    json!({ "id": 604_989_101_983_358_u64, "status": status, "command": "set_rrset_records",
+        "progress": 0,
         "started": "2026-01-13T14:18:48Z", "finished": null, "error": null, "resources": [] })
 }
 
@@ -39,7 +40,8 @@ fn listed(what: &str, all: &[Value], asked: &Asked) -> Reply {
         (asked.number("page").unwrap_or(1), asked.number("per_page").unwrap_or(25));
     assert!(size <= 50, "the largest page has 50 items");
     let next = (number * size < all.len()).then_some(number + 1);
-    let pagination = json!({ "page": number, "per_page": size, "previous_page": null, "next_page": next,
+    let pagination = json!({ "page": number, "per_page": size, "previous_page": null,
+        "next_page": next,
         "last_page": all.len().div_ceil(size).max(1), "total_entries": all.len() });
     with(200, &json!({ "meta": { "pagination": pagination }, what: page(all, number, size) }))
 }

@@ -25,7 +25,8 @@ fn done(data: &Value) -> Reply {
 fn shown(record: &FakeRecord) -> Value {
     let target =
         if record.rtype == "TXT" { format!("\"{}\"", record.value) } else { record.value.clone() };
-    json!({ "id": record.id.parse::<u64>().expect("a number"), "target": target, "type": record.rtype,
+    json!({ "id": record.id.parse::<u64>().expect("a number"), "target": target,
+        "type": record.rtype,
         "source": relative(&record.name, &record.zone, "."), "ttl": record.ttl,
         "updated_at": 1_779_826_643 })
 }

@@ -12,7 +12,8 @@ const KEY: &str = "s3cr3t";
 fn xml(code: u16, detail: &str, inner: &str) -> Reply {
     let body = format!(
         "<?xml version=\"1.0\"?>\n\
-         <namesilo><request><operation>x</operation><ip>192.0.2.1</ip></request><reply><code>{code}</code><detail>{detail}</detail>{inner}</reply></namesilo>"
+         <namesilo><request><operation>x</operation><ip>192.0.2.1</ip></request><reply>\
+         <code>{code}</code><detail>{detail}</detail>{inner}</reply></namesilo>"
     );
     reply(200, body)
 }
@@ -80,12 +81,18 @@ impl Fake for NameSilo {
                     .iter()
                     .map(|record| {
                         format!(
-                            "<resource_record><record_id>{}</record_id><type>{}</type><host>{}</host><value>{}</value><ttl>{}</ttl><distance>0</distance></resource_record>",
-                            record.id, record.rtype, relative(&record.name, zone), record.value,
+                            "<resource_record><record_id>{}</record_id><type>{}</type>\
+                             <host>{}</host><value>{}</value><ttl>{}</ttl><distance>0</distance>\
+                             </resource_record>",
+                            record.id,
+                            record.rtype,
+                            relative(&record.name, zone),
+                            record.value,
                             record.ttl
                         )
                     })
-                    .collect::<Vec<_>>().concat();
+                    .collect::<Vec<_>>()
+                    .concat();
                 xml(300, "success", &records)
             }
             "/dnsAddRecord" | "/dnsUpdateRecord" if ttl < 3600 || value.is_empty() => {

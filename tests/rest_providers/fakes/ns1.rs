@@ -120,7 +120,8 @@ impl Fake for Ns1 {
                     (_, None) => says(404, "record not found"),
                     ("GET", Some(ttl)) => with(
                         200,
-                        &json!({ "domain": name, "zone": zone, "type": rtype, "ttl": ttl, "answers": answers,
+                        &json!({ "domain": name, "zone": zone, "type": rtype, "ttl": ttl,
+                            "answers": answers,
                             "link": null, "filters": [{ "filter": "up", "config": {} }], "meta": {},
                             "regions": {}, "tier": 1 }),
                     ),

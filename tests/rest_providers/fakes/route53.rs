@@ -29,7 +29,8 @@ fn xml(status: u16, name: &str, inner: &str) -> Reply {
 
 fn error(status: u16, code: &str, message: &str) -> Reply {
     let inner = format!(
-        "<Error><Type>Sender</Type><Code>{code}</Code><Message>{message}</Message></Error><RequestId>1</RequestId>"
+        "<Error><Type>Sender</Type><Code>{code}</Code><Message>{message}</Message></Error>\
+         <RequestId>1</RequestId>"
     );
     xml(status, "ErrorResponse", &inner)
 }
@@ -51,7 +52,9 @@ fn escaped(name: &str) -> String {
 fn zones(store: &Store, from: usize, most: usize) -> String {
     let shown = store.zones.iter().skip(from).take(most).map(|zone| {
         format!(
-            "<HostedZone><Id>/hostedzone/Z{}</Id><Name>{}.</Name><CallerReference>1</CallerReference><Config><PrivateZone>false</PrivateZone></Config></HostedZone>",
+            "<HostedZone><Id>/hostedzone/Z{}</Id><Name>{}.</Name>\
+             <CallerReference>1</CallerReference><Config><PrivateZone>false</PrivateZone></Config>\
+             </HostedZone>",
             zone.id, zone.name
         )
     });
@@ -60,7 +63,8 @@ fn zones(store: &Store, from: usize, most: usize) -> String {
         store.zones.get(from + most).map(|zone| format!("<NextMarker>Z{}</NextMarker>", zone.id));
     let is_cut = next.is_some();
     format!(
-        "<HostedZones>{shown}</HostedZones><IsTruncated>{is_cut}</IsTruncated>{}<MaxItems>{most}</MaxItems>",
+        "<HostedZones>{shown}</HostedZones>\
+         <IsTruncated>{is_cut}</IsTruncated>{}<MaxItems>{most}</MaxItems>",
         next.unwrap_or_default()
     )
 }
@@ -101,17 +105,16 @@ fn sets(store: &Store, zone: &str, asked: &Asked) -> Reply {
     let shown = keys.iter().take(most).map(|(labels, rtype, line)| {
         let own = store.of(zone, Some(&name_of(labels)), Some(rtype)).into_iter();
         let own: Vec<_> = own.filter(|record| record.line == *line).collect();
-        let records = own
-            .iter()
-            .map(
-                |record| format!(
-                    "<ResourceRecord><Value>{}</Value></ResourceRecord>", quoted(record)
-                )
-            );
+        let records = own.iter().map(|record| {
+            format!("<ResourceRecord><Value>{}</Value></ResourceRecord>", quoted(record))
+        });
         let (before, after) = other_elements(own[0]);
         if own[0].is_foreign {
             return format!(
-                "<ResourceRecordSet><Name>{}</Name><Type>{rtype}</Type>{before}<AliasTarget><HostedZoneId>Z1</HostedZoneId><DNSName>{}.</DNSName><EvaluateTargetHealth>false</EvaluateTargetHealth></AliasTarget></ResourceRecordSet>",
+                "<ResourceRecordSet><Name>{}</Name><Type>{rtype}</Type>{before}<AliasTarget>\
+                 <HostedZoneId>Z1</HostedZoneId><DNSName>{}.</DNSName>\
+                 <EvaluateTargetHealth>false</EvaluateTargetHealth></AliasTarget>\
+                 </ResourceRecordSet>",
                 escaped(&own[0].name),
                 own[0].value
             );
@@ -139,7 +142,8 @@ fn sets(store: &Store, zone: &str, asked: &Asked) -> Reply {
         200,
         "ListResourceRecordSetsResponse",
         &format!(
-            "<ResourceRecordSets>{shown}</ResourceRecordSets><IsTruncated>{is_cut}</IsTruncated>{next}"
+            "<ResourceRecordSets>{shown}</ResourceRecordSets>\
+             <IsTruncated>{is_cut}</IsTruncated>{next}"
         ),
     )
 }
@@ -225,7 +229,8 @@ fn change(store: &mut Store, zone: &str, body: &str) -> Reply {
         }
     }
     *store = after;
-    let info = "<ChangeInfo><Id>/change/C1</Id><Status>PENDING</Status><SubmittedAt>2026-01-01T00:00:00Z</SubmittedAt></ChangeInfo>";
+    let info = "<ChangeInfo><Id>/change/C1</Id><Status>PENDING</Status>\
+        <SubmittedAt>2026-01-01T00:00:00Z</SubmittedAt></ChangeInfo>";
     xml(200, "ChangeResourceRecordSetsResponse", info)
 }
 

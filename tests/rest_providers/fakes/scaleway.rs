@@ -14,7 +14,8 @@ const KEY: &str = "5c8e1b1e-s3cr3t-4f8e";
 fn shown(record: &FakeRecord) -> Value {
     let data =
         if record.rtype == "TXT" { format!("\"{}\"", record.value) } else { record.value.clone() };
-    let mut shown = json!({ "id": record.id, "data": data, "name": relative(&record.name, &record.zone, ""),
+    let mut shown = json!({ "id": record.id, "data": data,
+        "name": relative(&record.name, &record.zone, ""),
         "priority": 0, "ttl": record.ttl, "type": record.rtype, "comment": null });
     if record.line == RULES {
         shown[RULES] = rules(&record.value);

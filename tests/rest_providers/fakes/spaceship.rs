@@ -24,7 +24,8 @@ fn member(rtype: &str) -> &'static str {
 
 fn shown(record: &FakeRecord) -> Value {
     let name = relative(&record.name, &record.zone, "@");
-    json!({ "type": record.rtype, "name": name, member(&record.rtype): record.value, "ttl": record.ttl,
+    json!({ "type": record.rtype, "name": name, member(&record.rtype): record.value,
+        "ttl": record.ttl,
         "group": { "type": if record.is_foreign { "product" } else { "custom" } } })
 }
 

@@ -17,7 +17,8 @@ fn refused(status: u16, code: &str) -> Reply {
 }
 
 fn shown(record: &FakeRecord) -> Value {
-    record.json(json!({ "id": format!("rec_{}", record.id), "slug": "", "type": record.rtype, "value": record.value,
+    record.json(json!({ "id": format!("rec_{}", record.id), "slug": "", "type": record.rtype,
+        "value": record.value,
         "name": relative(&record.name, &record.zone, ""),
         "creator": if record.is_foreign { "system" } else { "s" },
         "ttl": record.ttl }))

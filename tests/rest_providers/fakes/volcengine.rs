@@ -67,7 +67,8 @@ impl Fake for Volcengine {
     fn shut_out(&self) -> Reply {
         with(
             401,
-            &json!({ "ResponseMetadata": { "RequestId": "1", "Error": { "CodeN": 100_010, "Code": "SignatureDoesNotMatch", "Message": "The \
+            &json!({ "ResponseMetadata": { "RequestId": "1", "Error": { "CodeN": 100_010,
+                "Code": "SignatureDoesNotMatch", "Message": "The \
                 request signature we calculated does not match." } } }),
         )
     }

@@ -16,7 +16,8 @@ fn not_found() -> Reply {
 fn shown(record: &FakeRecord) -> Value {
     let data =
         if record.rtype == "TXT" { format!("\"{}\"", record.value) } else { record.value.clone() };
-    json!({ "id": format!("cb676a46-{}", record.id), "type": record.rtype, "data": data, "priority": 0,
+    json!({ "id": format!("cb676a46-{}", record.id), "type": record.rtype, "data": data,
+        "priority": 0,
         "name": relative(&record.name, &record.zone, ""), "ttl": record.ttl })
 }
 

@@ -17,7 +17,8 @@ fn shown(record: &FakeRecord) -> Value {
         record.rtype.to_lowercase(),
         record.id
     );
-    json!({ "resource_url": place, "id": record.id, "name": record.name, "destination": record.value,
+    json!({ "resource_url": place, "id": record.id, "name": record.name,
+        "destination": record.value,
         "delete": !record.is_foreign, "modify": !record.is_foreign })
 }
 

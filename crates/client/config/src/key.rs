@@ -79,8 +79,8 @@ pub(super) fn parse_default<T>(
 ///
 /// | declaration | field |
 /// |---|---|
-/// | `key: T { parse: …, description: … }` | `Option<T>`, which is `None` if the value is missing or invalid |
-/// | `key: T { parse: …, default: "…", description: … }` | `Setting<T>`; the default is parsed like a value |
+/// | `key: T { parse: …, description: … }` | `Option<T>`: `None` if it is missing or invalid |
+/// | `key: T { parse: …, default: "…", description: … }` | `Setting<T>`; the default is parsed |
 /// | `key: T { read: …, description: … }` | `T`, from an expression that can use the fields above |
 /// | `key { description: … }` | none: other code reads the value |
 ///

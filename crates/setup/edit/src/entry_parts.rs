@@ -13,7 +13,13 @@ pub(crate) enum EntryHead {
     /// All address types of a name whose zone the provider finds.
     Name { account: Option<String>, name: DomainName },
     /// A record with all four fields.
-    Complete { account: String, zone: Option<DomainName>, types: Vec<RecordType>, name: DomainName },
+    Complete {
+        account: String,
+        /// `None` if the provider finds it.
+        zone: Option<DomainName>,
+        types: Vec<RecordType>,
+        name: DomainName,
+    },
 }
 
 impl fmt::Display for EntryHead {

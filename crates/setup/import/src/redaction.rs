@@ -234,7 +234,8 @@ mod tests {
                 )
                 .as_deref(),
             Some(
-                "https://dns.example.net/u/{secret:token}/set?host=box&token={secret:token_2}&ip={ip}"
+                "https://dns.example.net/u/{secret:token}/set?host=box&token={secret:token_2}\
+                 &ip={ip}"
             )
         );
         assert_eq!(

@@ -207,12 +207,15 @@ fn a_value_that_is_not_understood_is_reported() {
             "curl --interface wg0 'https://www.duckdns.org/update?domains=a&token=t'".to_owned(),
             "--interface", 0
         ),
-        ("IP=$(tailscale ip -4)\ncurl \"https://www.duckdns.org/update?domains=a&token=t&ip=$IP\"".to_owned(), "curl", 1),
+        ("IP=$(tailscale ip -4)\ncurl \
+            \"https://www.duckdns.org/update?domains=a&token=t&ip=$IP\"".to_owned(), "curl", 1),
         (
-            "curl 'https://dynv6.com/api/update?zone=a.dynv6.net&token=t&ipv6prefix=auto'".to_owned(), "?ipv6prefix", 1
+            "curl 'https://dynv6.com/api/update?zone=a.dynv6.net&token=t\
+             &ipv6prefix=auto'".to_owned(), "?ipv6prefix", 1
         ),
         (
-            "curl 'https://www.duckdns.org/update?domains=a&token=t'\n0 * * * * /opt/ddns.sh".to_owned(), "command", 1
+            "curl 'https://www.duckdns.org/update?domains=a&token=t'\n0 * * * * \
+             /opt/ddns.sh".to_owned(), "command", 1
         ),
     ] {
         let imported = one(&text);

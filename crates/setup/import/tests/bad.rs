@@ -220,7 +220,8 @@ fn words() -> impl Strategy<Value = String> {
         Just("zone=\"example.org\""),
         Just("records=[\"a\"]"),
         Just(
-            "{\"settings\":[{\"provider\":\"duckdns\",\"domain\":\"a.duckdns.org\",\"token\":\"t\"}]}"
+            "{\"settings\":[{\"provider\":\"duckdns\",\"domain\":\"a.duckdns.org\",\
+             \"token\":\"t\"}]}"
         ),
         Just("dnsconf:\n  - dns:\n      name: callback\n      id: https://u@h/\n"),
         Just("#"),

@@ -19,19 +19,23 @@ use std::time::{Duration, Instant};
 const SET_UP: &str = r#"
 import boto3, json, sys, urllib.request
 base = sys.argv[1]
-reset = urllib.request.Request(base + "/moto-api/reset-auth", data=b"5", headers={"content-type": "text/plain"})
+headers = {"content-type": "text/plain"}
+reset = urllib.request.Request(base + "/moto-api/reset-auth", data=b"5", headers=headers)
 urllib.request.urlopen(reset).read()
 def client(service):
-    return boto3.client(service, endpoint_url=base, region_name="us-east-1", aws_access_key_id="x", aws_secret_access_key="x")
+    return boto3.client(service, endpoint_url=base, region_name="us-east-1",
+                        aws_access_key_id="x", aws_secret_access_key="x")
 iam = client("iam")
 iam.create_user(UserName="dynflare")
-actions = ["ListHostedZones", "ListHostedZonesByName", "ListResourceRecordSets", "ChangeResourceRecordSets"]
+actions = ["ListHostedZones", "ListHostedZonesByName", "ListResourceRecordSets",
+           "ChangeResourceRecordSets"]
 allow = {"Effect": "Allow", "Action": ["route53:" + action for action in actions], "Resource": "*"}
 policy = json.dumps({"Version": "2012-10-17", "Statement": [allow]})
 iam.put_user_policy(UserName="dynflare", PolicyName="dns", PolicyDocument=policy)
 key = iam.create_access_key(UserName="dynflare")["AccessKey"]
 route53 = client("route53")
-private = {"HostedZoneConfig": {"PrivateZone": True}, "VPC": {"VPCRegion": "us-east-1", "VPCId": "vpc-1"}}
+private = {"HostedZoneConfig": {"PrivateZone": True},
+           "VPC": {"VPCRegion": "us-east-1", "VPCId": "vpc-1"}}
 route53.create_hosted_zone(Name="example.org", CallerReference="private", **private)
 route53.create_hosted_zone(Name="example.org", CallerReference="public")
 print(json.dumps([key["AccessKeyId"], key["SecretAccessKey"]]))

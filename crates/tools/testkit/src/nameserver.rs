@@ -69,7 +69,8 @@ pub const KEYS: [TestTsigKey; 4] = [
     TestTsigKey {
         name: "k512",
         algorithm: "hmac-sha512",
-        secret: "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEyMw==",
+        secret: "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nz\
+            g5MDEyMw==",
     },
     TestTsigKey { name: "k1", algorithm: "hmac-sha1", secret: "MDEyMzQ1Njc4OTAxMjM0NTY3ODk=" },
 ];

@@ -159,7 +159,8 @@ fn an_invalid_secret_is_not_shown() {
 
 #[test]
 fn the_parts_of_a_secret_url_are_secrets() {
-    let url = "https://hooks.example.org/services/T0000000000/B00000000000/s3crets3crets3cret?key=s3crets3cret";
+    let url = "https://hooks.example.org/services/T0000000000/B00000000000/s3crets3\
+        crets3cret?key=s3crets3cret";
     let errors: Vec<String> = secret_parts(url).map(|part| part.expose().to_owned()).collect();
     assert_eq!(errors, ["B00000000000", "s3crets3crets3cret", "s3crets3cret"]);
 }

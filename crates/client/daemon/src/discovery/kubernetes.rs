@@ -218,7 +218,8 @@ impl KindFollower {
         loop {
             let began = Instant::now();
             let query = format!(
-                "{path}?watch=true&allowWatchBookmarks=true&timeoutSeconds={STREAM_SECONDS}&resourceVersion={version}"
+                "{path}?watch=true&allowWatchBookmarks=true&timeoutSeconds={STREAM_SECONDS}\
+                 &resourceVersion={version}"
             );
             let mut changes = self.server.watch(&query).await?;
             let stream = async {

@@ -109,9 +109,10 @@ mod tests {
     #[test]
     fn minimal_settings_have_the_digest_of_version_0_1_0() {
         let text = r#"
-Settings { name: "own", write: Call { method: GET, base: Base { scheme: Https, host: "api.example.com",
-port: None, prefix: "" }, path: Template([Text("/update?ip="), Word("ip")]), headers: [], body: None },
-success: Success { status: [], contains: None }, read: None, secrets: {} }
+Settings { name: "own", write: Call { method: GET, base: Base { scheme: Https, host:
+"api.example.com", port: None, prefix: "" }, path: Template([Text("/update?ip="), Word("ip")]),
+headers: [], body: None }, success: Success { status: [], contains: None }, read: None, secrets: {}
+}
 "#;
         assert_eq!(text_for_digest(&minimal()), text.trim().replace('\n', " "));
         assert_eq!(digests(minimal()), [[0x90, 0x92, 0xcc], [0x80, 0xfd, 0x58]]);
@@ -120,12 +121,13 @@ success: Success { status: [], contains: None }, read: None, secrets: {} }
     #[test]
     fn settings_with_all_options_have_the_digest_of_version_0_1_0() {
         let text = r#"
-Settings { name: "my \"api\"", write: Call { method: PUT, base: Base { scheme: Http, host: "2001:db8::1",
-port: Some(8080), prefix: "/v1" }, path: Template([Text("/zones/"), Word("zone"), Text("/"),
-Word("name"), Text("?t="), Secret("token")]), headers: [("x-api-key", Template([Secret("key")])),
-("accept", Template([Text("application/json")]))], body: Some(Template([Text("{\"value\":\""),
-Word("value"), Text("\", \"é\u{200b}\n\": "), Word("ttl"), Text("}")])) }, success: Success { status:
-[200, 204], contains: Some("\"ok\": true") }, read: None, secrets: {"key": ***, "token": ***} }
+Settings { name: "my \"api\"", write: Call { method: PUT, base: Base { scheme: Http, host:
+"2001:db8::1", port: Some(8080), prefix: "/v1" }, path: Template([Text("/zones/"), Word("zone"),
+Text("/"), Word("name"), Text("?t="), Secret("token")]), headers: [("x-api-key",
+Template([Secret("key")])), ("accept", Template([Text("application/json")]))], body:
+Some(Template([Text("{\"value\":\""), Word("value"), Text("\", \"é\u{200b}\n\": "), Word("ttl"),
+Text("}")])) }, success: Success { status: [200, 204], contains: Some("\"ok\": true") }, read: None,
+secrets: {"key": ***, "token": ***} }
 "#;
         assert_eq!(text_for_digest(&full()), text.trim().replace('\n', " "));
         assert_eq!(digests(full()), [[0x17, 0x73, 0x33], [0x29, 0x66, 0x64]]);
@@ -135,11 +137,12 @@ Word("value"), Text("\", \"é\u{200b}\n\": "), Word("ttl"), Text("}")])) }, succ
     fn a_read_request_is_part_of_the_text() {
         let read = CustomApiReadRequest { request: minimal().write, pointer: None };
         let text = r#"
-Settings { name: "own", write: Call { method: GET, base: Base { scheme: Https, host: "api.example.com",
-port: None, prefix: "" }, path: Template([Text("/update?ip="), Word("ip")]), headers: [], body: None },
-success: Success { status: [], contains: None }, read: Some(Read { call: Call { method: GET, base: Base {
-scheme: Https, host: "api.example.com", port: None, prefix: "" }, path: Template([Text("/update?ip="),
-Word("ip")]), headers: [], body: None }, pointer: None }), secrets: {} }
+Settings { name: "own", write: Call { method: GET, base: Base { scheme: Https, host:
+"api.example.com", port: None, prefix: "" }, path: Template([Text("/update?ip="), Word("ip")]),
+headers: [], body: None }, success: Success { status: [], contains: None }, read: Some(Read { call:
+Call { method: GET, base: Base { scheme: Https, host: "api.example.com", port: None, prefix: "" },
+path: Template([Text("/update?ip="), Word("ip")]), headers: [], body: None }, pointer: None }),
+secrets: {} }
 "#;
         assert_eq!(
             text_for_digest(&CustomApiSettings { read: Some(read), ..minimal() }),

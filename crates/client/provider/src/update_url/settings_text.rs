@@ -147,16 +147,16 @@ user = "the user"
 key = "the key"
 "#;
         let text = r#"
-Variant { urls: Each { ipv4: Some(Url { base: Fixed(Base { scheme: Https, host: "v4.example.com", port:
-Some(8443), prefix: "" }), path: Template([Text("/"), Blank(Zone), Text("/update")]) }), ipv6: Some(Url {
-base: Fixed(Base { scheme: Https, host: "v6.example.com", port: None, prefix: "" }), path:
-Template([Text("/update")]) }) }, form: true, query: [Entry { key: "name", value:
+Variant { urls: Each { ipv4: Some(Url { base: Fixed(Base { scheme: Https, host: "v4.example.com",
+port: Some(8443), prefix: "" }), path: Template([Text("/"), Blank(Zone), Text("/update")]) }), ipv6:
+Some(Url { base: Fixed(Base { scheme: Https, host: "v6.example.com", port: None, prefix: "" }),
+path: Template([Text("/update")]) }) }, form: true, query: [Entry { key: "name", value:
 Of(Same(Template([Blank(Host)]))) }, Entry { key: "type", value: Of(Each { ipv4:
 Some(Template([Text("A")])), ipv6: Some(Template([Text("AAAA")])) }) }, Entry { key: "only", value:
-Of(Each { ipv4: Some(Template([Blank(Ipv4)])), ipv6: None }) }, Entry { key: "ipv6", value: Or { with:
-Template([Blank(Ipv6)]), without: Template([Text("preserve")]) } }, Entry { key: "root", value: Place {
-apex: Template([Text("true")]), below: Template([Text("false")]) } }, Entry { key: "ip", value:
-Of(Same(Template([Blank(Ip)]))) }], wildcard: Query([Entry { key: "wildcard", value:
+Of(Each { ipv4: Some(Template([Blank(Ipv4)])), ipv6: None }) }, Entry { key: "ipv6", value: Or {
+with: Template([Blank(Ipv6)]), without: Template([Text("preserve")]) } }, Entry { key: "root",
+value: Place { apex: Template([Text("true")]), below: Template([Text("false")]) } }, Entry { key:
+"ip", value: Of(Same(Template([Blank(Ip)]))) }], wildcard: Query([Entry { key: "wildcard", value:
 Of(Same(Template([Text("ON")]))) }]), offline: Some(Offline { query: [Entry { key: "name", value:
 Of(Same(Template([Blank(Fqdn)]))) }], families: Both }), basic: Some(Template([Blank(Field("user")),
 Text(":"), Blank(Field("key"))])), headers: [("x-client", Template([Text("dynflare \"é\"")]))] }
@@ -178,10 +178,10 @@ server = { about = "the server", secret = false }
         let text = r#"
 Variant { urls: Same(Url { base: Field("server"), path: Template([Text("/update")]) }), form: false,
 query: [Entry { key: "name", value: Of(Same(Template([Blank(Fqdn)]))) }, Entry { key: "ip", value:
-Of(Same(Template([Blank(Ip)]))) }, Entry { key: "key", value: Of(Same(Template([Blank(Field("key"))])))
-}], wildcard: AsIs, offline: Some(Offline { query: [Entry { key: "name", value:
-Of(Same(Template([Blank(Fqdn)]))) }, Entry { key: "key", value: Of(Same(Template([Blank(Field("key"))])))
-}], families: One }), basic: None, headers: [] }
+Of(Same(Template([Blank(Ip)]))) }, Entry { key: "key", value:
+Of(Same(Template([Blank(Field("key"))]))) }], wildcard: AsIs, offline: Some(Offline { query: [Entry
+{ key: "name", value: Of(Same(Template([Blank(Fqdn)]))) }, Entry { key: "key", value:
+Of(Same(Template([Blank(Field("key"))]))) }], families: One }), basic: None, headers: [] }
 "#;
         check(definition, text, [[118, 114, 228], [65, 239, 47], [150, 47, 33], [41, 108, 155]]);
     }
@@ -194,9 +194,9 @@ url = "https://example.com/{key}/{ip}"
 key = "the key"
 "#;
         let text = r#"
-Variant { urls: Same(Url { base: Fixed(Base { scheme: Https, host: "example.com", port: None, prefix: ""
-}), path: Template([Text("/"), Blank(Field("key")), Text("/"), Blank(Ip)]) }), form: false, query: [],
-wildcard: None, offline: None, basic: None, headers: [] }
+Variant { urls: Same(Url { base: Fixed(Base { scheme: Https, host: "example.com", port: None,
+prefix: "" }), path: Template([Text("/"), Blank(Field("key")), Text("/"), Blank(Ip)]) }), form:
+false, query: [], wildcard: None, offline: None, basic: None, headers: [] }
 "#;
         check(definition, text, [[149, 117, 54], [215, 72, 1], [225, 24, 209], [136, 165, 196]]);
     }

@@ -219,7 +219,9 @@ mod tests {
     fn report(inner: &str) -> String {
         format!(
             "<e:propertyset \
-             xmlns:e=\"urn:schemas-upnp-org:event-1-0\"><e:property><ConnectionStatus>Connected</ConnectionStatus></e:property><e:property>{inner}</e:property></e:propertyset>"
+             xmlns:e=\"urn:schemas-upnp-org:event-1-0\"><e:property>\
+             <ConnectionStatus>Connected</ConnectionStatus></e:property>\
+             <e:property>{inner}</e:property></e:propertyset>"
         )
     }
 

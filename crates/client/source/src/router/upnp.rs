@@ -135,7 +135,8 @@ impl UpnpService {
         client: RouterClient<'_>,
     ) -> Option<SocketAddr> {
         let arguments = format!(
-            "<NewRemoteHost></NewRemoteHost><NewExternalPort>{port}</NewExternalPort><NewProtocol>{}</NewProtocol>",
+            "<NewRemoteHost></NewRemoteHost><NewExternalPort>{port}</NewExternalPort>\
+             <NewProtocol>{}</NewProtocol>",
             protocol.as_str()
         );
         mapping_destination(
@@ -285,7 +286,13 @@ mod tests {
     fn description(url_base: &str, control: &str) -> String {
         format!(
             "<?xml version=\"1.0\"?><root \
-             xmlns=\"urn:schemas-upnp-org:device-1-0\">{url_base}<device><serviceList><service><serviceType>urn:schemas-upnp-org:service:Layer3Forwarding:1</serviceType><controlURL>/ctl/L3F</controlURL></service></serviceList><deviceList><device><serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:2</serviceType><serviceId>x</serviceId><controlURL>{control}</controlURL></service></serviceList></device></deviceList></device></root>"
+             xmlns=\"urn:schemas-upnp-org:device-1-0\">{url_base}<device><serviceList><service>\
+             <serviceType>urn:schemas-upnp-org:service:Layer3Forwarding:1</serviceType>\
+             <controlURL>/ctl/L3F</controlURL></service></serviceList><deviceList><device>\
+             <serviceList><service>\
+             <serviceType>urn:schemas-upnp-org:service:WANIPConnection:2</serviceType>\
+             <serviceId>x</serviceId><controlURL>{control}</controlURL></service></serviceList>\
+             </device></deviceList></device></root>"
         )
     }
 
@@ -334,7 +341,9 @@ mod tests {
     fn only_accepts_an_enabled_port_mapping_to_a_private_address() {
         let destination = |client: &str, enabled: &str| {
             let body = format!(
-                "<u:R><NewInternalPort>80</NewInternalPort><NewInternalClient>{client}</NewInternalClient><NewEnabled>{enabled}</NewEnabled></u:R>"
+                "<u:R><NewInternalPort>80</NewInternalPort>\
+                 <NewInternalClient>{client}</NewInternalClient><NewEnabled>{enabled}</NewEnabled>\
+                 </u:R>"
             );
             mapping_destination(body.as_bytes()).map(|destination| destination.to_string())
         };
@@ -371,7 +380,8 @@ mod tests {
     fn answered(status: u16, inner: &str) -> Result<Option<String>, String> {
         let body = format!(
             "<?xml version=\"1.0\"?><s:Envelope \
-             xmlns:s=\"http://schemas.xmlsoap.org/soap/envelope/\"><s:Body>{inner}</s:Body></s:Envelope>"
+             xmlns:s=\"http://schemas.xmlsoap.org/soap/envelope/\"><s:Body>{inner}</s:Body>\
+             </s:Envelope>"
         );
         external(status, body.as_bytes())
             .map(|address| address.map(|address| address.to_string()))

@@ -141,7 +141,8 @@ fn reply(status: u16, body: &str) -> (u16, String) {
 #[tokio::test]
 async fn returns_good_and_then_nochg_in_the_order_of_the_names() {
     let stage = Stage::new();
-    let query = "hostname=home.example.org,other.example.org,home,B%C3%BCcher.example.org.,HOME.example.org&myip=203.0.113.7,2001:db8::7";
+    let query = "hostname=home.example.org,other.example.org,home,B%C3%BCcher.example.org.,\
+        HOME.example.org&myip=203.0.113.7,2001:db8::7";
     let expected = |code: &str| {
         reply(
             200,

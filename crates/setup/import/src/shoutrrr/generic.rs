@@ -208,7 +208,8 @@ mod tests {
         let (_, entries, values) = converted("generic://example.org/").expect("a webhook");
         assert_eq!(entries, []);
         assert_eq!(values, ["method = \"POST\"", "body = \"{message}\""]);
-        let text = "generic://example.org/?template=JSON&titleKey=subject&$room=attic&$key=pass+word&@acceptLanguage=de&contentType=application/x-json&method=put";
+        let text = "generic://example.org/?template=JSON&titleKey=subject&$room=attic\
+            &$key=pass+word&@acceptLanguage=de&contentType=application/x-json&method=put";
         let (_, entries, values) = converted(text).expect("a webhook");
         let body = r#"{"key":"{token}","message":"{message}","room":"attic","subject":"{title}"}"#;
         assert_eq!(values, ["method = \"PUT\"".to_owned(), format!("body = {}", quoted(body))]);

@@ -5,7 +5,7 @@
 //! |---|---|
 //! | with a waiting time, or for abuse | the name or the account, as the provider says |
 //! | of a name | the records that were sent |
-//! | of the credentials, in a request with new records | these, and the other new ones as long as they are listed |
+//! | of the credentials, sent with new records | these, and other new ones while these are listed |
 //! | any other of the account | the account |
 
 use crate::round::push::PendingPush;

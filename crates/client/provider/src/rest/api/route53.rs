@@ -126,7 +126,8 @@ fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
     let body = format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
          <ChangeResourceRecordSetsRequest \
-         xmlns=\"https://route53.amazonaws.com/doc{VERSION}/\"><ChangeBatch><Changes>{changes}</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>"
+         xmlns=\"https://route53.amazonaws.com/doc{VERSION}/\"><ChangeBatch>\
+         <Changes>{changes}</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>"
     );
     ApiRequest::new(Method::POST, sets_path(&sets[0]))
         .body(RequestBody::Text("application/xml", body))
@@ -142,7 +143,9 @@ fn set(action: &str, set: &NewRrSet<'_>, ttl: Option<u32>, values: &[&str]) -> S
     };
     let records: String = values.iter().map(record).collect();
     format!(
-        "<Change><Action>{action}</Action><ResourceRecordSet><Name>{}.</Name><Type>{}</Type>{before}<TTL>{ttl}</TTL><ResourceRecords>{records}</ResourceRecords>{after}</ResourceRecordSet></Change>",
+        "<Change><Action>{action}</Action><ResourceRecordSet><Name>{}.</Name>\
+         <Type>{}</Type>{before}<TTL>{ttl}</TTL>\
+         <ResourceRecords>{records}</ResourceRecords>{after}</ResourceRecordSet></Change>",
         set.key.name, set.key.rtype
     )
 }

@@ -22,7 +22,8 @@ pub(in crate::rest) fn sign(
 
     let header = format!(
         "Signature \
-         version=\"1\",keyId=\"{id}\",algorithm=\"rsa-sha256\",headers=\"{}\",signature=\"{signature}\"",
+         version=\"1\",keyId=\"{id}\",algorithm=\"rsa-sha256\",headers=\"{}\",\
+         signature=\"{signature}\"",
         names.join(" ")
     );
     request.header("authorization", header);
