@@ -172,6 +172,11 @@ impl HistoryEventDetails {
     /// Describes the event in one line, without the record. `at` is its time in seconds since
     /// 1970-01-01 UTC.
     pub fn sentence(&self, at: u64) -> String {
+        self.sentence_with_arrow(at, "->")
+    }
+
+    /// The same with another arrow between the old and the new values.
+    pub fn sentence_with_arrow(&self, at: u64, arrow: &str) -> String {
         let duration = |since: &u64| words::format_duration(at.saturating_sub(*since));
         match self {
             Self::Changed { from: None, to } => format!("set to {}", words::join_and(to)),
@@ -179,7 +184,7 @@ impl HistoryEventDetails {
                 ([], []) => "corrected".to_owned(),
                 ([], to) => format!("created {}", words::join_and(to)),
                 (from, []) => format!("deleted {}", words::join_and(from)),
-                (from, to) => format!("{} -> {}", words::join_and(from), words::join_and(to)),
+                (from, to) => format!("{} {arrow} {}", words::join_and(from), words::join_and(to)),
             },
             Self::Options { change, .. } | Self::Task { summary: change, .. } => change.clone(),
             Self::Warning { cause, .. } => format!("warning: {cause}"),

@@ -111,7 +111,7 @@ fn render_period(page: PageContent<'_>, period: &AddressPeriod<'_>) -> Markup {
 }
 
 fn render_entry(page: PageContent<'_>, entry: &Entry<'_>) -> Markup {
-    let sentence = prose(&capitalize(&entry.sentence).replace(" -> ", " → "));
+    let sentence = prose(&capitalize(&entry.sentence));
 
     html! {
         li {
@@ -143,7 +143,7 @@ fn group_events(events: Vec<&HistoryEvent>) -> Vec<Entry<'_>> {
     };
 
     for event in events.into_iter().filter(|event| !repeats_task(event)) {
-        let sentence = event.details.sentence(event.at);
+        let sentence = event.details.sentence_with_arrow(event.at, "→");
         let name = event.record.as_ref().map(|record| record.name.as_str());
         let earlier = last_with_sentence.get(&sentence).map(|index| &mut entries[*index]);
 
