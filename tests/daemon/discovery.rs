@@ -178,6 +178,35 @@ async fn an_unreachable_platform_deletes_nothing_and_the_next_daemon_remembers_i
 }
 
 #[tokio::test]
+async fn the_status_warns_while_an_invalid_label_keeps_a_name_from_being_updated() {
+    const WARNING: &str = "warning: an app has an invalid option";
+    let Some(host) = ContainerHost::start() else { return };
+    let mut daemon = daemon(lab().await, &format!("docker = \"{}\"", host.address()));
+    host.run("blog", &[("dynflare.name", "blog.example.org")]);
+    host.run("web", &[("dynflare.name", "web.example.org"), ("dynflare.source", "nope")]);
+    daemon.shows(WARNING).await;
+    reaches(&daemon.lab, &["blog.example.org"]).await;
+
+    let status = daemon.asked(&["status"]).await.exits(0).stdout;
+    assert!(status.contains("container web: `source`"), "{status}");
+
+    // The next daemon finds the app in the saved state, and warns again.
+    daemon.child.kill().await.expect("the daemon runs");
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.20"));
+    daemon.again(&[]);
+    daemon.says("203.0.113.20").await;
+    let status = daemon.asked(&["status"]).await.exits(0).stdout;
+    assert!(status.contains(WARNING), "{status}");
+
+    host.remove("web");
+    host.run("web", &[("dynflare.name", "web.example.org")]);
+    reaches(&daemon.lab, &["blog.example.org", "web.example.org"]).await;
+    let status = daemon.asked(&["status"]).await.exits(0).stdout;
+    assert!(!status.contains(WARNING), "{status}");
+    daemon.stop().await;
+}
+
+#[tokio::test]
 async fn labels_change_neither_foreign_nor_configured_records() {
     let Some(host) = ContainerHost::start() else { return };
     let lab = lab().await;

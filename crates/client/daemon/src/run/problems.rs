@@ -35,7 +35,20 @@ impl Daemon {
             DaemonProblem::new("the state is not saved", cause, Some(hint))
         });
 
-        self.silent_platforms().into_iter().chain(restart).chain(state).collect()
+        let mut problems = self.silent_platforms();
+        problems.extend(restart);
+        problems.extend(state);
+        problems.extend(self.option_problems.iter().map(|cause| self.invalid_option(cause)));
+        problems
+    }
+
+    /// The warning about an app. Without it, the status would hide a name that is not updated.
+    fn invalid_option(&self, cause: &str) -> DaemonProblem {
+        let hint = "correct the app's label; until then, the option is ignored, and a name with an \
+                    invalid `source` is not updated";
+        let cause = self.cleaner.clean(cause);
+        let problem = DaemonProblem::new("an app has an invalid option", cause, Some(hint));
+        DaemonProblem { is_warning: true, ..problem }
     }
 
     /// A problem for each platform that does not answer.
