@@ -179,16 +179,17 @@ async fn an_unreachable_platform_deletes_nothing_and_the_next_daemon_remembers_i
 
 #[tokio::test]
 async fn the_status_warns_while_an_invalid_label_keeps_a_name_from_being_updated() {
-    const WARNING: &str = "warning: an app has an invalid option";
+    const WARNING: &str = "warning: no updates for 1 name of apps";
     let Some(host) = ContainerHost::start() else { return };
     let mut daemon = daemon(lab().await, &format!("docker = \"{}\"", host.address()));
-    host.run("blog", &[("dynflare.name", "blog.example.org")]);
+    // This name is updated without its invalid option, so it does not count.
+    host.run("blog", &[("dynflare.name", "blog.example.org"), ("dynflare.ttl", "soon")]);
     host.run("web", &[("dynflare.name", "web.example.org"), ("dynflare.source", "nope")]);
     daemon.shows(WARNING).await;
     reaches(&daemon.lab, &["blog.example.org"]).await;
 
     let status = daemon.asked(&["status"]).await.exits(0).stdout;
-    assert!(status.contains("container web: `source`"), "{status}");
+    assert!(status.contains("web.example.org of container web: `source`"), "{status}");
 
     // The next daemon finds the app in the saved state, and warns again.
     daemon.child.kill().await.expect("the daemon runs");

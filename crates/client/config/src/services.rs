@@ -38,21 +38,30 @@ impl Settings {
     pub fn set_services(&mut self, requests: &BTreeMap<DomainName, ServiceRequest>) -> Vec<String> {
         self.records.retain(|record| record.service.is_none());
         self.paused.retain(|record| record.service.is_none());
+        self.refused_service_names.clear();
         let Some(discovery) = &self.discovery else { return Vec::new() };
         let configured = self.configured_names();
 
         let mut records = Vec::new();
         let mut problems = Vec::new();
+        let mut refused = Vec::new();
         for (name, request) in requests.iter().filter(|(name, _)| !configured.contains(name)) {
             let Some(domain) = discovery.domain_of(name) else { continue };
             let options = domain.valid_options(name, request, &mut problems);
             let request = ServiceRequest { options, ..request.clone() };
             match self.service_records(domain, name, &request) {
                 Ok(created) => records.extend(created),
-                Err(errors) => problems.extend(service_messages(&request, &errors)),
+                Err(errors) => {
+                    let messages = service_messages(&request, &errors);
+                    if request.need == ServiceNeed::Running {
+                        refused.push(format!("{name} of {}", messages.join("; ")));
+                    }
+                    problems.extend(messages);
+                }
             }
         }
 
+        self.refused_service_names = refused;
         for mut record in records {
             record.template = record.template.with_takeover(discovery.takeover).for_service();
             if record.is_paused {

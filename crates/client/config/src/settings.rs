@@ -48,6 +48,8 @@ pub(super) enum ConfigFileState {
 pub struct Settings {
     /// Why a running daemon can only use all of these settings after a restart.
     pub restart_reason: Option<String>,
+    /// The names of running services that get no records, each with the reason.
+    pub refused_service_names: Vec<String>,
     /// The settings whose values do not depend on others.
     pub general: GeneralSettings,
     /// The records that are updated, in the order of the configuration, with one entry per account,

@@ -144,7 +144,7 @@ impl Daemon {
         dependencies: DaemonDependencies,
     ) -> (Self, watch::Receiver<Arc<DaemonStatus>>) {
         let state = dependencies.state.clone();
-        let option_problems = services::restore(&mut settings, &mut state.lock());
+        services::restore(&mut settings, &mut state.lock());
         let budgets = RequestBudgets::new();
         let setup = RoundSetup::new(&settings, &budgets);
         let sentinel = Arc::new(sentinel(&settings, &setup));
@@ -173,7 +173,7 @@ impl Daemon {
             reload: ReloadState::default(),
             service_reports: ServiceReports::default(),
             service_problems: BTreeSet::new(),
-            option_problems,
+            option_problems: BTreeSet::new(),
             platform_outage: None,
             credentials: BTreeMap::new(),
             running: None,

@@ -121,6 +121,7 @@ impl<'a> ConfigReader<'a> {
         let mut settings = Settings {
             has_leftover_variables: !leftovers.is_empty(),
             restart_reason: None,
+            refused_service_names: Vec::new(),
             named_files,
             general,
             records,

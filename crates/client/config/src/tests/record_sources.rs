@@ -124,6 +124,15 @@ fn a_label_names_an_interface_or_a_table() {
 }
 
 #[test]
+fn a_name_only_counts_as_refused_while_its_service_runs() {
+    let refused = |need| with_label("nope", need).0.refused_service_names.len();
+
+    assert_eq!(refused(ServiceNeed::Running), 1);
+    assert_eq!(refused(ServiceNeed::Stopped), 0);
+    assert_eq!(refused(ServiceNeed::Ended), 0);
+}
+
+#[test]
 fn a_label_with_any_other_source_gets_no_record_instead_of_the_public_address() {
     for source in ["file:/run/address", "command:id", "static:192.0.2.7", "ipify", "interface:", ""]
     {

@@ -4,6 +4,7 @@
 use crate::discovery::silent_platform;
 use crate::run::{BackgroundOutcome, Daemon};
 use crate::trigger::TriggerKind;
+use dynflare_core::quantity::pluralize;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::DaemonProblem;
 use std::time::Duration;
@@ -38,17 +39,18 @@ impl Daemon {
         let mut problems = self.silent_platforms();
         problems.extend(restart);
         problems.extend(state);
-        problems.extend(self.option_problems.iter().map(|cause| self.invalid_option(cause)));
+        problems.extend(self.refused_service_names());
         problems
     }
 
-    /// The warning about an app. Without it, the status would hide a name that is not updated.
-    fn invalid_option(&self, cause: &str) -> DaemonProblem {
-        let hint = "correct the app's label; until then, the option is ignored, and a name with an \
-                    invalid `source` is not updated";
-        let cause = self.cleaner.clean(cause);
-        let problem = DaemonProblem::new("an app has an invalid option", cause, Some(hint));
-        DaemonProblem { is_warning: true, ..problem }
+    /// One warning for all names that get no records. They have no row in the status.
+    fn refused_service_names(&self) -> Option<DaemonProblem> {
+        let refused = &self.settings.refused_service_names;
+        let cause = self.cleaner.clean(refused.first()?);
+
+        let title = format!("no updates for {} of apps", pluralize(refused.len(), "name"));
+        let hint = "correct the app's name or label; `dynflare plan` shows all errors";
+        Some(DaemonProblem { is_warning: true, ..DaemonProblem::new(title, cause, Some(hint)) })
     }
 
     /// A problem for each platform that does not answer.

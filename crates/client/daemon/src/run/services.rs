@@ -21,13 +21,14 @@ pub(super) fn grace_period(settings: &Settings) -> u64 {
 }
 
 /// Adds the records of the services that an earlier process has noted. Their addresses stay up to
-/// date until the platforms answer. Returns a message for each invalid option.
-pub(super) fn restore(settings: &mut Settings, state: &mut SavedState) -> BTreeSet<String> {
+/// date until the platforms answer.
+pub(super) fn restore(settings: &mut Settings, state: &mut SavedState) {
     settings.retain_service_names(&mut state.services);
     let grace = grace_period(settings);
     // Services may have started since then.
     state.services.note_interruption(grace);
-    settings.set_services(&state.services.requests(grace)).into_iter().collect()
+    // The first report of the platform repeats the problems.
+    let _reported_later = settings.set_services(&state.services.requests(grace));
 }
 
 /// Notes the last answers of the configured platforms, and forgets those of others. Returns a
