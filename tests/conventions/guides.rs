@@ -62,9 +62,12 @@ fn the_program_contains_every_message_explained_in_the_guide() {
     let sources: Vec<String> = sources.iter().map(|(_, text)| join_lines(text)).collect();
     let page = document("docs/guide/troubleshooting.md");
     let headings = page.lines().filter(|line| line.starts_with("### "));
-    let messages =
-        headings.flat_map(|heading| heading.split('`').skip(1).step_by(2)).collect::<Vec<_>>();
-    assert!(messages.len() >= 12, "{messages:?}");
+    let rare = document("docs/reference/messages.md");
+    let first_cells = rare.lines().filter_map(|row| row.split('|').nth(1));
+    let quotes = headings.chain(first_cells);
+    let messages: Vec<&str> = quotes.flat_map(|text| text.split('`').skip(1).step_by(2)).collect();
+    assert!(messages.len() >= 40, "{messages:?}");
+
     // `…` stands for a part that varies.
     for fragment in messages.iter().flat_map(|message| message.split('…')).map(str::trim) {
         let exists = sources.iter().any(|text| text.contains(fragment));
