@@ -1,0 +1,78 @@
+//! Updates the circuit breakers of the sources after a detection.
+
+use crate::detection::DetectionReport;
+use dynflare_core::address::Family;
+use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreakers, SourceRequestOutcome};
+use dynflare_core::fault::Fault;
+
+/// A source whose circuit breaker has opened in this round.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OpenBreaker {
+    /// The source.
+    pub source: String,
+    /// The address family.
+    pub family: Family,
+    /// The number of consecutive failures.
+    pub failures: u32,
+    /// For how many seconds the source is asked last.
+    pub pause_seconds: u64,
+    /// The last failure.
+    pub fault: Fault,
+}
+
+/// Notes the result of each source and returns the breakers that have opened. Failures only count
+/// if another source has answered, because otherwise this machine may be the cause.
+pub(crate) fn note(
+    breakers: &mut SourceBreakers,
+    report: &DetectionReport,
+    now: u64,
+) -> Vec<OpenBreaker> {
+    let mut opened = Vec::new();
+    let family = report.family();
+    let agreed = report.verdict().outcome.agreed();
+    let any_answered = report.detection.answers.iter().any(|answer| answer.result.is_ok());
+    for answer in &report.detection.answers {
+        let outcome = match &answer.result {
+            Ok(opinion) if agreed.is_some_and(|agreed| agreed != *opinion) => {
+                SourceRequestOutcome::Dissented
+            }
+            Ok(_) => SourceRequestOutcome::Answered,
+            Err(failure) => match failure.fault.retry_after {
+                Some(wait) => SourceRequestOutcome::AskedForRest(wait.as_secs()),
+                None if any_answered && !failure.no_route => SourceRequestOutcome::Failed,
+                None => continue,
+            },
+        };
+
+        let id = &report.source(answer.source).id;
+        breakers.note(id, family, outcome, now);
+
+        let breaker = breakers.of(id, family);
+        // An open breaker is only reported once: not again while it stays open, and not for both
+        // families.
+        let is_reported =
+            |other: &Family| *other != family && breakers.of(id, *other).failures >= PATIENCE;
+        if let (BreakerState::Open(until), Err(failure)) = (breaker.state(now), &answer.result)
+            && breaker.failures == PATIENCE
+            && !Family::BOTH.iter().any(is_reported)
+        {
+            let source = id.clone();
+            let fault = failure.fault.clone();
+            let pause_seconds = until.saturating_sub(now);
+            opened.push(OpenBreaker {
+                source,
+                family,
+                failures: breaker.failures,
+                pause_seconds,
+                fault,
+            });
+        }
+    }
+
+    if any_answered {
+        for index in &report.verdict().dropped {
+            breakers.note(&report.source(*index).id, family, SourceRequestOutcome::Unheard, now);
+        }
+    }
+    opened
+}

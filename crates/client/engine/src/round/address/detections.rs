@@ -1,0 +1,330 @@
+//! The address detections of a round. There is one for each family and uplink or named source,
+//! shared by all zones that need it.
+
+use crate::detection::{DetectionKey, DetectionReport};
+use crate::round::address::detours::NetworkSnapshots;
+use crate::round::{DetectionHistory, Interrupt, ManagedRecord, ReviewSetup};
+use dynflare_core::address::{DetectedAddress, Family};
+use dynflare_core::desired::AgreedAddresses;
+use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, QuorumRules};
+pub use dynflare_core::uplink::DetectionPath;
+use dynflare_net::{BoxFuture, Network, SocketBinding};
+use dynflare_source::{AddressFilters, Detection, DetectionContext, Source};
+use futures_util::stream::{FuturesUnordered, StreamExt};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+/// How long to wait for the second address family after the first one, so that both can be written
+/// together.
+const GROUPING_DELAY: Duration = Duration::from_millis(250);
+
+/// How long a single source has to confirm the address, before all vote.
+const CONFIRMATION_LIMIT: Duration = Duration::from_secs(2);
+
+/// The settings for address detection.
+#[derive(Clone)]
+pub struct DetectionSetup {
+    /// The source pool.
+    pub sources: Arc<[Source]>,
+    /// The rules for the quorum.
+    pub rules: QuorumRules,
+    /// Which addresses are accepted.
+    pub filters: AddressFilters,
+    /// The network settings with the default route.
+    pub network: Network,
+    /// The uplinks by name.
+    pub uplinks: BTreeMap<Arc<str>, Uplink>,
+    /// The random seed for selecting sources.
+    pub seed: u64,
+    /// What happens to the addresses of VPNs and to temporary ones.
+    pub review: ReviewSetup,
+}
+
+/// A named uplink.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Uplink {
+    /// How sockets are bound to the uplink.
+    pub binding: SocketBinding,
+    /// How long the uplink must work before a record switches back to it.
+    pub hold_down: Duration,
+}
+
+impl DetectionSetup {
+    /// The parameters for a detection.
+    pub fn detection_context(&self) -> DetectionContext<'_> {
+        let Self { sources, rules, filters, network, uplinks: _, seed: _, review: _ } = self;
+        DetectionContext { sources, rules, filters, network }
+    }
+
+    /// The settings for one detection. `None` if its uplink does not exist.
+    fn for_key(&self, key: &DetectionKey, history: &DetectionHistory) -> Option<Self> {
+        let published = history.addresses(key);
+        let sources =
+            self.sources.iter().map(|source| source.clone().with_published_addresses(&published));
+        let mut setup = Self { sources: sources.collect(), ..self.clone() };
+        if let Some(name) = &key.path.uplink {
+            setup.network = self.network.with_socket_binding(self.uplinks.get(name)?.binding);
+            // Each uplink uses another selection of sources. Otherwise, the same operators would
+            // get several questions at once.
+            setup.seed =
+                name.bytes().fold(self.seed, |seed, byte| seed.rotate_left(5) ^ u64::from(byte));
+        }
+        Some(setup)
+    }
+
+    /// Asks sources until the vote is decided. `None` if too few support the family, which the
+    /// configuration check only accepts if no record requires it.
+    pub(crate) async fn vote(&self, family: Family, parts: &[AddressPart]) -> Option<Detection> {
+        self.detection_context().detect_parts(family, parts, self.seed).await.ok()
+    }
+
+    /// Asks every source that serves the family, over an uplink or the default route.
+    pub async fn ask_all(
+        &self,
+        path: &DetectionPath,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        let key = DetectionKey { named_source: None, path: path.clone() };
+        let setup = self.for_key(&key, history)?;
+        let detection =
+            async { Some(setup.detection_context().ask_all_for_parts(path.family, parts).await) };
+        setup.run_and_review(detection, &key, parts, history).await
+    }
+
+    /// Detects the address of the default route, although no record needs it.
+    pub async fn detect_family(&self, family: Family) -> Option<DetectionReport> {
+        let key = DetectionKey { named_source: None, path: DetectionPath { family, uplink: None } };
+        self.detect_one(&key, &[AddressPart::Whole], &DetectionHistory::default()).await
+    }
+
+    /// Asks the sources that these records name, as a round does.
+    pub async fn ask_named_sources(
+        &self,
+        records: &[ManagedRecord],
+        history: DetectionHistory,
+    ) -> Vec<DetectionReport> {
+        let named = records.iter().filter(|managed| managed.named_source().is_some());
+        self.detect(named.collect(), history).await
+    }
+
+    /// Runs the detections of these records without a round.
+    pub(crate) async fn detect(
+        &self,
+        records: Vec<&ManagedRecord>,
+        history: DetectionHistory,
+    ) -> Vec<DetectionReport> {
+        let (running, tasks) = self.prepare(records.into_iter(), history, &Interrupt::default());
+        let _running: JoinSet<()> = tasks.into_iter().collect();
+        running.wait_for_all().await.into_iter().map(Arc::unwrap_or_clone).collect()
+    }
+
+    /// Runs one of the detections of a round.
+    async fn detect_one(
+        &self,
+        key: &DetectionKey,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        if key.named_source.is_some() {
+            let detection = self.ask_named_source(key.path.family, parts);
+            return self.run_and_review(detection, key, parts, history).await;
+        }
+        if let Some(report) = self.confirm(key, parts, history).await {
+            return Some(report);
+        }
+
+        let vote = async {
+            let detection = self.vote(key.path.family, parts).await?;
+            let published = history.addresses(key);
+            let has_two_lines = history.has_two_lines(key);
+            Some(
+                self.detection_context()
+                    .prefer_published(detection, &published, has_two_lines)
+                    .await,
+            )
+        };
+        self.run_and_review(vote, key, parts, history).await
+    }
+
+    /// Asks one source whether the address of the last vote is still the current one. `None` unless
+    /// it agrees in time.
+    async fn confirm(
+        &self,
+        key: &DetectionKey,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        if history.has_two_lines(key) {
+            return None;
+        }
+        let (address, id) = history.confirmations.get(&key.path)?;
+        let setup = self.for_single_source(self.sources.iter().find(|source| source.id == *id)?);
+
+        let answer = async {
+            let detection =
+                timeout(CONFIRMATION_LIMIT, setup.vote(key.path.family, parts)).await.ok()??;
+            (detection.verdict.outcome.agreed() == Some(Opinion::Address(*address)))
+                .then_some(detection)
+        };
+        let report = setup.run_and_review(answer, key, parts, history).await?;
+        Some(DetectionReport { is_confirmation: true, ..report })
+    }
+
+    /// Runs a detection and reviews its result.
+    async fn run_and_review(
+        &self,
+        detection: impl Future<Output = Option<Detection>>,
+        key: &DetectionKey,
+        parts: &[AddressPart],
+        history: &DetectionHistory,
+    ) -> Option<DetectionReport> {
+        let (before, detection) = tokio::join!(self.review.read_network(), detection);
+        let mut report =
+            DetectionReport::new(detection?, Arc::clone(&self.sources), key.path.uplink.clone());
+        report.named_source.clone_from(&key.named_source);
+
+        let after = self.review.read_network().await;
+        self.review.replace_temporary_address(&mut report, parts, &after, &self.filters, history);
+        self.review.note_other_addresses(&mut report, &after, &self.filters);
+        let snapshots = NetworkSnapshots { before: &before, after: &after };
+        report.detour = self.review.find_detour(&report, snapshots, history);
+        report.has_two_lines = history.keeps_address(&report)
+            && (history.has_two_lines(key) || report.has_second_address());
+        Some(report)
+    }
+
+    /// Prepares the detections of these records, each with the parts of the address that any record
+    /// needs. The caller must spawn the returned tasks.
+    pub(crate) fn prepare<'r>(
+        &self,
+        records: impl Iterator<Item = &'r ManagedRecord>,
+        history: DetectionHistory,
+        interrupt: &Interrupt,
+    ) -> (RunningDetections, DetectionTasks) {
+        let mut needs: BTreeMap<DetectionKey, (Option<&Source>, Vec<AddressPart>)> =
+            BTreeMap::new();
+        for managed in records {
+            for key in managed.detection_keys() {
+                let family = key.path.family;
+                let (_, parts) = needs.entry(key).or_insert((managed.named_source(), Vec::new()));
+                for (other, part) in managed.template.needs() {
+                    if other == family && !parts.contains(&part) {
+                        parts.push(part);
+                    }
+                }
+            }
+        }
+
+        let history = Arc::new(history);
+        let mut tasks = DetectionTasks::new();
+        let mut running = BTreeMap::new();
+        for (key, (source, parts)) in needs {
+            let (sender, receiver) = watch::channel(None);
+            running.insert(key.clone(), receiver);
+            let named = source.map(|source| self.for_single_source(source));
+            // The configuration check rejects records with unknown uplinks.
+            let Some(setup) = named.as_ref().unwrap_or(self).for_key(&key, &history) else {
+                continue;
+            };
+
+            let history = Arc::clone(&history);
+            let interrupt = interrupt.clone();
+            tasks.push(Box::pin(async move {
+                let report = tokio::select! {
+                    report = setup.detect_one(&key, &parts, &history) => report,
+                    () = interrupt.wait() => None,
+                };
+                if let Some(report) = report {
+                    // All zones that needed the result may have failed.
+                    let _unheard = sender.send(Some(Arc::new(report)));
+                }
+            }));
+        }
+        (RunningDetections { running }, tasks)
+    }
+}
+
+/// Detections that have not been started.
+pub(crate) type DetectionTasks = Vec<BoxFuture<'static, ()>>;
+
+/// The running detections.
+pub(crate) struct RunningDetections {
+    running: BTreeMap<DetectionKey, watch::Receiver<Option<Arc<DetectionReport>>>>,
+}
+
+/// The progress of a detection.
+pub(crate) enum DetectionProgress {
+    /// It is still running.
+    Pending,
+    /// It ended without a result.
+    Failed,
+    /// It has finished with this result.
+    Finished(Arc<DetectionReport>),
+}
+
+impl RunningDetections {
+    /// Waits until one of these detections has a result, and then briefly for the others.
+    pub(crate) async fn next(&self, keys: &BTreeSet<DetectionKey>) {
+        let mut results: FuturesUnordered<_> = keys.iter().map(|key| self.wait_for(key)).collect();
+        if results.next().await.is_some() {
+            // Slower detections are written later, separately.
+            let _in_time = timeout(GROUPING_DELAY, results.count()).await;
+        }
+    }
+
+    /// The result of a detection. `None` if it has panicked or was interrupted, which closes its
+    /// channel.
+    async fn wait_for(&self, key: &DetectionKey) -> Option<Arc<DetectionReport>> {
+        self.running.get(key)?.clone().wait_for(Option::is_some).await.ok()?.clone()
+    }
+
+    /// The progress of a detection.
+    pub(crate) fn progress(&self, key: &DetectionKey) -> DetectionProgress {
+        let Some(receiver) = self.running.get(key) else { return DetectionProgress::Failed };
+        // The channel is checked first, because the sender may send a result just before it is
+        // dropped.
+        match (receiver.has_changed().is_err(), receiver.borrow().clone()) {
+            (_, Some(report)) => DetectionProgress::Finished(report),
+            (true, None) => DetectionProgress::Failed,
+            (false, None) => DetectionProgress::Pending,
+        }
+    }
+
+    /// All results: those of the pool first, and IPv4 before IPv6.
+    pub(crate) async fn wait_for_all(&self) -> Vec<Arc<DetectionReport>> {
+        let mut reports = Vec::new();
+        for key in self.running.keys() {
+            reports.extend(self.wait_for(key).await);
+        }
+        reports
+    }
+}
+
+/// Converts the result of a detection.
+pub(crate) fn detected_address(report: &DetectionReport) -> DetectedAddress {
+    to_observation(report, report.verdict().outcome)
+}
+
+/// Adds the results for networks.
+pub(crate) fn with_networks(agreed: AgreedAddresses, report: &DetectionReport) -> AgreedAddresses {
+    let networks = report.verdict().networks.iter();
+    networks.fold(agreed, |agreed, (length, outcome)| {
+        agreed.with_network(*length, to_observation(report, *outcome))
+    })
+}
+
+fn to_observation(report: &DetectionReport, outcome: QuorumOutcome) -> DetectedAddress {
+    match outcome {
+        _ if report.is_held() => DetectedAddress::Unknown("detour".to_owned()),
+        QuorumOutcome::Agreed(Opinion::Address(address)) => DetectedAddress::Address(address),
+        QuorumOutcome::Agreed(Opinion::NoAddress) => DetectedAddress::NoAddress,
+        QuorumOutcome::Split | QuorumOutcome::TooFew | QuorumOutcome::Unknown => {
+            DetectedAddress::Unknown(outcome.as_str().to_owned())
+        }
+    }
+}

@@ -1,0 +1,387 @@
+//! One attempt to update records that have been listed. Each record takes one of these ways:
+//!
+//! | decision | write | then | outcome |
+//! |---|---|---|---|
+//! | no change, or refused | none | | as decided |
+//! | change | fails | `failed_writes.rs` | failed |
+//! | change | is unclear | `reconcile.rs` lists the record again | none yet |
+//! | change | succeeds | the zone is published | changed |
+//! | no change, because an earlier write has succeeded | none | the zone is published | changed |
+//!
+//! Some providers only serve a change once the zone is published (`publication.rs`); for the
+//! others, that step does nothing. The outcome is not "changed" if the publication fails, or if the
+//! provider does not list a record that it has just created.
+//!
+//! Before a write, its values are saved as intended, unless the record carries Dynflare's mark.
+//! They then still count as managed after a crash. They stay intended until the write has certainly
+//! failed or is published, so they also remind a later round to publish them.
+
+use crate::config_lock::ConfigLock;
+use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
+use crate::round::IndexedRecordEvents;
+use crate::round::readable::decisions::update_or_fault;
+use crate::round::readable::existing_records::ExistingRecords;
+use crate::round::readable::failed_writes::FailedWrite;
+use crate::round::readable::read_back::unlisted_fault;
+use crate::round::readable::reconcile::{RecordTarget, ZoneReconciler};
+use crate::round::readable::service_checks::covering_records;
+use crate::round::readable::writes::RecordWriteOutcome;
+use dynflare_core::decision::{KeptRecords, RecordDecision, UpdateDecision, WildcardFacts};
+use dynflare_core::fault::Fault;
+use dynflare_core::plan::{PlannedChange, Steps};
+use std::mem::take;
+
+/// A record that is being updated.
+pub(crate) struct PendingRecord {
+    target: RecordTarget,
+    /// The write of the previous attempt, if there was one.
+    unclear_write: Option<Box<UnclearWrite>>,
+}
+
+impl PendingRecord {
+    pub(crate) fn new(target: RecordTarget) -> Self {
+        Self { target, unclear_write: None }
+    }
+
+    pub(crate) fn index(&self) -> usize {
+        self.target.index
+    }
+
+    fn unclear_change(&self) -> Option<&PlannedChange> {
+        self.unclear_write.as_ref().map(|write| &write.change)
+    }
+}
+
+/// A write that may or may not have succeeded.
+struct UnclearWrite {
+    change: PlannedChange,
+    fault: Fault,
+}
+
+/// A record with its change.
+struct ChangingRecord {
+    pending: PendingRecord,
+    change: PlannedChange,
+    /// The intended values that this attempt has added to the saved state so far.
+    newly_intended: Vec<String>,
+}
+
+impl ChangingRecord {
+    fn new(pending: PendingRecord, change: PlannedChange) -> Self {
+        Self { pending, change, newly_intended: Vec::new() }
+    }
+}
+
+/// The results of an attempt. Each record is in one of the two.
+#[derive(Default)]
+pub(crate) struct AttemptResults {
+    pub(crate) events: IndexedRecordEvents,
+    /// The records whose write may or may not have succeeded.
+    pub(crate) unclear: Vec<PendingRecord>,
+}
+
+/// A running attempt. Records move from `to_write` to `to_publish`, and from either to `results`.
+pub(crate) struct UpdateAttempt<'a> {
+    reconciler: &'a ZoneReconciler<'a>,
+    listing: &'a ExistingRecords,
+    to_write: Vec<ChangingRecord>,
+    to_publish: Vec<ChangingRecord>,
+    results: AttemptResults,
+}
+
+impl<'a> UpdateAttempt<'a> {
+    pub(crate) fn new(reconciler: &'a ZoneReconciler<'a>, listing: &'a ExistingRecords) -> Self {
+        Self {
+            reconciler,
+            listing,
+            to_write: Vec::new(),
+            to_publish: Vec::new(),
+            results: AttemptResults::default(),
+        }
+    }
+
+    /// Decides about the records, and makes their changes.
+    pub(crate) async fn update(mut self, records: Vec<PendingRecord>) -> AttemptResults {
+        let decisions = self.decide_with_wildcards(&records).await;
+        let decisions = self.reconsider_new_names(decisions).await;
+
+        for (pending, decision) in records.into_iter().zip(decisions) {
+            match decision {
+                Ok(UpdateDecision::Change(change)) if self.may_write() => {
+                    self.to_write.push(ChangingRecord::new(pending, change));
+                }
+                Ok(UpdateDecision::Keep(kept)) => self.queue_or_report_kept(pending, kept),
+                Ok(decision) => self.report_decision(pending, decision),
+                Err(_) if pending.unclear_write.is_some() => self.report_unconfirmed(&pending),
+                Err(fault) => {
+                    self.report(
+                        pending.index(),
+                        self.reconciler.failed_event(pending.index(), fault),
+                    );
+                }
+            }
+        }
+
+        if let Some(lock) = self.lock_or_fail_queued().await {
+            self.write().await;
+            self.publish_and_save(lock).await;
+        }
+        self.results
+    }
+
+    /// Determines the outcome of unclear writes from the listing, and publishes those that have
+    /// succeeded.
+    pub(crate) async fn verify(mut self, records: Vec<PendingRecord>) -> IndexedRecordEvents {
+        for pending in records {
+            match self.reconciler.compare(self.listing, &pending.target, pending.unclear_change()) {
+                Ok(UpdateDecision::Keep(kept)) => self.queue_or_report_kept(pending, kept),
+                // Other records have appeared, which the user must resolve in any case.
+                Ok(refusal @ UpdateDecision::Refuse(_)) => self.report_decision(pending, refusal),
+                // The change is still missing, or the listing has failed.
+                Ok(
+                    UpdateDecision::Change(_)
+                    | UpdateDecision::DeleteLater(_)
+                    | UpdateDecision::Block(_),
+                )
+                | Err(_) => self.report_unconfirmed(&pending),
+            }
+        }
+
+        if let Some(lock) = self.lock_or_fail_queued().await {
+            self.publish_and_save(lock).await;
+        }
+        self.results.events
+    }
+
+    /// Whether the round makes changes, and does not only plan them.
+    fn may_write(&self) -> bool {
+        self.reconciler.context.round.mode.writes()
+    }
+
+    /// Decides about each record, in the same order. A new name could hide a wildcard, so such a
+    /// record is decided again once the wildcards above it are read.
+    async fn decide_with_wildcards(
+        &self,
+        records: &[PendingRecord],
+    ) -> Vec<Result<UpdateDecision, Fault>> {
+        let decide = |pending: &PendingRecord, wildcard: Option<WildcardFacts>| {
+            self.reconciler.decide_write(
+                self.listing,
+                &pending.target,
+                pending.unclear_change(),
+                wildcard,
+            )
+        };
+        let mut decisions: Vec<Result<RecordDecision, Fault>> =
+            records.iter().map(|pending| decide(pending, None)).collect();
+
+        if let Some(covering_listing) = self.reconciler.read_covering_records(&decisions).await {
+            let configured = self.reconciler.configured_names();
+            for (pending, decision) in records.iter().zip(&mut decisions) {
+                let Ok(RecordDecision::NeedsCoveringRecords(keys)) = decision else { continue };
+                *decision = match covering_records(&covering_listing, keys) {
+                    Ok(covering) => {
+                        decide(pending, Some(WildcardFacts::new(&covering, &configured)))
+                    }
+                    Err(fault) => Err(fault),
+                };
+            }
+        }
+
+        // Every decision that is no update, such as "hides a wildcard", becomes a fault.
+        decisions.into_iter().map(|decision| decision.and_then(update_or_fault)).collect()
+    }
+
+    /// Refuses to create a name that is an alias, or that belongs to a delegated zone.
+    async fn reconsider_new_names(
+        &self,
+        decisions: Vec<Result<UpdateDecision, Fault>>,
+    ) -> Vec<Result<UpdateDecision, Fault>> {
+        let without_faults = decisions.iter().filter_map(|decision| decision.as_ref().ok());
+        let new_names = self.reconciler.examine_new_names(without_faults.collect()).await;
+        decisions
+            .into_iter()
+            .map(|decision| decision.map(|update| new_names.reconsider(update)))
+            .collect()
+    }
+
+    /// A record has its desired values. It is finished, unless the write that has set them is not
+    /// published yet.
+    fn queue_or_report_kept(&mut self, pending: PendingRecord, kept: KeptRecords) {
+        if !pending.target.desired.values.is_empty()
+            && let Some(fault) = self.reconciler.ineffective_zone_fault()
+        {
+            let event = self.reconciler.failed_event(pending.index(), fault);
+            return self.report(pending.index(), event);
+        }
+
+        let awaiting_publication = match pending.unclear_change() {
+            // The values show that the unclear write has succeeded.
+            Some(change) => Some(PlannedChange { after: kept.current.clone(), ..change.clone() }),
+            // An earlier round may have ended between its write and the publication.
+            None => self.reconciler.unpublished_change(&pending.target.desired.key, &kept),
+        };
+
+        match awaiting_publication {
+            Some(change) if self.may_write() => {
+                self.to_publish.push(ChangingRecord::new(pending, change));
+            }
+            // A plan shows the missing publication as a pending change.
+            Some(change) => self.report_decision(pending, UpdateDecision::Change(change)),
+            None => {
+                self.reconciler.note_unchanged(&pending.target.desired.key, &kept.current);
+                self.reconciler.note_options(&pending.target);
+                self.report_decision(pending, UpdateDecision::Keep(kept));
+            }
+        }
+    }
+
+    /// Finishes a record with this event.
+    fn report(&mut self, index: usize, event: RecordEvent) {
+        self.results.events.insert(index, event);
+    }
+
+    /// Finishes a record that is not written.
+    fn report_decision(&mut self, pending: PendingRecord, decision: UpdateDecision) {
+        self.report(pending.index(), self.reconciler.event_without_write(pending.target, decision));
+    }
+
+    /// Finishes a record whose write stays unclear.
+    fn report_unconfirmed(&mut self, pending: &PendingRecord) {
+        let write =
+            pending.unclear_write.as_ref().expect("invariant: the record has an unclear write");
+        let outcome = RecordOutcome::Unconfirmed(write.fault.clone());
+        self.report(pending.index(), self.reconciler.event(pending.index(), outcome));
+    }
+
+    /// The lock that permits the queued changes. `None` if there are none, or if a task holds the
+    /// lock too long or has replaced the configuration. The queued records have failed then.
+    async fn lock_or_fail_queued(&mut self) -> Option<ConfigLock> {
+        if self.to_write.is_empty() && self.to_publish.is_empty() {
+            return None;
+        }
+
+        match self.reconciler.context.round.state.guard.permit_write().await {
+            Ok(lock) => Some(lock),
+            Err(fault) => {
+                self.report_unpermitted(&fault);
+                None
+            }
+        }
+    }
+
+    fn report_unpermitted(&mut self, fault: &Fault) {
+        let queued = take(&mut self.to_write).into_iter().chain(take(&mut self.to_publish));
+        for ChangingRecord { pending, .. } in queued {
+            let mut event = self.reconciler.unpermitted_event(pending.index(), fault);
+            if pending.unclear_write.is_some() {
+                // The previous attempt may have changed the record.
+                event.outcome = RecordOutcome::Unconfirmed(fault.clone());
+            }
+            self.report(pending.index(), event);
+        }
+    }
+
+    /// Sends the changes in `to_write` to the provider.
+    async fn write(&mut self) {
+        let mut records = take(&mut self.to_write);
+        // A few refused writes end the requests of a round. If they always came first, the others
+        // would never be sent.
+        records.sort_by_cached_key(|record| {
+            let key = self.reconciler.account_rrset_key(&record.pending.target.desired.key);
+            self.reconciler.state().has_unfinished_write(&key)
+        });
+        self.save_intended_values(&mut records).await;
+
+        let steps: Vec<&Steps> = records.iter().map(|record| &record.change.steps).collect();
+        let outcomes = self.reconciler.apply(&steps).await;
+
+        let mut needs_saving = false;
+        for (record, outcome) in records.into_iter().zip(outcomes) {
+            match outcome {
+                RecordWriteOutcome::Done => self.to_publish.push(record),
+                RecordWriteOutcome::Failed { fault, .. } if may_have_succeeded(&fault) => {
+                    self.queue_for_listing(record, fault);
+                }
+                RecordWriteOutcome::Failed { fault, is_done: step_results } => {
+                    let write = FailedWrite {
+                        target: &record.pending.target,
+                        change: &record.change,
+                        unclear_change: record.pending.unclear_change(),
+                        newly_intended: &record.newly_intended,
+                        step_results: &step_results,
+                    };
+                    needs_saving |= write.is_partial();
+                    self.report(
+                        record.pending.index(),
+                        self.reconciler.note_failed_write(&write, fault),
+                    );
+                }
+            }
+        }
+
+        if needs_saving {
+            self.reconciler.context.round.state.save().await;
+        }
+    }
+
+    async fn save_intended_values(&self, records: &mut [ChangingRecord]) {
+        let mut needs_saving = false;
+        for record in records {
+            let has_values_without_mark = !record.change.unmarked.is_empty();
+            if has_values_without_mark {
+                let key = self.reconciler.account_rrset_key(&record.pending.target.desired.key);
+                record.newly_intended = self.reconciler.state().note_planned(&key, &record.change);
+                needs_saving = true;
+            }
+        }
+
+        if needs_saving {
+            self.reconciler.context.round.state.save().await;
+        }
+    }
+
+    fn queue_for_listing(&mut self, record: ChangingRecord, fault: Fault) {
+        let unclear_write = Some(Box::new(UnclearWrite { change: record.change, fault }));
+        self.results.unclear.push(PendingRecord { target: record.pending.target, unclear_write });
+    }
+
+    /// Publishes the changes in `to_publish`, and saves the results. No task can run until they are
+    /// saved.
+    async fn publish_and_save(&mut self, lock: ConfigLock) {
+        let reconciler = self.reconciler;
+        let records = take(&mut self.to_publish);
+        if records.is_empty() {
+            return;
+        }
+
+        let publication = reconciler.publish().await;
+        let targets = records.iter().map(|record| &record.pending.target).collect();
+        let unlisted = reconciler.find_unlisted(self.listing, targets).await;
+
+        for ChangingRecord { pending, change, .. } in records {
+            let index = pending.index();
+            let key = reconciler.account_rrset_key(&pending.target.desired.key);
+            let event = if let Err(fault) = &publication {
+                reconciler.state().note_unpublished(&key, &change.after);
+                reconciler
+                    .event(index, RecordOutcome::Failed(fault.clone(), ApplyProgress::Partial))
+            } else if unlisted.contains(&index) {
+                reconciler.state().note_unpublished(&key, &change.after);
+                reconciler.state().note_unlisted(&key, true);
+                reconciler.event(index, RecordOutcome::Unconfirmed(unlisted_fault()))
+            } else {
+                reconciler.note_changed(&pending.target, change)
+            };
+            self.report(index, event);
+        }
+
+        reconciler.context.round.state.save_results(lock).await;
+    }
+}
+
+/// Whether a failed request may still have changed the record, for example because only its
+/// response was lost.
+fn may_have_succeeded(fault: &Fault) -> bool {
+    fault.class.policy().relist
+}

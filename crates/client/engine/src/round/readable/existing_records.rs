@@ -1,0 +1,99 @@
+//! The records of a zone as the provider has returned them.
+
+use crate::event::ExistingValues;
+use dynflare_core::address::Family;
+use dynflare_core::decision::ExistingAddress;
+use dynflare_core::desired::RecordTemplate;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::ObservedRecords;
+use dynflare_core::record::{Record, RrSet, RrSetKey};
+use std::collections::{BTreeMap, HashMap};
+
+/// The existing records of the zone with the requested names and types.
+pub(crate) enum ExistingRecords {
+    /// By name, because each decision only depends on the records with one name.
+    Records(Result<HashMap<DomainName, Vec<Record>>, Fault>),
+    RrSets(BTreeMap<RrSetKey, Result<RrSet, Fault>>),
+    /// The provider does not return records, so only the saved state is available.
+    Unavailable,
+}
+
+impl ExistingRecords {
+    /// The existing records with this name and type. `None` if the provider does not return
+    /// records.
+    pub(crate) fn observed(&self, key: &RrSetKey) -> Option<Result<ObservedRecords<'_>, Fault>> {
+        Some(match self {
+            Self::Records(Ok(records)) => {
+                Ok(ObservedRecords::Records(records.get(&key.name).map_or(&[], Vec::as_slice)))
+            }
+            Self::Records(Err(fault)) => Err(fault.clone()),
+            Self::RrSets(sets) => match sets.get(key) {
+                Some(set) => set.as_ref().map(ObservedRecords::RrSet).map_err(Fault::clone),
+                None => Err(Fault::new(FaultClass::Unexpected, "the record was not read")),
+            },
+            Self::Unavailable => return None,
+        })
+    }
+
+    /// The values of a record. `None` if they were not read.
+    pub(crate) fn values(&self, template: &RecordTemplate) -> Option<ExistingValues> {
+        let mut existing = ExistingValues::default();
+        match self.observed(template.key())?.ok()? {
+            ObservedRecords::Records(records) => {
+                for record in records.iter().filter(|record| record.key == *template.key()) {
+                    existing.values.push(record.content.clone());
+                    existing.is_proxied |= record.attributes.proxied == Some(true);
+                    existing.ttl = existing.ttl.max(record.attributes.ttl);
+                }
+            }
+            ObservedRecords::RrSet(set) => {
+                existing.values.clone_from(&set.values);
+                existing.ttl = set.ttl;
+            }
+            ObservedRecords::Accepted { .. } => return None,
+        }
+
+        let kind = template.empty_rrset();
+        existing.values.retain(|value| kind.could_replace(value));
+        existing.values.sort();
+        Some(existing)
+    }
+
+    /// The known address records of a name.
+    pub(crate) fn addresses(&self, name: &DomainName) -> Vec<ExistingAddress<'_>> {
+        let mut addresses = Vec::new();
+        match self {
+            Self::Records(records) => {
+                for record in records.iter().filter_map(|records| records.get(name)).flatten() {
+                    let comment = record.attributes.comment.as_deref();
+                    addresses.push(ExistingAddress {
+                        key: &record.key,
+                        content: &record.content,
+                        comment,
+                    });
+                }
+            }
+            Self::RrSets(sets) => {
+                let keys = Family::BOTH
+                    .map(|family| RrSetKey { name: name.clone(), rtype: family.into() });
+                for set in keys.iter().filter_map(|key| sets.get(key)).flatten() {
+                    let address =
+                        |content| ExistingAddress { key: &set.key, content, comment: None };
+                    addresses.extend(set.values.iter().map(String::as_str).map(address));
+                }
+            }
+            Self::Unavailable => {}
+        }
+        addresses.retain(|address| address.key.rtype.family().is_some());
+        addresses
+    }
+
+    /// Whether the provider did not accept the identifier of the zone.
+    pub(crate) fn is_zone_unknown(&self) -> bool {
+        matches!(
+            self,
+            Self::Records(Err(Fault { class: FaultClass::NoSuchZone | FaultClass::Denied, .. }))
+        )
+    }
+}
