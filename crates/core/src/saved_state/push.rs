@@ -68,14 +68,16 @@ mod unclear {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
 pub struct PushRepeats {
-    /// Whether this machine has been offline since the last update.
+    /// Whether the values must be sent again, for example because this machine has been offline
+    /// since the last update.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub was_offline: bool,
     /// When the last of them was sent, in seconds since 1970-01-01 UTC.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub last: Option<u64>,
     /// How many were sent because the name servers returned other values, since they last returned
-    /// the sent ones.
+    /// the sent ones. Providers that can be read get no repeats; there, the state uses this field
+    /// to store that a new set was never listed.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub without_effect: u32,
 }
@@ -162,6 +164,12 @@ impl SavedState {
     /// Notes that this machine was offline. Another one may have updated the name meanwhile, so the
     /// values must be sent again.
     pub fn note_push_outdated(&mut self, key: &AccountRrSetKey) {
+        self.note_repeat_due(key);
+    }
+
+    /// Notes that the values must be sent again, even if they stay the same.
+    #[doc(hidden)]
+    pub fn note_repeat_due(&mut self, key: &AccountRrSetKey) {
         if let Some(entry) = self.places.get_mut(key).filter(|entry| entry.sent.is_some()) {
             entry.repeats.was_offline = true;
         }
@@ -180,6 +188,12 @@ impl SavedState {
     /// The last request for a record set.
     pub fn last_push(&self, key: &AccountRrSetKey) -> Option<LastPush> {
         self.places.get(key)?.sent
+    }
+
+    /// Whether the provider may or may not have accepted the last request.
+    #[doc(hidden)]
+    pub fn has_unclear_push(&self, key: &AccountRrSetKey) -> bool {
+        self.last_push(key).is_some_and(|push| push.outcome == PushCertainty::No)
     }
 
     /// The updates with unchanged values at a write-only provider.

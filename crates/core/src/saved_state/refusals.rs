@@ -223,7 +223,7 @@ impl SavedState {
 
             // Only a request shows whether the refusal has ended, also if the address is the same
             // as before.
-            self.note_push_outdated(key);
+            self.note_repeat_due(key);
 
             match self.refusals.get_mut(key).and_then(|update| update.attempt.as_mut()) {
                 Some(attempt) => attempt.is_released = true,

@@ -110,7 +110,7 @@ impl SavedState {
     /// Whether the provider has accepted the creation of a set, but has never listed it.
     #[doc(hidden)]
     pub fn is_unlisted(&self, key: &AccountRrSetKey) -> bool {
-        self.places.get(key).is_some_and(|entry| entry.repeats.without_effect == UNLISTED)
+        self.places.get(key).is_some_and(SavedRrSetState::is_unlisted)
     }
 
     /// Notes whether that is the case.

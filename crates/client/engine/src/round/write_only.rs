@@ -413,7 +413,7 @@ impl ZoneReconciler<'_> {
     fn note_forced_repeat(&self, record_key: &AccountRrSetKey, error: Option<&PushUpdateError>) {
         let mut state = self.state();
         if error.is_some() {
-            state.note_push_outdated(record_key);
+            state.note_repeat_due(record_key);
         }
 
         if error.is_none_or(|error| error.may_have_been_sent) {
