@@ -45,12 +45,11 @@ const MAX_SIZE: u64 = 256 * 1024 * 1024;
 pub enum StateFileWarning {
     /// The file exists, but cannot be read. It is not changed, and nothing is saved until it can be
     /// read.
-    #[
-        error(
-            "cannot read state from {}: {}; continuing without it", path.display(),
-            os_error_text(error)
-        )
-    ]
+    #[error(
+        "cannot read state from {}: {}; continuing without it",
+        path.display(),
+        os_error_text(error)
+    )]
     Unreadable {
         /// The file.
         path: PathBuf,
@@ -78,12 +77,11 @@ pub enum StateFileWarning {
         reason: StateFileParseError,
     },
     /// The file is invalid, and was renamed.
-    #[
-        error(
-            "invalid state file {} ({reason}); it was renamed to {} and is not used",
-            path.display(), aside.display()
-        )
-    ]
+    #[error(
+        "invalid state file {} ({reason}); it was renamed to {} and is not used",
+        path.display(),
+        aside.display()
+    )]
     Renamed {
         /// The file.
         path: PathBuf,
