@@ -47,7 +47,6 @@ fn all_packaging_files_contain_the_current_version() {
     let image = format!("image: {}:{LINE}\n", image());
     for (file, expected) in [
         ("README.md", format!("Rust {} or newer", env!("CARGO_PKG_RUST_VERSION"))),
-        ("docs/guide/installation.md", format!("Rust {} or newer", env!("CARGO_PKG_RUST_VERSION"))),
         ("etc/container/Containerfile", format!("image.version=\"{VERSION}\"")),
         (
             "etc/helm/dynflare/Chart.yaml",

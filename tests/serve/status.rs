@@ -21,8 +21,8 @@ use tokio::sync::watch;
 
 const PROMTOOL: &str = "/usr/bin/promtool";
 
-/// The guide about the status page.
-const GUIDE: &str = include_str!("../../docs/guide/status-page.md");
+/// The page of the manual with the example for nginx.
+const REFERENCE: &str = include_str!("../../docs/reference/protection.md");
 
 fn now() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs()
@@ -339,13 +339,13 @@ async fn serves_the_pages_on_an_inherited_listener() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_nginx_example_in_the_guide_protects_the_page_with_a_password() {
+async fn the_nginx_example_in_the_manual_protects_the_page_with_a_password() {
     let stage = Stage::new("127.0.0.1:0").await;
     let folder = Folder::new();
     let users = folder.file("htpasswd", "me:{PLAIN}secret\n");
-    let shown = GUIDE.split("```nginx\n").nth(1).and_then(|rest| rest.split("```").next());
+    let shown = REFERENCE.split("```nginx\n").nth(1).and_then(|rest| rest.split("```").next());
     let location = shown
-        .expect("the guide shows it")
+        .expect("the manual shows it")
         .replace("127.0.0.1:9153", &stage.server.address().to_string())
         .replace("/etc/nginx/htpasswd", &users.display().to_string());
     // The text is inserted into a `location` block. So it first closes that block, and its own last

@@ -167,5 +167,5 @@ async fn the_guide_shows_the_real_output_and_init_fits_on_one_screen() {
     let status = home.talk("dynflare status", &[]);
     assert!(init.lines().count() <= 30, "{init}");
     assert_is_block(&init, 1);
-    assert_is_block(&status, 2);
+    assert!(status.starts_with("up to date: 1 name"), "{status}");
 }

@@ -195,6 +195,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
 pub(crate) const FOREIGN: &[Foreign] = &[
     ("docs/development/systems.md", "printf '#!/bin/sh", CROSS, OTHER_SYSTEMS),
     ("docs/development/systems.md", "export CC_aarch64_apple_darwin=", CROSS, OTHER_SYSTEMS),
+    ("README.md", "git clone ", DOWNLOAD, None),
     ("", "install -m 755 target/quick/dynflare /usr/local/bin/$", "it writes to the system", None),
     (
         "",
@@ -249,16 +250,16 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         )),
     ),
     (
-        "docs/guide/installation.md",
+        EXPERIMENTAL,
         "nix profile install",
         "nix is not installed here",
         Some(("tests/conventions/packages.rs", "flake")),
     ),
-    ("docs/guide/installation.md", "opkg install ./dynflare_*.ipk$", ROUTER, OPENWRT),
-    ("docs/guide/installation.md", "uci ", ROUTER, OPENWRT),
-    ("docs/guide/installation.md", "service dynflare ", ROUTER, OPENWRT),
+    (EXPERIMENTAL, "opkg install ./dynflare_*.ipk$", ROUTER, OPENWRT),
+    (EXPERIMENTAL, "uci ", ROUTER, OPENWRT),
+    (EXPERIMENTAL, "service dynflare ", ROUTER, OPENWRT),
     (
-        "docs/guide/installation.md",
+        EXPERIMENTAL,
         "tar -xzOf dynflare_*.ipk ./data.tar.gz | tar -xzC /$",
         ROUTER,
         Some(("tests/install/openwrt/test.sh", ".ipk ./data.tar.gz | tar -xzC /\n")),
@@ -370,6 +371,7 @@ const SEPARATE_SYSTEM: &str = "it needs a separate system";
 const SOCKET: Option<(&str, &str)> =
     Some(("tests/service/daemon_service.rs", "\"dynflare.socket\""));
 const REACH: &str = "tests/doctor/reach/guide.rs";
+const EXPERIMENTAL: &str = "docs/reference/experimental.md";
 const ROUTER: &str = "it needs a router";
 const OPENWRT: Option<(&str, &str)> =
     Some(("tests/install/openwrt/test.sh", "/etc/init.d/dynflare restart"));

@@ -1,4 +1,4 @@
-//! Follows the recipes of the guide "Reach your apps".
+//! Follows the recipes of the guide "Reach your apps", and the example of the README.
 
 use super::site::{HOME6, KEY, Site, WAN};
 use crate::support::network::combined_output;
@@ -8,6 +8,7 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 const GUIDE: &str = include_str!("../../../docs/guide/reach.md");
+const README: &str = include_str!("../../../README.md");
 
 /// What the guide asks users to set in their router: a forwarding for IPv4, and a rule for the
 /// second half of the IPv6 address.
@@ -80,6 +81,22 @@ fn the_own_server_confirms_the_port_forwarding_and_the_ipv6_firewall_rule() {
     run(&site.lab, LabHost::ROUTER, OPEN_THE_PORT);
     let after = doctor();
     assert_eq!(after.matches("your server has connected").count(), 2, "{after}");
+}
+
+#[test]
+fn the_readme_shows_the_real_answer_to_a_missing_port_forwarding() {
+    let Some(mut site) = Site::new(LabTopology::Plain) else { return };
+    site.has_key = false;
+    site.publish("home", &[WAN]);
+    let _service = site.listen("[::]:443");
+
+    let (_, example) = README.split_once("\n$ sudo dynflare doctor ").expect("the README has it");
+    let (example, _) = example.split_once("```").expect("the block ends");
+    let (arguments, shown) = example.split_once('\n').expect("output follows the command");
+    assert!(shown.contains("does not forward"), "{shown}");
+
+    let printed = site.doctor("A:home", arguments).text;
+    assert!(printed.starts_with(shown), "the README shows\n{shown}instead of\n{printed}");
 }
 
 #[test]
