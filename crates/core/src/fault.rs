@@ -81,7 +81,7 @@ impl FaultClass {
     /// What the user can do, as an imperative sentence, unless the fault has its own hint.
     pub fn remedy(self) -> &'static str {
         match self {
-            Self::Denied => "check the credentials and their permissions at the provider",
+            Self::Denied => "check the credentials",
             Self::NoSuchZone => {
                 "check the spelling of the zone, and whether the credentials have access to it"
             }

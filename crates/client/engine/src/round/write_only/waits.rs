@@ -113,7 +113,7 @@ impl ZoneReconciler<'_> {
         let key = self.context.round.records[index].account_rrset_key();
         let refusal = self.pause(&key, values, &state).filter(Pause::is_known_refusal);
         if let Some(refusal) = &refusal {
-            fault.hint.get_or_insert_with(|| self.refusal_hint(refusal, &state));
+            fault.hint = fault.hint.or_else(|| self.refusal_hint(refusal, &state));
         }
 
         // New credentials would replace those with which the other names work.
@@ -344,36 +344,20 @@ impl ZoneReconciler<'_> {
         Duration::from_secs(time.saturating_sub(self.context.round.now))
     }
 
-    /// How to end the wait after a refusal.
-    fn refusal_hint(&self, pause: &Pause, state: &SavedState) -> String {
-        let is_retried = pause.attempt.kind != FailureKind::Final;
-        let advice = match (&pause.reach, is_retried) {
-            (_, true) if pause.fault.class == FaultClass::Barred => {
-                "stop other clients that update this name, such as the router: the update is tried \
-                 again by itself"
+    /// How to end the wait after a refusal, if its class does not say that.
+    fn refusal_hint(&self, pause: &Pause, state: &SavedState) -> Option<String> {
+        let is_final = pause.attempt.kind == FailureKind::Final;
+        match (&pause.reach, pause.fault.class) {
+            (_, FaultClass::Barred) if !is_final => {
+                Some("stop other clients that update this name, such as the router".to_owned())
             }
-            (PauseReach::NewRecords(name), _) if self.has_worked(state) => {
-                return format!(
-                    "{}; until then, new records of this account wait",
-                    own_account_advice(name)
-                );
-            }
-            (PauseReach::Account | PauseReach::NewRecords(_), false) => {
-                "correct the settings of this account: updates are paused until they change"
-            }
-            (PauseReach::Account | PauseReach::NewRecords(_), true) => {
-                "check the settings of this account: the update is tried again by itself"
-            }
-            (PauseReach::Name, false) => {
-                "correct the record or the settings of the account: its updates are paused until \
-                 they change"
-            }
-            (PauseReach::Name, true) => {
-                "check the credentials, and whether the account has this name: the update is tried \
-                 again by itself"
-            }
-        };
-        advice.to_owned()
+            (PauseReach::NewRecords(name), _) if self.has_worked(state) => Some(format!(
+                "{}; until then, new records of this account wait",
+                own_account_advice(name)
+            )),
+            (PauseReach::Name, FaultClass::Denied) => Some("check the name".to_owned()),
+            _ => None,
+        }
     }
 }
 
@@ -387,5 +371,5 @@ fn own_account_advice(name: &DomainName) -> String {
 /// Adds the time of the last request to an earlier reply.
 fn dated_fault(fault: Fault, at: u64) -> Fault {
     let time = http_date::format_utc_minutes(at);
-    Fault { what: format!("{} ({time}); no update has been sent since", fault.what), ..fault }
+    Fault { what: format!("{}, as of {time}", fault.what), ..fault }
 }
