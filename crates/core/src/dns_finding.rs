@@ -1,10 +1,12 @@
 //! What the public name servers show about a record. [`dns_rule`](crate::dns_rule) decides what
 //! follows from it.
 
-use crate::record::{RecordType, RrSet};
+use crate::record::RrSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::net::IpAddr;
+
+pub use crate::renamed::dns_finding::*;
 
 /// The answers of the public name servers for one record. An answer without values means that the
 /// record is missing.
@@ -94,79 +96,6 @@ impl DnsFinding {
 impl From<DnsObstacle> for DnsFinding {
     fn from(reason: DnsObstacle) -> Self {
         Self::Unknown { reason }
-    }
-}
-
-/// What the name servers should return for a record, and from when. Times are in seconds since
-/// 1970-01-01 UTC.
-///
-/// It is part of the released interface. Dynflare itself uses [`dns_rule`](crate::dns_rule).
-#[derive(Clone, Copy, Debug)]
-pub struct DnsExpectation<'a> {
-    /// The values that the provider has.
-    pub values: &'a [String],
-    /// Whether the provider's proxy answers for the name.
-    pub is_proxied: bool,
-    /// Whether the provider does not return records.
-    pub is_write_only: bool,
-    /// When the values were written. `None` if there is nothing to wait for.
-    pub written: Option<u64>,
-    /// How many seconds the provider may need to publish them.
-    pub publication_time: u64,
-    /// The previous finding.
-    pub earlier: Option<&'a DnsFinding>,
-    /// The current time.
-    pub now: u64,
-}
-
-impl DnsExpectation<'_> {
-    /// What these answers show.
-    pub fn compare(&self, answers: &DnsAnswers) -> DnsFinding {
-        let answers = match answers {
-            Ok(answers) if answers.is_empty() => return DnsObstacle::Silence.into(),
-            Ok(answers) => answers,
-            Err(obstacle) => return (*obstacle).into(),
-        };
-
-        let Some(other) = answers.iter().find(|answer| !self.is_met_by(answer)) else {
-            return if self.is_proxied { DnsObstacle::Proxy.into() } else { DnsFinding::Agrees };
-        };
-        if self.may_be_hidden(other) {
-            return DnsObstacle::NotPublic.into();
-        }
-
-        let values = other.values.clone();
-        if answers.iter().any(|answer| self.is_met_by(answer)) || !self.is_overdue(other) {
-            return DnsFinding::Publishing { values };
-        }
-
-        let since =
-            self.earlier.and_then(DnsFinding::difference).map_or(self.now, |earlier| earlier.since);
-        DnsFinding::Differs(DnsDifference { values, since, is_sent_again: self.is_write_only })
-    }
-
-    fn is_met_by(&self, answer: &RrSet) -> bool {
-        if self.is_proxied {
-            // The proxy always has IPv4 addresses. It hides aliases, and its IPv6 can be turned
-            // off.
-            return !answer.values.is_empty() || answer.key.rtype != RecordType::A;
-        }
-        answer.contains_all(self.values)
-    }
-
-    /// Whether a record that the provider lists can be correct without appearing in public DNS.
-    /// Providers resolve aliases and add records of their own, and private addresses are often in
-    /// private zones.
-    fn may_be_hidden(&self, answer: &RrSet) -> bool {
-        !self.is_write_only
-            && (answer.key.rtype.family().is_none() || has_only_local_addresses(self.values))
-    }
-
-    fn is_overdue(&self, answer: &RrSet) -> bool {
-        // The name servers of some write-only providers are caches.
-        let ttl = if self.is_write_only { answer.ttl.unwrap_or_default() } else { 0 };
-        self.written
-            .is_none_or(|at| self.now.abs_diff(at) >= self.publication_time + u64::from(ttl))
     }
 }
 

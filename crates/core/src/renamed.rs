@@ -1,4 +1,5 @@
-//! The names of version 0.1.0 that have changed since, as deprecated aliases.
+//! The released names that have changed since, as deprecated aliases, and the released items that
+//! Dynflare no longer uses.
 //!
 //! Every path of version 0.1.0 still works. Enums are re-exported instead, because Rust cannot
 //! import the variants of an alias. Their old names therefore cause no warning.
@@ -13,6 +14,7 @@ use crate::desired::{
     AgreedAddresses, ContentTemplate, DesiredRrSet, DesiredRrSetOutcome, HostIdSet, OwnerMark,
     Ownership, RecordTemplate, RecordTemplateError,
 };
+use crate::dns_finding::DnsFinding;
 use crate::fault::Fault;
 use crate::incident::Incidents;
 use crate::name::{DomainName, DomainNameError};
@@ -43,11 +45,9 @@ use core::time::Duration;
 macro_rules! types {
     ($module:ident: $($old:ident = $new:ident,)+) => {
         $(
-            #[
-                deprecated = concat!(
-                    "renamed to `", stringify!($module), "::", stringify!($new), "`"
-                )
-            ]
+            #[deprecated = concat!(
+                "renamed to `", stringify!($module), "::", stringify!($new), "`"
+            )]
             pub type $old = crate::$module::$new;
         )+
     };
@@ -129,6 +129,93 @@ pub(crate) mod desired {
     #[deprecated = "renamed to `desired::OwnerNameError`"]
     #[expect(non_upper_case_globals, reason = "it has the name of the struct")]
     pub const OwnerError: crate::desired::OwnerNameError = crate::desired::OwnerNameError;
+}
+
+pub(crate) mod dns_finding {
+    use crate::dns_finding::{
+        DnsAnswers, DnsDifference, DnsFinding, DnsObstacle, has_only_local_addresses,
+    };
+    use crate::record::{RecordType, RrSet};
+    use alloc::string::String;
+
+    /// What the name servers should return for a record, and from when. Times are in seconds since
+    /// 1970-01-01 UTC.
+    #[deprecated = "replaced by `dns_rule::DnsFacts`"]
+    #[derive(Clone, Copy, Debug)]
+    pub struct DnsExpectation<'a> {
+        /// The values that the provider has.
+        pub values: &'a [String],
+        /// Whether the provider's proxy answers for the name.
+        pub is_proxied: bool,
+        /// Whether the provider does not return records.
+        pub is_write_only: bool,
+        /// When the values were written. `None` if there is nothing to wait for.
+        pub written: Option<u64>,
+        /// How many seconds the provider may need to publish them.
+        pub publication_time: u64,
+        /// The previous finding.
+        pub earlier: Option<&'a DnsFinding>,
+        /// The current time.
+        pub now: u64,
+    }
+
+    #[expect(deprecated, reason = "these are the methods of the old type")]
+    impl DnsExpectation<'_> {
+        /// What these answers show.
+        pub fn compare(&self, answers: &DnsAnswers) -> DnsFinding {
+            let answers = match answers {
+                Ok(answers) if answers.is_empty() => return DnsObstacle::Silence.into(),
+                Ok(answers) => answers,
+                Err(obstacle) => return (*obstacle).into(),
+            };
+
+            let Some(other) = answers.iter().find(|answer| !self.is_met_by(answer)) else {
+                return if self.is_proxied {
+                    DnsObstacle::Proxy.into()
+                } else {
+                    DnsFinding::Agrees
+                };
+            };
+            if self.may_be_hidden(other) {
+                return DnsObstacle::NotPublic.into();
+            }
+
+            let values = other.values.clone();
+            if answers.iter().any(|answer| self.is_met_by(answer)) || !self.is_overdue(other) {
+                return DnsFinding::Publishing { values };
+            }
+
+            let since = self
+                .earlier
+                .and_then(DnsFinding::difference)
+                .map_or(self.now, |earlier| earlier.since);
+            DnsFinding::Differs(DnsDifference { values, since, is_sent_again: self.is_write_only })
+        }
+
+        fn is_met_by(&self, answer: &RrSet) -> bool {
+            if self.is_proxied {
+                // The proxy always has IPv4 addresses. It hides aliases, and its IPv6 can be turned
+                // off.
+                return !answer.values.is_empty() || answer.key.rtype != RecordType::A;
+            }
+            answer.contains_all(self.values)
+        }
+
+        /// Whether a record that the provider lists can be correct without appearing in public DNS.
+        /// Providers resolve aliases and add records of their own, and private addresses are often in
+        /// private zones.
+        fn may_be_hidden(&self, answer: &RrSet) -> bool {
+            !self.is_write_only
+                && (answer.key.rtype.family().is_none() || has_only_local_addresses(self.values))
+        }
+
+        fn is_overdue(&self, answer: &RrSet) -> bool {
+            // The name servers of some write-only providers are caches.
+            let ttl = if self.is_write_only { answer.ttl.unwrap_or_default() } else { 0 };
+            self.written
+                .is_none_or(|at| self.now.abs_diff(at) >= self.publication_time + u64::from(ttl))
+        }
+    }
 }
 
 pub(crate) mod fault {
@@ -620,6 +707,14 @@ impl Scheduler {
 
 #[doc(hidden)]
 impl SavedState {
+    #[deprecated = "replaced by `note_dns_state`"]
+    pub fn note_dns_finding(&mut self, key: &AccountRrSetKey, finding: Option<DnsFinding>) {
+        match finding {
+            Some(finding) => self.dns.insert(key.clone(), finding),
+            None => self.dns.remove(key),
+        };
+    }
+
     #[deprecated = "renamed to `forget_intended`"]
     pub fn abandon(&mut self, key: &AccountRrSetKey, fresh: &[String]) {
         self.forget_intended(key, fresh);

@@ -164,7 +164,7 @@ pub struct SavedState {
         feature = "serde",
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
-    dns: BTreeMap<AccountRrSetKey, DnsFinding>,
+    pub(crate) dns: BTreeMap<AccountRrSetKey, DnsFinding>,
     /// Without their findings, which are in `dns`.
     #[cfg_attr(
         feature = "serde",

@@ -12,14 +12,6 @@ impl SavedState {
         self.dns.get(key)
     }
 
-    /// Replaces it. Part of the released interface; Dynflare itself uses [`Self::note_dns_state`].
-    pub fn note_dns_finding(&mut self, key: &AccountRrSetKey, finding: Option<DnsFinding>) {
-        match finding {
-            Some(finding) => self.dns.insert(key.clone(), finding),
-            None => self.dns.remove(key),
-        };
-    }
-
     /// The finding with all that the next check needs.
     pub fn dns_state(&self, key: &AccountRrSetKey) -> DnsState {
         let mut state = self.dns_states.get(key).cloned().unwrap_or_default();
