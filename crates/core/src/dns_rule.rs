@@ -1,17 +1,23 @@
 //! Decides what a difference in DNS means. An error needs proof, every other overdue difference is
-//! a warning, and silence is no news. The section "What DNS shows" in `docs/reference/rules.md` has
-//! the same rule as a table.
+//! a warning, and silence is no news.
+//!
+//! [`DnsFacts::verdict`] is the table "What DNS shows" in `docs/reference/rules.md`, row by row.
+//! [`DnsFacts::judge`] in `next_state.rs` turns the verdict into the state for the next check. No
+//! function changes its arguments, so callers may use them in any order.
+//!
+//! A *look* asks the name servers of a record once, and has an *answer* from each that replies. A
+//! check makes one look, and more if it would start or end an *alarm*: an error or an overdue
+//! warning. A record is *proven* once a public name server has returned it.
 
 use crate::address::is_proxy_address;
 use crate::decision::PUBLICATION_TIME;
-use crate::dns_finding::{
-    DnsAnswers, DnsDifference, DnsFinding, DnsObstacle, has_only_local_addresses,
-};
+use crate::dns_finding::{DnsAnswers, DnsObstacle, has_only_local_addresses};
 use crate::dns_state::{DnsState, DnsWarningKind, HOUR};
 use crate::record::{RecordType, RrSet};
 use crate::saved_state::PushRepeats;
 use alloc::string::String;
 
+mod next_state;
 #[cfg(test)]
 mod tests;
 
@@ -70,25 +76,93 @@ pub struct DnsFacts<'a> {
     pub now: u64,
 }
 
-impl DnsFacts<'_> {
-    /// The state of a record after a check.
-    pub fn judge(&self, earlier: &DnsState, observation: DnsObservation) -> DnsState {
-        let mut state = self.continue_state(earlier);
+/// What the looks of one check show.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DnsVerdict {
+    /// All answers have the record's values.
+    Agrees,
+    /// All answers are right, and some are those of the provider's proxy.
+    BehindProxy,
+    CannotTell(DnsObstacle),
+    /// There are no answers, and the earlier alarm stays.
+    AsBefore,
+    /// An answer is wrong, but the provider still has time to publish.
+    Recent,
+    Warning(DnsWarningKind),
+    Error,
+}
 
-        match observation {
-            DnsObservation::Unchanged(looks) => self.note_looks(&mut state, looks),
-            DnsObservation::Changed => self.note_change(&mut state),
-            // The failed update may have been for a new address.
-            DnsObservation::Failed => {
-                drop(state.finding.take_if(|finding| *finding == DnsFinding::Agrees));
-            }
-            DnsObservation::NoValues => self.end_difference(&mut state, None),
+/// The table.
+impl DnsFacts<'_> {
+    /// The first row that applies to these looks.
+    fn verdict(&self, earlier: &DnsState, looks: &[DnsAnswers]) -> DnsVerdict {
+        if count_answered(looks) == 0 {
+            return self.verdict_without_answers(earlier, looks);
         }
-        state
+
+        // The name servers return the record, or cannot show it.
+        if answers(looks).all(|answer| answer.contains_all(self.values)) {
+            return DnsVerdict::Agrees;
+        }
+        let Some(wrong) = self.wrong_answer(looks) else { return DnsVerdict::BehindProxy };
+        if self.may_be_hidden(wrong) {
+            return DnsVerdict::CannotTell(DnsObstacle::NotPublic);
+        }
+
+        // They return something else, which may be a matter of time. A repeat counts as a write,
+        // but must not postpone the verdict again and again, so the earliest time counts.
+        let awaited_since = self.written.into_iter().chain(earlier.differs_since).min();
+        if !earlier.is_overdue() {
+            if self.is_within(awaited_since, self.time_to_publish(wrong)) {
+                return DnsVerdict::Recent;
+            }
+            if awaited_since.is_none() {
+                return DnsVerdict::Warning(DnsWarningKind::UnknownAge);
+            }
+        }
+
+        // The record is overdue. That is a warning as long as there is a doubt.
+        let is_missing = is_missing_everywhere(looks);
+        let is_proven = self.is_proven(earlier) || self.has_proof(earlier, looks);
+        if !self.is_wrong_everywhere(looks) {
+            DnsVerdict::Warning(DnsWarningKind::SomeAnswers)
+        } else if self.is_proxied && !is_missing {
+            // Some customers of the proxy have addresses of their own.
+            DnsVerdict::Warning(DnsWarningKind::UnknownProxyAddress)
+        } else if !is_proven && self.has_working_ipv4 && is_missing {
+            DnsVerdict::Warning(DnsWarningKind::OnlyIpv4Seen)
+        } else if !is_proven {
+            DnsVerdict::Warning(DnsWarningKind::NeverSeen)
+        } else if count_answered(looks) < REQUIRED_LOOKS && earlier.error().is_none() {
+            DnsVerdict::Warning(DnsWarningKind::SomeAnswers)
+        } else {
+            DnsVerdict::Error
+        }
     }
 
-    /// How many further looks this check needs, because one answer must neither start nor end an
-    /// alarm.
+    /// Silence keeps an alarm for up to a day. Any other obstacle ends it.
+    fn verdict_without_answers(&self, earlier: &DnsState, looks: &[DnsAnswers]) -> DnsVerdict {
+        let obstacles = looks.iter().filter_map(|look| look.as_ref().err());
+        let obstacle = obstacles.min().copied().unwrap_or(DnsObstacle::Silence);
+        let is_silence = matches!(
+            obstacle,
+            DnsObstacle::LocalAnswer | DnsObstacle::NoServers | DnsObstacle::Silence
+        );
+
+        // Earlier versions have not saved this time.
+        let last_difference = earlier.last_difference.or(Some(self.now));
+        if is_silence && earlier.is_overdue() && self.is_within(last_difference, DAY) {
+            DnsVerdict::AsBefore
+        } else {
+            DnsVerdict::CannotTell(obstacle)
+        }
+    }
+}
+
+/// The requests that follow from the table.
+impl DnsFacts<'_> {
+    /// How many further looks this check needs, because one look must not start an error, cause a
+    /// repeat or end an alarm.
     pub fn missing_looks(&self, earlier: &DnsState, looks: &[DnsAnswers]) -> usize {
         let state = self.judge(earlier, DnsObservation::Unchanged(looks));
         let has_consequence = self.is_proven(&state) || self.provider == DnsProvider::WriteOnly;
@@ -110,205 +184,47 @@ impl DnsFacts<'_> {
             && self.is_wrong_everywhere(looks)
             && count_answered(looks) >= REQUIRED_LOOKS;
 
-        // The provider probably ignores such a record.
-        let has_never_appeared =
-            !state.is_proven && answers(looks).all(|answer| answer.values.is_empty());
+        // The provider probably ignores a record that has not appeared even after a repeat.
+        let has_never_appeared = !state.is_proven && is_missing_everywhere(looks);
         let is_futile = has_never_appeared && repeats.without_effect > 0;
 
-        is_lost && !is_futile && repeats.cause(true, self.now).is_some()
+        let is_repeat_due = repeats.cause(true, self.now).is_some();
+        is_lost && !is_futile && is_repeat_due
     }
+}
 
-    /// The earlier state, with what follows from its age.
-    fn continue_state(&self, earlier: &DnsState) -> DnsState {
-        let mut state = earlier.clone();
-
-        // An earlier version has only saved the finding.
-        if state.expected.is_empty() {
-            state.is_proven |= state.is_agreement();
-            state.notified_error = state.notified_error.or(state.error().map(|error| error.since));
-        }
-
-        if state.is_agreement() && !self.is_within(state.last_difference, DAY) {
-            state.last_difference = None;
-            state.is_warning_notified = false;
-        }
-        state
-    }
-
-    /// Only a reason that is about the network or the name outlasts new values.
-    fn note_change(&self, state: &mut DnsState) {
-        let lasting = match state.finding {
-            Some(DnsFinding::Unknown { reason: DnsObstacle::Proxy }) if !self.is_proxied => None,
-            Some(DnsFinding::Unknown { reason }) => Some(reason.into()),
-            _ => None,
-        };
-        self.end_difference(state, lasting);
-
-        if !self.is_proven(state) && state.expected != self.values {
-            state.previous = core::mem::take(&mut state.expected);
-        }
-        state.expected = self.values.to_vec();
-    }
-
-    fn note_looks(&self, state: &mut DnsState, looks: &[DnsAnswers]) {
-        // It is unknown when values were written that this check has read for the first time.
-        let is_first_read = self.provider != DnsProvider::WriteOnly
-            && self.written == Some(self.now)
-            && state.expected != self.values;
-        let written = if is_first_read { None } else { self.written };
-
-        if !state.expected.is_empty() && state.expected != self.values {
-            self.note_change(state);
-        }
-        state.expected = self.values.to_vec();
-
-        if looks.is_empty() {
-            return;
-        }
-        if count_answered(looks) == 0 {
-            let obstacle = looks.iter().filter_map(|look| look.as_ref().err()).min();
-            return self.note_obstacle(state, obstacle.copied().unwrap_or(DnsObstacle::Silence));
-        }
-
-        let has_previous =
-            |answer: &RrSet| !state.previous.is_empty() && answer.contains_all(&state.previous);
-        if !self.is_wrong_everywhere(looks) || answers(looks).any(has_previous) {
-            state.is_proven = true;
-            state.previous.clear();
-        }
-
-        match answers(looks).find(|answer| !self.is_right(answer)) {
-            None => self.note_agreement(state, looks),
-            Some(wrong) if self.may_be_hidden(wrong) => {
-                self.note_obstacle(state, DnsObstacle::NotPublic);
-            }
-            Some(wrong) => self.note_difference(state, looks, wrong, written),
-        }
-    }
-
-    fn note_agreement(&self, state: &mut DnsState, looks: &[DnsAnswers]) {
-        let shows_values = answers(looks).all(|answer| answer.contains_all(self.values));
-        let finding = if shows_values { DnsFinding::Agrees } else { DnsObstacle::Proxy.into() };
-        self.end_difference(state, Some(finding));
-
-        // At a write-only provider, only DNS shows that a record is lost.
-        if self.provider == DnsProvider::WriteOnly {
-            state.last_look = None;
-        } else {
-            self.note_look(state);
-        }
-    }
-
-    fn note_obstacle(&self, state: &mut DnsState, obstacle: DnsObstacle) {
-        let is_silence = matches!(
-            obstacle,
-            DnsObstacle::LocalAnswer | DnsObstacle::NoServers | DnsObstacle::Silence
-        );
-        if state.is_overdue() {
-            state.last_difference.get_or_insert(self.now);
-        }
-
-        let keeps_difference =
-            is_silence && state.is_overdue() && self.is_within(state.last_difference, DAY);
-        if !keeps_difference {
-            self.end_difference(state, Some(obstacle.into()));
-        }
-        if obstacle != DnsObstacle::NotAsked {
-            self.note_look(state);
-        }
-    }
-
-    fn note_difference(
-        &self,
-        state: &mut DnsState,
-        looks: &[DnsAnswers],
-        wrong: &RrSet,
-        written: Option<u64>,
-    ) {
-        // A repeat counts as a write, but must not postpone the verdict again and again.
-        let awaited_since = written.into_iter().chain(state.differs_since).min();
-        let is_recent = self.is_within(awaited_since, self.publication_time(wrong));
-        let is_overdue = state.is_overdue() || (awaited_since.is_some() && !is_recent);
-
-        state.warning = if is_overdue {
-            self.lack_of_proof(state, looks)
-        } else {
-            awaited_since.is_none().then_some(DnsWarningKind::UnknownAge)
-        };
-
-        let values = wrong.values.clone();
-        state.finding = Some(if is_overdue && state.warning.is_none() {
-            let since = state.error().map_or(self.now, |error| error.since);
-            let is_sent_again = self.provider == DnsProvider::WriteOnly;
-            DnsFinding::Differs(DnsDifference { values, since, is_sent_again })
-        } else {
-            DnsFinding::Publishing { values }
-        });
-
-        state.differs_since.get_or_insert(self.now);
-        state.last_look = None;
-        // Only once an hour, so that the state need not be written after each check.
-        if is_overdue && !self.is_within(state.last_difference, HOUR) {
-            state.last_difference = Some(self.now);
-        }
-    }
-
-    /// Why an overdue difference is no error. `None` if it is one.
-    fn lack_of_proof(&self, state: &DnsState, looks: &[DnsAnswers]) -> Option<DnsWarningKind> {
-        let is_missing = answers(looks).all(|answer| answer.values.is_empty());
-
-        if !self.is_wrong_everywhere(looks) {
-            Some(DnsWarningKind::SomeAnswers)
-        } else if self.is_proxied && !is_missing {
-            // Some customers of the proxy have addresses of their own.
-            Some(DnsWarningKind::UnknownProxyAddress)
-        } else if !self.is_proven(state) && self.has_working_ipv4 && is_missing {
-            Some(DnsWarningKind::OnlyIpv4Seen)
-        } else if !self.is_proven(state) {
-            Some(DnsWarningKind::NeverSeen)
-        } else if count_answered(looks) < REQUIRED_LOOKS && state.error().is_none() {
-            Some(DnsWarningKind::SomeAnswers)
-        } else {
-            None
-        }
-    }
-
-    fn end_difference(&self, state: &mut DnsState, finding: Option<DnsFinding>) {
-        if state.is_overdue() {
-            state.last_difference = Some(self.now);
-        }
-        state.finding = finding;
-        state.warning = None;
-        state.differs_since = None;
-    }
-
-    /// Lets the next looks wait. Further looks within the hour change nothing, so that they cause
-    /// no write.
-    fn note_look(&self, state: &mut DnsState) {
-        if !self.is_within(state.last_look, HOUR) {
-            state.last_look = Some(self.now);
-        }
-    }
-
-    fn is_proven(&self, state: &DnsState) -> bool {
-        state.is_proven || self.provider == DnsProvider::Cloudflare
-    }
-
+/// The terms of the table.
+impl DnsFacts<'_> {
+    /// Whether an answer has the record's values, or is what its proxy returns.
     fn is_right(&self, answer: &RrSet) -> bool {
         if answer.contains_all(self.values) {
             return true;
         }
 
         // The proxy always has IPv4 addresses. It hides aliases, and its IPv6 can be turned off.
-        let is_missing = answer.values.is_empty() && answer.key.rtype == RecordType::A;
+        let lacks_ipv4 = answer.values.is_empty() && answer.key.rtype == RecordType::A;
         let has_only_proxy =
             answer.values.iter().all(|value| value.parse().is_ok_and(is_proxy_address));
-        self.is_proxied && !is_missing && has_only_proxy
+        self.is_proxied && !lacks_ipv4 && has_only_proxy
     }
 
-    /// Whether there are answers, and none of them is right.
+    fn wrong_answer<'a>(&self, looks: &'a [DnsAnswers]) -> Option<&'a RrSet> {
+        answers(looks).find(|answer| !self.is_right(answer))
+    }
+
     fn is_wrong_everywhere(&self, looks: &[DnsAnswers]) -> bool {
         count_answered(looks) > 0 && !answers(looks).any(|answer| self.is_right(answer))
+    }
+
+    fn is_proven(&self, state: &DnsState) -> bool {
+        state.is_proven || self.provider == DnsProvider::Cloudflare
+    }
+
+    /// Whether an answer is right, or has the record's previous values.
+    fn has_proof(&self, earlier: &DnsState, looks: &[DnsAnswers]) -> bool {
+        let has_previous =
+            |answer: &RrSet| !earlier.previous.is_empty() && answer.contains_all(&earlier.previous);
+        answers(looks).any(|answer| self.is_right(answer) || has_previous(answer))
     }
 
     /// Whether a record that the provider lists can be correct without appearing in public DNS.
@@ -320,7 +236,8 @@ impl DnsFacts<'_> {
             && (!is_address || self.has_routing_lines || has_only_local_addresses(self.values))
     }
 
-    fn publication_time(&self, answer: &RrSet) -> u64 {
+    /// For how many seconds an update is recent.
+    fn time_to_publish(&self, answer: &RrSet) -> u64 {
         match self.provider {
             DnsProvider::Cloudflare => PUBLICATION_TIME,
             DnsProvider::Readable => ZONE_PUBLICATION_TIME,
@@ -343,6 +260,11 @@ fn answers(looks: &[DnsAnswers]) -> impl Iterator<Item = &RrSet> {
     looks.iter().flatten().flatten()
 }
 
+fn is_missing_everywhere(looks: &[DnsAnswers]) -> bool {
+    answers(looks).all(|answer| answer.values.is_empty())
+}
+
+/// How many of the looks have got an answer.
 fn count_answered(looks: &[DnsAnswers]) -> usize {
     looks.iter().flatten().filter(|answers| !answers.is_empty()).count()
 }

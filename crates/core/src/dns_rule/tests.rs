@@ -4,6 +4,7 @@ use super::DnsWarningKind::{
     NeverSeen, OnlyIpv4Seen, SomeAnswers, UnknownAge, UnknownProxyAddress,
 };
 use super::*;
+use crate::dns_finding::{DnsDifference, DnsFinding};
 use crate::dns_state::DnsNews;
 use crate::name::DomainName;
 use crate::record::RrSetKey;
