@@ -2,8 +2,10 @@
 //! runs and the daemon both ask [`decide_wait`]. The section "Retries" in `docs/reference/rules.md`
 //! has the same rules as a table.
 //!
-//! [`FailureKind`] is the row of that table, and a [`FailedAttempt`] is what must be remembered of
-//! a failure. Only a request that was sent starts a wait.
+//! 1. A request fails, and the caller chooses its [`FailureKind`], the row of that table.
+//! 2. The caller remembers it as a [`FailedAttempt`]. Only a request that was sent starts a wait.
+//! 3. Before the next request, [`decide_wait`] combines the wait after that failure with those
+//!    that the provider demands. The last end counts.
 
 use crate::fault::FaultClass;
 use crate::pacing::Backoff;
@@ -20,8 +22,8 @@ mod tests;
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
 
-/// How many seconds the longest waits end early. An hourly cron job would otherwise miss every
-/// second attempt.
+/// The longest waits are shorter by this many seconds. After a full hour's wait, an hourly cron job
+/// could start a moment too early, and miss every second attempt.
 const CRON_MARGIN: u64 = 10;
 
 /// The longest wait that counts as brief: a minute, and a second for rounding.
@@ -64,8 +66,8 @@ pub enum FailureKind {
 }
 
 impl FailureKind {
-    /// The kind of a refusal that a write-only provider is known to send. `has_worked` is about the
-    /// credentials.
+    /// The kind of a refusal that a write-only provider is known to send. `has_worked` is whether
+    /// it has ever accepted the credentials.
     pub fn of_refusal(refusal: RefusalKind, has_worked: bool) -> Self {
         match (refusal, has_worked) {
             (RefusalKind::Final, _) | (RefusalKind::Explained, false) => Self::Final,
@@ -121,10 +123,11 @@ pub struct FailedAttempt {
     /// For how many seconds the provider had refused these values by then, without outages.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub refused_for: u64,
-    /// When a request with other values has last failed, since the last success.
+    /// When a request with other values has last failed, since the last success. It changes no
+    /// wait, but shows that the provider may have got those values in between.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub other_values_at: Option<u64>,
-    /// Whether its wait has ended early. If the next request fails, the waits continue to grow.
+    /// Whether its wait was ended early. If the next request fails, the waits continue to grow.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub is_released: bool,
 }
@@ -132,22 +135,29 @@ pub struct FailedAttempt {
 impl FailedAttempt {
     /// A request that has failed now. `earlier` is the one before it, if that has failed, too.
     pub fn new(kind: FailureKind, values: &[String], earlier: Option<&Self>, now: u64) -> Self {
-        let refused_for = match earlier.filter(|earlier| earlier.values == values) {
-            None => 0,
-            Some(earlier) if earlier.kind == FailureKind::Outage => earlier.refused_for,
-            Some(earlier) => earlier.refused_for.saturating_add(now.saturating_sub(earlier.at)),
-        };
-        let other_values_at = match earlier {
-            Some(earlier) if earlier.values != values => Some(earlier.at),
-            _ => earlier.and_then(|earlier| earlier.other_values_at),
+        let (refused_for, other_values_at) = match earlier {
+            None => (0, None),
+            // New values start with the shortest wait.
+            Some(earlier) if earlier.values != values => (0, Some(earlier.at)),
+            Some(earlier) => (earlier.total_refusal_time(now), earlier.other_values_at),
         };
 
         let values = values.to_vec();
         Self { kind, values, at: now, refused_for, other_values_at, is_released: false }
     }
 
-    /// The wait after it, which is as long as the provider has been refusing the values. `None` if
-    /// it has no end.
+    /// For how many seconds the provider has refused the values, if the next request fails `now`.
+    fn total_refusal_time(&self, now: u64) -> u64 {
+        if self.kind == FailureKind::Outage {
+            return self.refused_for;
+        }
+        self.refused_for.saturating_add(now.saturating_sub(self.at))
+    }
+
+    /// The wait after it. `None` if it has no end.
+    ///
+    /// It is as long as the provider has been refusing the values, within the limits of its kind.
+    /// So it doubles: 2, 2, 4, 8 minutes and so on after a [`FailureKind::Refusal`].
     pub fn period(&self) -> Option<WaitPeriod> {
         let limits = self.kind.limits()?;
         let seconds = self.refused_for.clamp(*limits.start(), *limits.end());
@@ -234,8 +244,9 @@ impl Wait {
         matches!(self.reason(), None | Some(WaitReason::Failure))
     }
 
-    /// Whether it is only the lower limit for the growing delays of an outage. A provider that
-    /// keeps asking for a few seconds would otherwise get thousands of requests in a day.
+    /// Whether the provider demands it, and it lasts at most a minute. The daemon then also waits
+    /// for [`OUTAGE_BACKOFF`]. A provider that keeps asking for a few seconds would otherwise get
+    /// thousands of requests in a day.
     pub(crate) fn is_brief(self) -> bool {
         matches!(self, Self::Timed { seconds, .. } if seconds <= BRIEF_WAIT)
             && !self.can_be_lifted()
