@@ -18,7 +18,7 @@ pub(super) async fn run(folders: &StateDirs, output: &Output) -> Exit {
             continue;
         }
         match output.format {
-            OutputFormat::Text => output.line("the daemon is checking now"),
+            OutputFormat::Text => output.line("Dynflare is checking now"),
             OutputFormat::Json => {
                 output.json(&json!({ "taken": true, "exit": Exit::Success.code() }));
             }
@@ -34,7 +34,7 @@ pub(super) async fn run(folders: &StateDirs, output: &Output) -> Exit {
     };
     let hint = folders.service_hint("kick").unwrap_or_else(|| usual_hint.to_owned());
     output.fail(
-        &Problem::error("cannot reach the daemon").with_cause(reason).with_hint(hint),
+        &Problem::error("cannot start a check").with_cause(reason).with_hint(hint),
         Exit::Failed,
     )
 }

@@ -37,9 +37,9 @@ impl DaemonLimits {
         settings.page_password = None;
         settings.general.listen.value.clear();
         Some(
-            "the page is off, because the daemon runs as root; remove what needs root, and restart \
+            "the page is off, because Dynflare runs as root; remove what needs root, and restart \
              it"
-                .to_owned(),
+            .to_owned(),
         )
     }
 }
@@ -72,10 +72,8 @@ impl ConfigReloader {
         let for_page =
             has_lost_config_dir(&settings).then(|| "saving changes on the page".to_owned());
         if let Some(purpose) = missing_access.or(for_page) {
-            let reason = format!(
-                "{purpose} needs more access than the sandbox of the running daemon allows"
-            );
-            notices.push(format!("{reason}; restart the daemon"));
+            let reason = format!("{purpose} needs more access than the sandbox allows");
+            notices.push(format!("{reason}; {}", config::Installation::current().restart_hint()));
             settings.restart_reason = Some(reason);
         }
         Ok((settings, notices))

@@ -56,7 +56,7 @@ async fn every_error_has_a_message_in_the_list_of_mistakes() {
         (&["check", "--panel", "0"][..], 2, "`panel`"),
         (&["history", "--since", "foo"], 2, "cannot use --since: expected a time"),
         (&["init"], 2, "the DNS provider is missing: there is no terminal"),
-        (&["kick", "--state-dir", &there], 1, "cannot reach the daemon: "),
+        (&["kick", "--state-dir", &there], 1, "cannot start a check: "),
         (
             &["generate", "compose", "--output", &there],
             2,

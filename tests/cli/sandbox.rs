@@ -251,7 +251,7 @@ async fn the_daemon_is_confined_follows_replaced_files_and_says_when_it_needs_a_
     wait_for("git.example.org A at cloudflare: created 203.0.113.8").await;
 
     replace(&with_source(&lab.folder.file("address", "203.0.113.9")));
-    let reason = "source mine needs more access than the sandbox of the running daemon allows";
+    let reason = "source mine needs more access than the sandbox allows";
     wait_for(&format!("{reason}; restart the daemon")).await;
     wait_for("permission denied (possibly by Dynflare's sandbox").await;
     let status = dynflare(&[], &["status"]).output().expect("the program starts");

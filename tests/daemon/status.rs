@@ -167,7 +167,7 @@ async fn status_and_kick_work_with_an_invalid_configuration() {
 #[tokio::test]
 async fn kick_starts_a_round_immediately() {
     let mut daemon = Played::new();
-    daemon.asked(&["kick"]).await.exits(0).says("the daemon is checking now\n");
+    daemon.asked(&["kick"]).await.exits(0).says("Dynflare is checking now\n");
     assert_eq!(daemon.triggers.recv().await, Some(Trigger::Kick));
     let json = daemon.asked(&["kick", "--json"]).await.exits(0);
     assert!(json.stdout.contains("\"taken\": true"), "{json:?}");
@@ -190,7 +190,7 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
     let hint = "start the daemon with `dynflare run`, or check once with `dynflare update`";
     assert_eq!(
         kicked.stderr,
-        format!("error: cannot reach the daemon\n  cause: {none}\n  hint: {hint}\n")
+        format!("error: cannot start a check\n  cause: {none}\n  hint: {hint}\n")
     );
     let json = ask(&state, &["status", "--json"]).await.exits(0);
     let value: serde_json::Value = serde_json::from_str(&json.stdout).expect("one value");

@@ -249,7 +249,7 @@ async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
         .run_with(&["login", "--credential", "token=env:ONLY_HERE"], &[("ONLY_HERE", NEW_TOKEN)])
         .await
         .exits(1);
-    assert_says(&ran, "the running daemon has not accepted the change");
+    assert_says(&ran, "the daemon has not accepted the change");
     assert_eq!(home.everything().0, files);
     home.type_in("check").await.exits(0).warns("");
 

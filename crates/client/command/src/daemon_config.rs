@@ -1,7 +1,7 @@
 //! Compares the configuration of a running daemon with the file that a command uses.
 
 use crate::output::Output;
-use dynflare_config::{self as config, ConfigArguments, Environment};
+use dynflare_config::{self as config, ConfigArguments, Environment, Installation};
 use dynflare_daemon::status_server::ConfigReport;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
@@ -80,43 +80,47 @@ impl DaemonConfig {
 
     /// Why the daemon does not do what the file says, and what the user can do.
     pub fn problem(&self) -> Option<(String, String)> {
+        let daemon = Installation::current().daemon_name();
+        let restart = Installation::current().restart_hint();
+
         let (message, hint) = match self {
             Self::NoDaemon | Self::Unknown(_) | Self::Silent(_) => return None,
             Self::OtherFile(Some(path)) => (
-                format!("the running daemon has another configuration: {}", path.display()),
-                "to use that of the daemon, give this command the same `--config`",
+                format!("{daemon} has another configuration: {}", path.display()),
+                "to use that one, give this command the same `--config`".to_owned(),
             ),
             Self::OtherFile(None) => (
-                "the running daemon was started without a configuration file".to_owned(),
-                "restart it so that it finds the file, or give this command the same variables",
+                format!("{daemon} was started without a configuration file"),
+                format!("{restart}, or give this command the same variables"),
             ),
             Self::Outdated => (
-                "the running daemon has not loaded the current configuration".to_owned(),
-                "run `dynflare kick`; if this does not help, restart the daemon",
+                format!("{daemon} has not loaded the current configuration"),
+                format!("run `dynflare kick`; if this does not help, {restart}"),
             ),
             Self::Rejected { reason, hint } => (
                 format!(
-                    "the running daemon has rejected the configuration, and uses the previous one: \
-                     {reason}"
+                    "{daemon} has rejected the configuration, and uses the previous one: {reason}"
                 ),
-                hint.as_deref().unwrap_or(
-                    "correct this; the daemon can have other variables and rights than this \
-                     command",
-                ),
+                hint.clone().unwrap_or_else(|| {
+                    format!(
+                        "correct this; {daemon} can have other variables and rights than this \
+                         command"
+                    )
+                }),
             ),
             Self::Active(ConfigStatus { restart_reason: Some(reason), .. }) => {
-                (reason.clone(), "restart the daemon")
+                (reason.clone(), restart.to_owned())
             }
             Self::Active(config) => (
                 format!(
-                    "the running daemon takes its names from {}, not from the file",
+                    "{daemon} takes its names from {}, not from the file",
                     config.records_override.as_ref()?
                 ),
-                "to use the names in the file, start the daemon without it",
+                format!("to use the names in the file, start {daemon} without it"),
             ),
         };
         let cleaner = Cleaner::default();
-        Some((cleaner.clean(&message), cleaner.clean(hint)))
+        Some((cleaner.clean(&message), cleaner.clean(&hint)))
     }
 
     /// Whether the daemon can only use all of the file after a restart.

@@ -69,6 +69,33 @@ impl Installation {
         if let InstallationKind::Container(user) = self.kind { Some(user) } else { None }
     }
 
+    /// What the user calls the daemon to which this process belongs or talks.
+    pub fn daemon_name(self) -> &'static str {
+        if self.reaches_service() { "the service" } else { "the daemon" }
+    }
+
+    /// How to restart that daemon.
+    pub fn restart_hint(self) -> &'static str {
+        if self.reaches_service() {
+            "restart the service with `sudo dynflare service install`"
+        } else if self.container().is_some() {
+            "restart the container"
+        } else {
+            "restart the daemon"
+        }
+    }
+
+    /// Other users than root and that of the service can only reach a daemon of their own.
+    fn reaches_service(self) -> bool {
+        #[cfg(unix)]
+        let is_service_user =
+            self.service_user.is_some_and(|user| user.id == rustix::process::geteuid().as_raw());
+        #[cfg(not(unix))]
+        let is_service_user = false;
+
+        self.kind == InstallationKind::Service && (is_root() || is_service_user)
+    }
+
     /// Whether the service uses this file, or will once it is installed.
     pub fn is_service_config(self, path: &Path) -> bool {
         self.container().is_none()

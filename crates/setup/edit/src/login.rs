@@ -39,7 +39,7 @@ pub async fn replace(
     for (key, reference) in &references {
         let origin = if reference.starts_with("env:") { "this variable" } else { "this command" };
         edit.note(format!(
-            "`{key}` now comes from {origin}, which the daemon and every later run need"
+            "`{key}` now comes from {origin}, which Dynflare needs whenever it starts"
         ));
     }
 

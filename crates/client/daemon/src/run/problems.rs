@@ -4,6 +4,7 @@
 use crate::discovery::silent_platform;
 use crate::run::{BackgroundOutcome, Daemon};
 use crate::trigger::TriggerKind;
+use dynflare_config::Installation;
 use dynflare_core::quantity::pluralize;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::DaemonProblem;
@@ -23,17 +24,19 @@ pub(super) struct PlatformOutage {
 impl Daemon {
     /// The current problems.
     pub(super) fn problems(&self) -> Vec<DaemonProblem> {
+        let restart_hint = Installation::current().restart_hint();
         let restart = self.settings.restart_reason.as_ref().map(|reason| {
             DaemonProblem::new(
                 "a part of the configuration is not active",
                 reason,
-                Some("restart the daemon"),
+                Some(restart_hint),
             )
         });
         let state = self.state.failure().map(|cause| {
-            let hint =
-                "check the disk and the state directory; if that was deleted, restart the daemon";
-            DaemonProblem::new("the state is not saved", cause, Some(hint))
+            let hint = format!(
+                "check the disk and the state directory; if that was deleted, {restart_hint}"
+            );
+            DaemonProblem::new("the state is not saved", cause, Some(&hint))
         });
 
         let mut problems = self.silent_platforms();

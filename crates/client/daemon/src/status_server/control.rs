@@ -375,7 +375,7 @@ pub enum ControlRequestError {
         path: PathBuf,
     },
     /// The daemon did not respond in time.
-    #[error("the daemon did not respond within {} s", TIMEOUT.as_secs())]
+    #[error("Dynflare did not respond within {} s", TIMEOUT.as_secs())]
     TimedOut,
     /// The daemon responded with an error.
     #[error("the daemon reported an error: {0}")]

@@ -6,7 +6,7 @@ use crate::terminal::TerminalSession;
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::options::StepMode;
 use dynflare_command::output_file::{self, FileToWrite};
-use dynflare_config::{self as config, ConfigEditor, SecretsToRead};
+use dynflare_config::{self as config, ConfigEditor, Installation, SecretsToRead};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::prepared::PreparedEdit;
@@ -75,10 +75,10 @@ impl InvalidConfig {
         let (state_dir, _) = config::state_dir(environment, general_arguments);
         let daemon = reload_daemon(state_dir.value.as_deref(), &self.path).await;
         if let DaemonConfig::Unknown(_) = daemon {
-            let title = "the change is saved, but the running daemon may still accept the previous \
-                         password";
+            let title = "the change is saved, but the page may still accept the previous password";
+            let restart = Installation::current().restart_hint();
             let hint =
-                "correct the errors that `dynflare check` shows, and then restart the daemon";
+                format!("correct the errors that `dynflare check` shows, and then {restart}");
             return Err(EditError::Incomplete(vec![Problem::error(title).with_hint(hint)]));
         }
 

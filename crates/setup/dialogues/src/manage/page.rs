@@ -155,10 +155,7 @@ fn set_password(edit: &mut PreparedEdit, text: &str) -> Result<(), EditError> {
 
 fn note_addresses(edit: &mut PreparedEdit) -> Result<(), EditError> {
     for address in edit.draft.settings(SecretsToRead::None)?.page_addresses() {
-        edit.note(format!(
-            "while the daemon runs, the page is at http://{}/",
-            link_address(address)
-        ));
+        edit.note(format!("while Dynflare runs, the page is at http://{}/", link_address(address)));
         if !address.ip().is_loopback() {
             edit.note(password::NO_ENCRYPTION.to_owned());
         }

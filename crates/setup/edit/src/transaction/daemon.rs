@@ -4,6 +4,7 @@ use crate::EditError;
 use crate::prepared::TaskKind;
 use crate::transaction::Transaction;
 use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
+use dynflare_config::Installation;
 use dynflare_report::status::ConfigStatus;
 use std::path::Path;
 use std::time::Duration;
@@ -44,8 +45,9 @@ impl Transaction<'_> {
             return Ok(());
         };
 
-        let hint = "make the change there, or start the daemon without it";
-        Err(EditError::failed("the running daemon would ignore this change", &cause, Some(hint)))
+        let daemon = Installation::current().daemon_name();
+        let hint = format!("make the change there, or start {daemon} without it");
+        Err(EditError::failed(&format!("{daemon} would ignore this change"), &cause, Some(&hint)))
     }
 
     /// Lets the daemon load the files, and fails unless it accepts them. Returns a note if it
@@ -74,28 +76,28 @@ pub async fn reload_daemon(state_dir: Option<&Path>, path: &Path) -> DaemonConfi
 
 /// Fails unless the daemon has accepted the change. Returns a note if the user must know more.
 pub fn confirm_change(config: &DaemonConfig, kind: TaskKind) -> Result<Option<String>, EditError> {
+    let daemon = Installation::current().daemon_name();
+    let restart = format!("{}, and try again", Installation::current().restart_hint());
     let error = |cause: &str, hint| {
-        EditError::failed("the running daemon has not accepted the change", cause, hint)
+        EditError::failed(&format!("{daemon} has not accepted the change"), cause, hint)
     };
+
     match config {
         DaemonConfig::NoDaemon
         | DaemonConfig::Active(ConfigStatus { restart_reason: None, .. }) => Ok(None),
-        DaemonConfig::Unknown(reason) => Ok(Some(format!(
-            "could not confirm that the running daemon has loaded the change: {reason}"
-        ))),
+        DaemonConfig::Unknown(reason) => {
+            Ok(Some(format!("could not confirm that {daemon} has loaded the change: {reason}")))
+        }
         DaemonConfig::OtherFile(_) | DaemonConfig::Active(_) => {
             Ok(config.problem().map(|(message, hint)| format!("{message}; {hint}")))
         }
-        DaemonConfig::Silent(reason) => {
-            Err(error(reason, Some("restart the daemon, and try again")))
+        DaemonConfig::Silent(reason) => Err(error(reason, Some(restart.as_str()))),
+        DaemonConfig::Outdated => {
+            Err(error("it has not loaded the files in time", Some(restart.as_str())))
         }
-        DaemonConfig::Outdated => Err(error(
-            "it has not loaded the files in time",
-            Some("restart the daemon, and try again"),
-        )),
         DaemonConfig::Rejected { reason, .. } if kind == TaskKind::PagePassword => {
             Ok(Some(format!(
-                "the previous password no longer works, but the daemon rejects the rest of the \
+                "the previous password no longer works, but {daemon} rejects the rest of the \
                  configuration: {reason}"
             )))
         }

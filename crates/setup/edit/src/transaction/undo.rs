@@ -53,7 +53,7 @@ impl Transaction<'_> {
         // If two secrets are lost, the daemon rejects the configuration until both are replaced,
         // one after the other.
         if self.was_rejected && self.edit.kind == TaskKind::Login && self.files.is_committed() {
-            return Err("the daemon had already rejected the previous configuration".to_owned());
+            return Err("the previous configuration had already been rejected".to_owned());
         }
 
         if let Err(failure) = self.files.restore() {
