@@ -35,10 +35,10 @@ pub struct Args {
     /// Only show these names
     #[arg(value_name = "NAME", conflicts_with_all = ["check", "alive"])]
     pub names: Vec<String>,
-    /// Only report whether the daemon is healthy (exit code 0) or not (1)
+    /// Only report whether Dynflare is healthy (exit code 0) or not (1)
     #[arg(long)]
     pub check: bool,
-    /// Only report whether a daemon is running (exit code 0) or not (1), even if updates fail
+    /// Only report whether Dynflare is running (exit code 0) or not (1), even if updates fail
     #[arg(long, conflicts_with = "check")]
     pub alive: bool,
 }
