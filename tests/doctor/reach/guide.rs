@@ -96,7 +96,9 @@ fn the_readme_shows_the_real_answer_to_a_missing_port_forwarding() {
     assert!(shown.contains("does not forward"), "{shown}");
 
     let printed = site.doctor("A:home", arguments).text;
-    assert!(printed.starts_with(shown), "the README shows\n{shown}instead of\n{printed}");
+    // Without a terminal, the hint continues with its details.
+    let expected = shown.replace(" (`-v` shows more)\n", "; ");
+    assert!(printed.starts_with(&expected), "the README shows\n{shown}instead of\n{printed}");
 }
 
 #[test]
