@@ -423,7 +423,14 @@ async fn login_tests_a_key_at_a_name_server_and_keeps_the_server() {
     let TestTsigKey { name, algorithm, secret } = KEYS[2];
     let pasted =
         format!("key \"{name}\" {{\n\talgorithm {algorithm};\n\tsecret \"{secret}\";\n}};");
-    let steps = [("Which account", "rfc2136"), ("server [", ""), ("(not shown) [none]: ", &pasted)];
+    let steps = [
+        ("Which account", "rfc2136"),
+        ("server [", ""),
+        ("(not shown) [none]: ", &key_text(HOME_ONLY)),
+        // After a rejected key, the next one must not appear on the screen.
+        ("(not shown) [none]: ", &pasted),
+        ("server [", ""),
+    ];
     let Some((shown, code, _)) = talk("dumb", &home.words(&["login"]), &steps).await else {
         return;
     };

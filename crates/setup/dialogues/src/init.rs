@@ -265,7 +265,8 @@ async fn add_names(
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
     options.records = ask_names(&options.records, terminal).await?;
-    let mut edit = manage::names::add(draft, options, &arguments.credentials, terminal).await?;
+    let mut edit =
+        manage::names::add(draft, &mut options, &arguments.credentials, terminal).await?;
     terminal.review_before_start(&mut edit, arguments.yes).await?;
     Ok(edit)
 }

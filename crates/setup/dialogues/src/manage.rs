@@ -21,7 +21,7 @@ use dynflare_command::other_instances;
 use dynflare_config::{
     self as config, ConfigNotice, Installation, InstallationKind, SecretsToRead, Settings,
 };
-use dynflare_edit::add::AddOptions;
+use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::concerns::NameConcern;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::plan::DnsEffect;
@@ -38,44 +38,29 @@ use dynflare_net::suggest::quoted_list;
 use dynflare_report::block::Block;
 use dynflare_report::words::join_some;
 use serde_json::json;
+use std::collections::BTreeMap;
 
 /// The last line of an error before anything was saved.
 const NOT_CHANGED: &str = "the configuration was not changed";
 
-/// Which accounts may get new names.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum AccountChoice {
-    Any,
-    New,
+/// What a command remembers when it starts again with other credentials.
+#[derive(Default)]
+struct EarlierAnswers {
+    /// Whether a saved account has turned out to be unable to write a new name.
+    needs_new_account: bool,
+    /// The names of `add`, with the user's corrections.
+    records: Option<Vec<String>>,
+    /// The account of `login`.
+    account_name: Option<String>,
+    /// Its values in the configuration, without the secrets.
+    saved_values: BTreeMap<&'static str, String>,
+    credentials: Option<NewAccount>,
 }
 
 /// Runs the command. After a signal, it completes the change or undoes it.
 pub async fn run(command: EditCommand<'_>, terminal: &TerminalSession<'_>) -> Exit {
     let interrupt = watch_signals();
-    let mut accounts = AccountChoice::Any;
-    let result = loop {
-        let questions = prompt::questions_asked();
-        // Some providers only reject credentials when a record is written.
-        match Box::pin(change(command, accounts, terminal, &interrupt)).await {
-            Err(error @ EditError::Denied(_))
-                if prompt::questions_asked() > questions && command.asks_for_credentials() =>
-            {
-                let text = error.text(ProblemLevel::Error);
-                terminal
-                    .say(&format!("{text}\n\nEnter other credentials, or press Ctrl-C to cancel."));
-            }
-            Err(error @ EditError::NameNotAllowed(_))
-                if accounts == AccountChoice::Any && command.can_add_account(terminal) =>
-            {
-                terminal.say(&format!(
-                    "{}\n\nIf the name is spelled correctly, it needs other credentials.",
-                    error.text(ProblemLevel::Note)
-                ));
-                accounts = AccountChoice::New;
-            }
-            result => break result,
-        }
-    };
+    let result = Box::pin(change_until_accepted(command, terminal, &interrupt)).await;
 
     transaction::until_signal(&interrupt, terminal.adapters.close()).await;
     match result {
@@ -84,9 +69,48 @@ pub async fn run(command: EditCommand<'_>, terminal: &TerminalSession<'_>) -> Ex
     }
 }
 
+/// Some providers only reject credentials when a record is written, so the change is repeated with
+/// other ones.
+async fn change_until_accepted(
+    command: EditCommand<'_>,
+    terminal: &TerminalSession<'_>,
+    interrupt: &Interrupt,
+) -> Result<(), EditError> {
+    let mut answers = EarlierAnswers::default();
+    let mut questions = prompt::questions_asked();
+    loop {
+        let result = Box::pin(change(command, &mut answers, terminal, interrupt)).await;
+        let has_asked = prompt::questions_asked() > questions;
+        questions = prompt::questions_asked();
+
+        match (result, &mut answers.credentials) {
+            (Err(error @ EditError::Denied(_)), Some(account))
+                if has_asked && command.asks_for_credentials() =>
+            {
+                let text = error.text(ProblemLevel::Error);
+                terminal
+                    .say(&format!("{text}\n\nEnter other credentials, or press Ctrl-C to cancel."));
+                let ask = credentials::ask_again(account, &answers.saved_values, terminal);
+                until_set(interrupt, ask).await?;
+            }
+            (Err(error @ EditError::NameNotAllowed(_)), _)
+                if !answers.needs_new_account && command.can_add_account(terminal) =>
+            {
+                terminal.say(&format!(
+                    "{}\n\nIf the name is spelled correctly, it needs another account.",
+                    error.text(ProblemLevel::Note)
+                ));
+                answers.needs_new_account = true;
+                answers.credentials = None;
+            }
+            (result, _) => return result,
+        }
+    }
+}
+
 async fn change(
     command: EditCommand<'_>,
-    accounts: AccountChoice,
+    answers: &mut EarlierAnswers,
     terminal: &TerminalSession<'_>,
     interrupt: &Interrupt,
 ) -> Result<(), EditError> {
@@ -105,7 +129,7 @@ async fn change(
 
     let questions = prompt::questions_asked();
     let (mut edit, mut planned) =
-        until_set(interrupt, Box::pin(prepare(command, accounts, terminal))).await?;
+        until_set(interrupt, Box::pin(prepare(command, answers, terminal))).await?;
     if terminal.invocation.steps == StepMode::Show {
         let end = format!("{}\nnothing was changed", edit.draft.differences());
         let result = TaskResult { lines: planned.lines, ..TaskResult::default() };
@@ -118,7 +142,7 @@ async fn change(
         // Another task was faster. The user must not be asked while checks wait for the lock.
         let terminal = TerminalSession { is_interactive: false, ..terminal.clone() };
         (edit, planned) =
-            until_set(interrupt, Box::pin(prepare(command, accounts, &terminal))).await?;
+            until_set(interrupt, Box::pin(prepare(command, answers, &terminal))).await?;
     }
 
     let after_saving =
@@ -143,7 +167,7 @@ async fn change(
 /// Asks all questions, and returns the change with what it will do to DNS.
 async fn prepare(
     command: EditCommand<'_>,
-    accounts: AccountChoice,
+    answers: &mut EarlierAnswers,
     terminal: &TerminalSession<'_>,
 ) -> Result<(PreparedEdit, DnsEffect), EditError> {
     credentials::reject_arguments(&terminal.invocation.arguments)?;
@@ -154,11 +178,17 @@ async fn prepare(
     let mut edit = match command {
         EditCommand::Add(add) => {
             draft.prefer_saved_credentials();
-            let options = AddOptions {
-                needs_new_account: accounts == AccountChoice::New,
-                ..add.to_options(&draft)?
-            };
-            names::add(draft, options, &add.credentials, terminal).await?
+            let mut options = add.to_options(&draft)?;
+            options.needs_new_account = answers.needs_new_account;
+            options.account = answers.credentials.take();
+            if let Some(records) = answers.records.take() {
+                options.records = records;
+            }
+
+            let edit = names::add(draft, &mut options, &add.credentials, terminal).await?;
+            answers.records = Some(options.records);
+            answers.credentials = options.account;
+            edit
         }
         EditCommand::Set(set) => {
             let dropped = if set.keep_records {
@@ -169,7 +199,7 @@ async fn prepare(
             options::set(draft, &set.name, &options::encode(&set.options)?, dropped)?
         }
         EditCommand::Remove(remove) => removal::prepare(draft, remove, terminal).await?,
-        EditCommand::Login(login) => login::prepare(draft, login, terminal).await?,
+        EditCommand::Login(login) => login::prepare(draft, login, answers, terminal).await?,
         EditCommand::AddNotification(url) => {
             let url = if let Some(url) = url {
                 url.to_owned()

@@ -5,6 +5,7 @@ use crate::prompt;
 use crate::terminal::TerminalSession;
 use dynflare_config::{ConfigArguments, secret_from_prompt_answer, secret_from_variables};
 use dynflare_edit::EditError;
+use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::config_keys::is_reference;
 use dynflare_edit::providers::{self, asked_fields};
 use dynflare_net::secret::Secret;
@@ -105,6 +106,40 @@ async fn prompt_for_provider(
     Ok(answer)
 }
 
+/// Asks for credentials that replace rejected ones. The secrets come first, because the user may
+/// paste one without reading the question. `saved` are the other values in the configuration.
+pub(crate) async fn ask_again(
+    NewAccount { info, values }: &mut NewAccount,
+    saved: &BTreeMap<&str, String>,
+    terminal: &TerminalSession<'_>,
+) -> Result<(), EditError> {
+    let mut fields = in_usual_order(info);
+    fields.sort_by_key(|field| field.visibility != FieldVisibility::Secret);
+
+    // A server or a user name is probably right, so it becomes the default.
+    let mut defaults = saved.clone();
+    for field in &fields {
+        if field.visibility == FieldVisibility::Secret || field.choice.is_some() {
+            values.remove(field.key);
+        } else if let Some(value) = values.get(field.key) {
+            defaults.insert(field.key, value.clone());
+        }
+    }
+
+    // The arguments and variables have not worked.
+    let environment = &terminal.environment.without_accounts();
+    let terminal = TerminalSession { environment, ..terminal.clone() };
+    values.extend(CredentialArgs::default().read_fields(info, fields, &defaults, &terminal).await?);
+    Ok(())
+}
+
+/// The usual credential comes first, because its alternatives are not needed then.
+fn in_usual_order(info: &ProviderInfo) -> Vec<&'static AccountField> {
+    let mut fields: Vec<&AccountField> = info.setup_fields().iter().collect();
+    fields.sort_by_key(|field| field.choice != Some(FieldChoice::Usual));
+    fields
+}
+
 impl CredentialArgs {
     /// Whether one of the options is given.
     pub(crate) fn is_given(&self) -> bool {
@@ -142,15 +177,22 @@ impl CredentialArgs {
         saved: &BTreeMap<&str, String>,
         terminal: &TerminalSession<'_>,
     ) -> Result<BTreeMap<String, String>, EditError> {
+        self.read_fields(info, in_usual_order(info), saved, terminal).await
+    }
+
+    async fn read_fields(
+        &self,
+        info: &ProviderInfo,
+        fields: Vec<&'static AccountField>,
+        saved: &BTreeMap<&str, String>,
+        terminal: &TerminalSession<'_>,
+    ) -> Result<BTreeMap<String, String>, EditError> {
         self.check(info)?;
         let mut link = Some(match info.credential_page() {
             Some(page) => format!("  create it at {page}"),
             None => format!("  see {}", info.docs),
         });
 
-        // The usual credential comes first, because its alternatives are not needed then.
-        let mut fields: Vec<&AccountField> = info.setup_fields().iter().collect();
-        fields.sort_by_key(|field| field.choice != Some(FieldChoice::Usual));
         let arguments = self.fields();
 
         let mut values = BTreeMap::new();

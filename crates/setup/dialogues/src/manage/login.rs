@@ -1,6 +1,6 @@
 //! The questions of `dynflare login`.
 
-use crate::manage::LoginArgs;
+use crate::manage::{EarlierAnswers, LoginArgs};
 use crate::prompt;
 use crate::terminal::TerminalSession;
 use dynflare_config::{RecordSelector, SecretsToRead};
@@ -14,14 +14,15 @@ use dynflare_messages::shell::quote;
 use dynflare_net::suggest::{quoted_alternatives, quoted_list};
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
 
 pub(super) async fn prepare(
     draft: ConfigDraft,
     arguments: &LoginArgs,
+    answers: &mut EarlierAnswers,
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
-    let (account, info) = choose_account(&draft, arguments.account.as_deref(), terminal).await?;
+    let wanted = answers.account_name.as_deref().or(arguments.account.as_deref());
+    let (account, info) = choose_account(&draft, wanted, terminal).await?;
 
     // A secret in a file of its own can be replaced although the configuration is read-only.
     let has_own_file = |key: &str| {
@@ -36,7 +37,7 @@ pub(super) async fn prepare(
         draft.check_can_save_secret()?;
     }
 
-    let mut saved = BTreeMap::new();
+    let saved = &mut answers.saved_values;
     for field in info.setup_fields() {
         if field.visibility == FieldVisibility::Plain
             && let Some(item) = draft.file.get(&["providers", &account, field.key])
@@ -45,12 +46,18 @@ pub(super) async fn prepare(
             saved.insert(field.key, value.to_owned());
         }
     }
-    let values = arguments.credentials.read_changes(info, &saved, terminal).await?;
+    let values = match answers.credentials.take() {
+        Some(credentials) => credentials.values,
+        None => arguments.credentials.read_changes(info, saved, terminal).await?,
+    };
+    let credentials = NewAccount { info, values };
+    answers.account_name = Some(account.clone());
+    answers.credentials = Some(credentials.clone());
 
     // Unlike a file, a variable or a program is saved instead of its value.
     let mut references = arguments.credentials.fields();
     references.retain(|_, value| value.starts_with("env:") || value.starts_with("cmd:"));
-    login::replace(draft, &account, NewAccount { info, values }, references).await
+    login::replace(draft, &account, credentials, references).await
 }
 
 /// The account that the user has named or that has this name, the only one, or the answer.

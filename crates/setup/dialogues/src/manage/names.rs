@@ -1,10 +1,9 @@
 //! The questions of `dynflare add` and `dynflare init` if no account can update a name.
 
-use crate::manage::credentials::{CredentialArgs, ask_provider};
+use crate::manage::credentials::{CredentialArgs, ask_again, ask_provider};
 use crate::prompt;
 use crate::terminal::TerminalSession;
 use dynflare_command::options::StepMode;
-use dynflare_config::Environment;
 use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
 use dynflare_core::record_notation::split_options;
@@ -16,11 +15,12 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::providers;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_provider::registry::ProviderInfo;
+use std::collections::BTreeMap;
 
-/// Adds the names, and asks for a further account if that is necessary.
+/// Adds the names, and asks for a further account if that is necessary. `options` get the answers.
 pub(crate) async fn add(
     draft: ConfigDraft,
-    mut options: AddOptions,
+    options: &mut AddOptions,
     credentials: &CredentialArgs,
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
@@ -30,10 +30,10 @@ pub(crate) async fn add(
 
     loop {
         let result =
-            terminal.wait("reading the records", add::prepare(draft.clone(), &options)).await;
+            terminal.wait("reading the records", add::prepare(draft.clone(), options)).await;
         let missing = match result {
             Ok(mut edit) => {
-                note_unused_arguments(&mut edit, &options);
+                note_unused_arguments(&mut edit, options);
                 return Ok(edit);
             }
             Err(AddError::NoAccount(missing)) => missing,
@@ -41,7 +41,7 @@ pub(crate) async fn add(
         };
 
         match &mut options.account {
-            None => ask_for_account(&draft, &mut options, &missing, credentials, terminal).await?,
+            None => ask_for_account(&draft, options, &missing, credentials, terminal).await?,
             Some(account) => {
                 ask_for_correction(account, &mut options.records, &missing, terminal).await?;
             }
@@ -107,10 +107,7 @@ async fn ask_for_correction(
         }
     }
 
-    // The arguments and variables have not worked.
-    let terminal = TerminalSession { environment: &Environment::default(), ..terminal.clone() };
-    account.values = CredentialArgs::default().read(account.info, &terminal).await?;
-    Ok(())
+    ask_again(account, &BTreeMap::new(), terminal).await
 }
 
 fn note_unused_arguments(edit: &mut PreparedEdit, options: &AddOptions) {
