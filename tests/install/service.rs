@@ -197,7 +197,7 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
     ];
     let expected: Vec<String> = created.iter().map(|path| format!("created {path}")).collect();
     assert_eq!((&steps[..6], steps[6].as_str()), (&expected[..], STARTED));
-    assert_eq!(notes[1..], [format!("home.example.org {UNTESTED}")]);
+    assert_eq!(notes, [format!("home.example.org {UNTESTED}")]);
     assert_eq!(planned[..6], created.map(|path| format!("create {path}")));
 
     let config = system.read("etc/dynflare/dynflare.toml");

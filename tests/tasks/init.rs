@@ -482,6 +482,39 @@ async fn a_dialogue_at_a_terminal_never_shows_the_token_and_creates_a_working_co
 }
 
 #[tokio::test]
+async fn an_accepted_ttl_is_written_after_the_last_answer_and_the_address_stays() {
+    let lab = world().await;
+    let correct = FakeRecord::new("A", "nas.example.org", "203.0.113.7").comment("mine");
+    lab.cloudflare.add_record("example.org", correct.ttl(3600));
+    let given = ["home.example.org", "nas.example.org", "--provider", "cloudflare"];
+
+    for (start, ttls) in [("^C", [1, 3600]), (START.1, [60, 60])] {
+        let steps = [
+            ("(not shown): ", TOKEN),
+            ("Continue? [y/N]: ", "y"),
+            ("(ttl=60)? [y/N]: ", "y"),
+            NOTIFICATION,
+            PAGE,
+            (START.0, start),
+        ];
+        let Some((shown, ..)) = conversation(&lab, &steps, &given).await else { return };
+
+        let mut records = lab.cloudflare.records("example.org");
+        records.sort_by_key(|record| record.name.clone());
+        let found: Vec<_> = records
+            .iter()
+            .map(|record| (record.content.as_str(), record.ttl, record.comment.as_deref()))
+            .collect();
+        let expected = [("198.51.100.4", ttls[0], None), ("203.0.113.7", ttls[1], Some("mine"))];
+        assert_eq!(found, expected, "{shown}");
+    }
+
+    with_written(&lab, "update").await.exits(0);
+    let status = with_written(&lab, "status").await.exits(0);
+    assert!(status.stdout.starts_with("up to date: 2 names"), "{status:?}");
+}
+
+#[tokio::test]
 async fn answers_can_be_edited_and_the_provider_can_be_searched() {
     let lab = world().await;
     for steps in [

@@ -1,4 +1,5 @@
-//! The writes of a task that no check makes: deleting records, and undoing changes.
+//! The writes of a task that no check makes: deleting records, shortening a TTL in the setup, and
+//! undoing changes.
 
 use crate::lookup::{self, FoundRecords, PARALLEL_REQUESTS, RecordPlace};
 use dynflare_core::fault::{Fault, FaultClass};

@@ -10,7 +10,6 @@ use crate::draft::ConfigDraft;
 use crate::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
 use crate::entry_parts::{EntryEdit, EntryOptions};
 use crate::file_edit::FileEdit;
-use crate::long_ttl::LongTtl;
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::removal::RemovalKind;
 use dynflare_config::{RecordSelector, SecretsToRead};
@@ -149,17 +148,5 @@ fn note_named(edit: &mut PreparedEdit, entry: &ConfigEntry<'_>, options: &EntryO
             edit.named.entry(record.account_rrset_key()).or_insert_with(NamedRecord::existing);
         named.note_options(options);
         named.keeps_values &= has_same_values;
-    }
-}
-
-impl PreparedEdit {
-    /// Gives the records with a long TTL the recommended one.
-    pub fn shorten_ttls(&mut self) -> Result<(), EditError> {
-        let mut requests = Vec::new();
-        for LongTtl { selector, recommended, .. } in std::mem::take(&mut self.long_ttls) {
-            let options = EntryOptions::one("ttl", recommended);
-            requests.push(OptionRequest { selector, options, types: None });
-        }
-        apply(self, &requests)
     }
 }

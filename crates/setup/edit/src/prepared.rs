@@ -67,6 +67,8 @@ pub struct PreparedEdit {
     pub(crate) new_credentials: Option<String>,
     /// The new names whose existing records have a long TTL.
     pub long_ttls: Vec<LongTtl>,
+    /// Those for which the user has accepted the recommended one.
+    pub(super) shortened_ttls: Vec<LongTtl>,
     /// The outcomes of a round that has planned the current draft, so that the providers need not
     /// be asked again.
     pub planned: Option<Vec<RecordEvent>>,

@@ -99,6 +99,7 @@ pub(super) async fn write(
     report_written(choices, &files, &written, &next_steps, output);
 
     let mut notes: Vec<Problem> = choices.edit.notes.iter().cloned().map(Problem::note).collect();
+    notes.extend(Box::pin(choices.edit.write_shortened_ttls()).await);
     notes.extend(missing_settings_warning(draft, &written));
     if settings.general.privacy.origin == Origin::Default {
         notes.push(Problem::note(PRIVACY_NOTE));

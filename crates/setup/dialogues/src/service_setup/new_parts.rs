@@ -145,10 +145,6 @@ impl NewParts {
         draft.adapters = terminal.adapters.clone();
 
         if draft.is_new() {
-            notes.push(format!(
-                "the service uses {SERVICE_CONFIG}; change it with `sudo dynflare add`, `set` and \
-                 `remove`"
-            ));
             if let ConfigSource::File(_) = self.source {
                 let mut file = self.config.file.clone();
                 add_secrets(&mut draft, &mut file, &self.config);
@@ -175,6 +171,9 @@ impl NewParts {
 
         let mut edit = extend(draft, &self.config, self.records.clone(), terminal).await?;
         terminal.review_before_start(&mut edit, is_confirmed).await?;
+        for warning in Box::pin(edit.write_shortened_ttls()).await {
+            terminal.output.problem(&warning);
+        }
         notes.extend(edit.notes.into_iter().map(String::from));
         Ok(edit.draft)
     }

@@ -46,7 +46,8 @@ impl TerminalSession<'_> {
     }
 
     /// Reviews a change that a daemon applies later. Scripts are not asked, and the user may ignore
-    /// errors.
+    /// errors. After its last question, the caller must [write](PreparedEdit::write_shortened_ttls)
+    /// the TTLs.
     pub(crate) async fn review_before_start(
         &self,
         edit: &mut PreparedEdit,
@@ -170,7 +171,6 @@ async fn offer_deletions(
 /// Tells a user who is not asked how to shorten long TTLs.
 fn note_long_ttls(edit: &mut PreparedEdit) {
     for long in edit.long_ttls.clone() {
-        let command = format!("dynflare set {} ttl={}", long.selector.label(), long.recommended);
-        edit.note(format!("{}; to shorten this, run `{command}`", long.description()));
+        edit.note(format!("{}; to shorten this, {}", long.description(), long.hint()));
     }
 }
