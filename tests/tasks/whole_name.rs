@@ -38,10 +38,8 @@ async fn a_record_of_the_other_family_is_named_and_only_deleted_on_request() {
     ])
     .await;
     let preview = home.type_in("add shop.example.org --dry-run").await.exits(0);
-    assert_says(
-        &preview,
-        "get 198.51.100.80 and 2001:db8::80 so far, and will get 203.0.113.7 and 2001:db8::80",
-    );
+    assert_says(&preview, "shop.example.org A: 198.51.100.80 -> 203.0.113.7");
+    assert!(!preview.stdout.contains("will get"), "that would repeat it: {preview:?}");
 
     let ran = home.type_in("add shop.example.org --yes --json").await.exits(0);
     assert!(ran.stdout.contains("also has the AAAA record 2001:db8::80"), "{ran:?}");
@@ -70,6 +68,7 @@ async fn a_name_below_a_proxied_wildcard_only_becomes_public_with_consent_or_a_w
         return;
     };
     assert_eq!((code, home.record(SHOP)), (1, None), "{shown}");
+    assert!(shown.contains("(from *.example.org) so far, and will get 203.0.113.7"), "{shown}");
 
     assert_says(&home.type_in("add shop.example.org").await.exits(0), BECOMES_PUBLIC);
     assert_eq!(shop_records(&home.lab), ["A"]);

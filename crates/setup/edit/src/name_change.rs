@@ -36,11 +36,18 @@ impl AnswerChange {
                 .is_some_and(|after| after.is_proxied() && after.wildcard.is_none())
     }
 
-    /// The line of the preview, if visitors get something else afterwards.
+    /// The line of the preview, if visitors get something else afterwards that the lines about the
+    /// records do not show: a proxy, a wildcard, or the previous address at a write-only provider.
     pub(super) fn line(&self) -> Option<String> {
-        let before = self.before.as_ref()?.to_string();
-        let after = self.after.as_ref()?.to_string();
-        (before != after).then(|| {
+        let before = self.before.as_ref()?;
+        let after = self.after.as_ref()?;
+        let is_indirect = |answer: &NameAnswer| answer.is_proxied() || answer.wildcard.is_some();
+        let hides_previous = self.place.is_write_only() && !before.is_empty();
+        if !is_indirect(before) && !is_indirect(after) && !hides_previous {
+            return None;
+        }
+
+        (before.to_string() != after.to_string()).then(|| {
             format!("visitors of {} get {before} so far, and will get {after}", self.name())
         })
     }

@@ -2,7 +2,7 @@
 
 use crate::EditError;
 use crate::entries::record_labels;
-use crate::prepared::PreparedEdit;
+use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_command::exit::Exit;
 use dynflare_config::Settings;
 use dynflare_core::fault::FaultClass;
@@ -27,7 +27,15 @@ impl PreparedEdit {
         mode: RoundMode,
         settings: &Settings,
     ) -> Result<Vec<Block>, EditError> {
-        let lines = lines(events, mode, &Cleaner::new(settings.secrets()));
+        // A new name gets the addresses that this machine has, so a missing family is no loss.
+        let with_address = names_with_address(events);
+        let is_needless = |event: &RecordEvent| {
+            self.kind == TaskKind::Add
+                && matches!(event.outcome, RecordOutcome::Absent(_))
+                && with_address.contains(&event.key.name)
+        };
+        let shown = events.iter().filter(|event| !is_needless(event)).cloned().collect_vec();
+        let lines = lines(&shown, mode, &Cleaner::new(settings.secrets()));
 
         let exit = Exit::for_round(&self.relevant_events(events)?);
         if exit == Exit::Success {
