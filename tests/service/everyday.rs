@@ -207,9 +207,11 @@ async fn the_status_shows_what_keeps_the_service_from_a_part_of_its_work() {
 
     succeed(&machine, "mv /etc/dynflare /root/old; cp -a /root/old /etc/dynflare");
     let read_only = "saving changes on the page needs more access";
-    assert!(succeed(&machine, set_password).contains(read_only));
+    let shown = succeed(&machine, set_password);
+    let restart = "restart the service with `dynflare service install`";
+    assert!(shown.contains(read_only) && shown.contains(restart), "{shown}");
     wait_for_status(read_only, true);
-    succeed(&machine, "systemctl restart dynflare");
+    succeed(&machine, "dynflare service install");
     wait_for_status(read_only, false);
 
     succeed(&machine, "rm -r /etc/dynflare/managed; dynflare status");

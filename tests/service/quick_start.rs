@@ -25,7 +25,14 @@ const SHOWN_ADDRESS: &str = "203.0.113.7";
 const API: &str = "198.51.100.40";
 const ROUTER: &str = "192.168.77.1";
 
-/// A new machine in a home without IPv6, whose domain is at Cloudflare.
+/// Debian's defaults, but without a password.
+const SUDOERS: &str = "Defaults env_reset, use_pty, secure_path=/usr/local/bin:/usr/bin:/usr/sbin\n\
+                       ada ALL=(ALL:ALL) NOPASSWD: ALL\n";
+const PAM_RULES: &str = "auth required pam_permit.so\n\
+                         account required pam_permit.so\n\
+                         session required pam_permit.so\n";
+
+/// A new machine in a home without IPv6, whose domain is at Cloudflare. Its user may use `sudo`.
 struct NewHome {
     machine: SystemdMachine,
     _servers: (PublicServices, LabUnbound, LabProcess, TestHttpServer),
@@ -36,7 +43,7 @@ impl NewHome {
     fn start() -> Option<Self> {
         let lab = Arc::new(Lab::new(LabTopology::Plain)?);
         let (bind, machine) = (LabBind::start(&lab)?, MachineBuilder::new()?);
-        if !installed(&["dnsmasq", "/usr/bin/python3"]) {
+        if !installed(&["dnsmasq", "/usr/bin/python3", "setpriv", "sudo"]) {
             return None;
         }
 
@@ -66,23 +73,28 @@ impl NewHome {
 
         let certificate = fs::read_to_string(authority.file()).expect("the file exists");
         machine.write("etc/ssl/certs/ca-certificates.crt", &certificate);
-        machine.write("root/conversation.py", include_str!("../support/conversation.py"));
+        machine.write("opt/conversation.py", include_str!("../support/conversation.py"));
+        machine.write("etc/sudoers", SUDOERS);
+        machine.write("etc/pam.d/sudo", PAM_RULES);
         let machine = machine.start(&lab, LabHost::HOME, env!("CARGO_BIN_EXE_dynflare"))?;
 
         machine.write("root/resolv.conf", &format!("nameserver {ROUTER}\n"));
         succeed(&machine, "rm -f /etc/resolv.conf && cp /root/resolv.conf /etc/");
         succeed(&machine, &format!("install -m 755 {PROGRAM} /usr/local/bin/"));
+        succeed(&machine, "systemd-sysusers --inline 'u ada 1000 - /home/ada /bin/sh'");
+        succeed(&machine, "chmod 440 /etc/sudoers && install -d -o ada -g ada /home/ada");
         Some(Self { machine, _servers: servers, _lab: lab })
     }
 
-    /// What a command shows at a terminal, if it gets these answers.
-    fn talk(&self, command: &str, answers: &[[&str; 2]]) -> String {
+    /// What a command of the user shows at a terminal, if it gets these answers.
+    fn talk(&self, command: &str, answers: &[[&str; 2]], exit_code: u8) -> String {
         self.machine.write("root/answers", &json!(answers).to_string());
-        let program = format!("python3 /root/conversation.py \"$(cat /root/answers)\" {command}");
-        let output = succeed(&self.machine, &format!("HOME=/root TERM=dumb {program}"));
+        let as_user = "HOME=/home/ada TERM=dumb setpriv --reuid ada --regid ada --init-groups";
+        let program = format!("python3 /opt/conversation.py \"$(cat /root/answers)\" {command}");
+        let output = succeed(&self.machine, &format!("cd /home/ada && {as_user} {program}"));
 
         let output: Value = serde_json::from_str(&output).expect("JSON");
-        assert_eq!(output["code"], 0, "{output}");
+        assert_eq!(output["code"], exit_code, "{output}");
         output["shown"].as_str().expect("a text").replace(ADDRESS, SHOWN_ADDRESS)
     }
 }
@@ -163,8 +175,16 @@ async fn the_guide_shows_the_real_output_and_init_fits_on_one_screen() {
         ["automatically with [", ""],
     ];
 
-    let init = home.talk("dynflare init home.example.org", &answers);
-    let status = home.talk("dynflare status", &[]);
+    let init = home.talk("dynflare init home.example.org", &answers, 0);
+    let status = home.talk("sudo dynflare status", &[], 0);
+    assert_eq!(succeed(&home.machine, "find /home/ada -type f"), "", "the token has moved");
+
+    let doctor = home.talk("dynflare doctor", &[], 2);
+    assert_eq!(
+        doctor,
+        "error: only root can check the service\n  hint: run `sudo dynflare doctor`\n"
+    );
+
     assert!(init.lines().count() <= 30, "{init}");
     assert_is_block(&init, 1);
     assert!(status.starts_with("up to date: 1 name"), "{status}");

@@ -12,15 +12,15 @@ use crate::findings::{Finding, configuration, sorted, worst};
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 pub use dynflare_command::machine_report::MachineReport;
-use dynflare_command::options::Invocation;
+use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_config::{
-    self as config, ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings,
+    self as config, ConfigArguments, Diagnostic, Environment, Installation, SecretsToRead, Settings,
 };
 use dynflare_messages::clean::Cleaner;
-use dynflare_messages::problem::ProblemLevel;
+use dynflare_messages::problem::{Problem, ProblemLevel};
 
 /// The options of `dynflare doctor`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -117,6 +117,19 @@ pub async fn run(
 
     // For every command, it is an error if there is nothing to do.
     let is_usable = worst(&config.findings) < ProblemLevel::Error;
+    let folders = StateDirs::find(environment, &invocation.arguments);
+    // The findings would only be about the files that this user cannot read.
+    if !is_usable
+        && output.format == OutputFormat::Text
+        && folders.service_hint("doctor").is_some()
+        && config::config_path(environment, &invocation.arguments)
+            .is_some_and(|path| Installation::current().is_service_config(&path))
+    {
+        let problem = Problem::error("only root can check the service")
+            .with_hint("run `sudo dynflare doctor`");
+        return output.fail(&problem, Exit::Usage);
+    }
+
     if arguments.write {
         if let Some(settings) = config.settings()
             && config.has_accounts
@@ -138,7 +151,6 @@ pub async fn run(
     };
     let mut findings = progress::show_while(message, &output, config.check(arguments)).await;
 
-    let folders = StateDirs::find(environment, &invocation.arguments);
     service::add_daemon_problems(&mut findings, &folders).await;
     let daemon_config = DaemonConfig::find(environment, &invocation.arguments).await;
     findings.extend(service::judge_daemon_config(&daemon_config));
