@@ -5,15 +5,15 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::{OutputFormat, Verbosity};
 use dynflare_command::output::Output;
 use dynflare_command::state_dirs::StateDirs;
+use dynflare_command::status;
 use dynflare_command::table::table;
-use dynflare_command::{status, terminal};
 use dynflare_config::{RecordSelector, Settings};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::suggest::nearest;
 use dynflare_report::history::{self};
-use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::text::record_problems;
 use dynflare_report::time_format::TimeFormatter;
 use std::collections::BTreeSet;
@@ -160,7 +160,7 @@ fn show(folder: &Path, filter: &Filter, verbosity: Verbosity, output: &Output) -
     Ok(())
 }
 
-/// Prints each event at once, except at a terminal, whose table needs all rows.
+/// Prints each event at once, except for the brief table at a terminal, which needs all rows.
 struct EventPrinter<'p> {
     output: &'p Output,
     verbosity: Verbosity,
@@ -171,23 +171,19 @@ struct EventPrinter<'p> {
 impl EventPrinter<'_> {
     fn print(&mut self, event: &HistoryEvent) {
         let output = self.output;
-        let ballots = ballot_lines(event, self.verbosity, &output.cleaner);
-
         match output.format {
             OutputFormat::Json => {
                 output
                     .json_line(&serde_json::to_value(event).expect("invariant: an event is JSON"));
             }
-            OutputFormat::Text if terminal::is_terminal() => {
-                self.rows.push(row(event, &self.formatter, &output.cleaner));
-                for ballot in ballots {
-                    self.rows.push(vec![String::new(), String::new(), String::new(), ballot]);
-                }
+            OutputFormat::Text if output.detail.is_brief() => {
+                let sentence = output.cleaner.clean(&brief_sentence(event));
+                self.rows.push(vec![self.formatter.format_minute(event.at), sentence]);
             }
             OutputFormat::Text => {
                 let sentence = output.cleaner.clean(&event.sentence());
                 output.line(&format!("{}  {sentence}", self.formatter.format(event.at)));
-                for ballot in ballots {
+                for ballot in ballot_lines(event, self.verbosity, &output.cleaner) {
                     output.line(&format!("  {ballot}"));
                 }
             }
@@ -196,7 +192,7 @@ impl EventPrinter<'_> {
 
     fn finish(self) {
         if !self.rows.is_empty() {
-            self.output.line(&table(&["time", "name", "type", "event"], self.rows));
+            self.output.line(&table(&[], self.rows));
         }
     }
 }
@@ -214,13 +210,16 @@ fn ballot_lines(event: &HistoryEvent, verbosity: Verbosity, cleaner: &Cleaner) -
     texts.map(|text| cleaner.clean(&text)).collect()
 }
 
-/// Formats an event as a table row.
-fn row(event: &HistoryEvent, formatter: &TimeFormatter, cleaner: &Cleaner) -> Vec<String> {
-    let record = event.record.clone().unwrap_or_default();
-    let cells = [record.name, record.rtype, event.details.sentence(event.at)];
-    std::iter::once(formatter.format(event.at))
-        .chain(cells.iter().map(|cell| cleaner.clean(cell)))
-        .collect()
+/// An event without its account, and a failure without its number of attempts.
+fn brief_sentence(event: &HistoryEvent) -> String {
+    let text = match &event.details {
+        HistoryEventDetails::Failing { cause, .. } => format!("failed: {cause}"),
+        details => details.sentence(event.at),
+    };
+    match &event.record {
+        Some(record) => format!("{}: {text}", record.name_and_type()),
+        None => text,
+    }
 }
 
 /// The recorded name that is most similar to an unknown one.

@@ -43,18 +43,13 @@ async fn history_contains_every_change_with_its_votes_and_nothing_else() {
     let state = lab.folder.path().join("state").display().to_string();
     let asked = ["history", "--state-dir", &state];
     if let Some((columns, code)) = at_terminal(120, &asked, &[("NO_COLOR", "1")]).await {
-        let mut lines = columns.lines().map(|line| line.split_at_checked(27).unwrap_or((line, "")));
+        assert_eq!(code, 0);
         assert_eq!(
-            (code, lines.next()),
-            (0, Some(("TIME                       ", "NAME               TYPE  EVENT")))
-        );
-        let events: Vec<&str> = lines.map(|(_, events)| events).collect();
-        assert_eq!(
-            events,
+            sentences(&columns),
             [
-                "home.example.org   A     created 203.0.113.7",
-                "other.example.org  A     created 203.0.113.7",
-                "home.example.org   A     203.0.113.7 -> 203.0.113.8",
+                "home.example.org A: created 203.0.113.7",
+                "other.example.org A: created 203.0.113.7",
+                "home.example.org A: 203.0.113.7 -> 203.0.113.8",
             ]
         );
     }

@@ -57,11 +57,6 @@ pub fn colour(stream: &impl IsTerminal) -> ColourMode {
     settings().colour(stream.is_terminal())
 }
 
-/// Whether standard output is a terminal.
-pub fn is_terminal() -> bool {
-    io::stdout().is_terminal()
-}
-
 /// Whether a program can read single keys and move the cursor. On other systems than Unix, the
 /// terminal itself provides the editing of lines.
 pub fn supports_cursor() -> bool {
