@@ -74,7 +74,7 @@ pub enum CliCommand {
     Page(dynflare_dialogues::manage::page::Args),
     /// Update the records once (default)
     Update(crate::cli::update::Args),
-    /// Run as a daemon and keep the records up to date
+    /// Keep the records up to date until it is stopped; the service runs this
     Run(crate::cli::run::Args),
     /// Show pending changes without applying them; exit code 4 if there are any
     Plan,
@@ -109,9 +109,9 @@ pub enum CliCommand {
         /// Provider ID, such as cloudflare
         id: Option<String>,
     },
-    /// Show the status of the daemon, or of the last run if none is running
+    /// Show your address, and whether the records are up to date
     Status(dynflare_command::status::Args),
-    /// Tell the daemon to check now
+    /// Check now instead of at the next interval, if Dynflare is running
     Kick,
     /// Show past changes and problems, oldest first
     #[command(after_help = "Examples:\n  dynflare history --since 7d\n  dynflare history --name \
@@ -257,12 +257,13 @@ struct Global {
     #[arg(long, global = true, value_name = "TOKEN", value_parser = secret, hide_short_help = true)]
     cloudflare_api_token: Option<Secret>,
     /// E-mail address of the Cloudflare account, for a global API key
-    #[
-        arg(
-            long, global = true, value_name = "ADDRESS", value_parser = secret,
-            hide_short_help = true
-        )
-    ]
+    #[arg(
+        long,
+        global = true,
+        value_name = "ADDRESS",
+        value_parser = secret,
+        hide_short_help = true
+    )]
     cloudflare_email: Option<Secret>,
     /// Cloudflare global API key; better set CLOUDFLARE_API_KEY
     #[arg(long, global = true, value_name = "KEY", value_parser = secret, hide_short_help = true)]
@@ -443,9 +444,14 @@ pub fn clap_command() -> clap::Command {
         .value_name("NAME")
         .num_args(0..)
         .help("Names to update, such as home.example.org [default: the configured records]");
-    CommandLine::command().mut_subcommands(|command| {
-        let has_names = COMMANDS_WITH_NAMES.contains(&command.get_name());
-        if has_names { command.arg(names.clone()) } else { command }
+    CommandLine::command().mut_subcommands(|command| match command.get_name() {
+        "doctor" => command.arg(
+            names
+                .clone()
+                .help("Names to check, NAME:PORT or a URL [default: the configured records]"),
+        ),
+        name if COMMANDS_WITH_NAMES.contains(&name) => command.arg(names.clone()),
+        _ => command,
     })
 }
 

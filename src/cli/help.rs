@@ -42,7 +42,7 @@ fn general_options(command: &str) -> &'static [&'static [&'static str]] {
         "doctor" | "records" => &[USUAL, RECORDS],
         "check" | "config" | "plan" | "run" => &[USUAL, RECORDS, DETECTION],
         "detect" | "sources" => &[USUAL, DETECTION],
-        "init" => &[DETECTION, &["config", "state_dir", "owner", "dry_run", "verbose"]],
+        "init" => &[&["privacy", "config", "state_dir", "ca_file", "dry_run", "verbose"]],
         "add" | "login" | "notify" | "page" | "remove" | "service" | "set" => {
             &[&["config", "dry_run"]]
         }
@@ -105,10 +105,8 @@ pub(super) fn advice(word: &str) -> Option<&'static str> {
         "delete" | "del" | "rm" => "run `dynflare remove NAME`",
         "pause" | "resume" => "run `dynflare set NAME paused=true`, or `paused=false`",
         "setup" | "configure" => "run `dynflare init`",
-        "install" | "enable" => "`sudo dynflare service install` installs and starts the service",
-        "start" | "restart" => {
-            "run `sudo systemctl restart dynflare`; without systemd or the service, run `sudo \
-             dynflare service install`"
+        "install" | "enable" | "start" | "restart" => {
+            "`sudo dynflare service install` installs, starts or restarts the service"
         }
         "stop" => {
             "run `sudo systemctl stop dynflare`; to remove the service, run `sudo dynflare service \

@@ -230,6 +230,17 @@ fn the_help_of_a_command_lists_its_own_options_first() {
 }
 
 #[test]
+fn the_help_for_new_users_leaves_out_what_they_do_not_need() {
+    for line in ["--help", "init --help", "service --help", "add --help", "doctor --help"] {
+        let help = stop(line).text(ColourMode::Never);
+        for word in ["daemon", "--panel", "--quorum", "--rule"] {
+            assert!(!help.contains(word), "{word}: {help}");
+        }
+    }
+    assert!(stop("doctor --help").text(ColourMode::Never).contains("Names to check"));
+}
+
+#[test]
 fn the_examples_in_the_help_are_valid() {
     let clap_command = clap_command();
     let commands = std::iter::once(&clap_command).chain(clap_command.get_subcommands());

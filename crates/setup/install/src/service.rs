@@ -38,7 +38,7 @@ use std::path::PathBuf;
 /// The commands of `dynflare service`.
 #[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
 pub enum ServiceCommand {
-    /// Install or upgrade the service, and start it
+    /// Install or upgrade the service, and start or restart it
     #[command(
         after_help = "Examples:\n  sudo dynflare service install\n  sudo CLOUDFLARE_API_TOKEN=… \
                       dynflare service install home.example.org"
