@@ -185,6 +185,11 @@ impl UpdateClient<'_> {
                     refusal: None,
                 }
             }
+            Ok(RequestedAddresses::Addresses(Some(Ok(v4)), None))
+                if v4.is_private() && form.lan_prefix().is_none() =>
+            {
+                self.for_private_address(v4)
+            }
             Ok(RequestedAddresses::Addresses(v4, v6)) => self.publishable(v4, v6),
             // Clients can be in the same private network as the proxies. A public address can only
             // be that of a proxy.
@@ -201,6 +206,20 @@ impl UpdateClient<'_> {
         };
         if desired.is_empty() && desired.refusal.is_none() {
             return error("this account may not set addresses of this family");
+        }
+        desired
+    }
+
+    /// A router behind another one only knows a private address. Its request comes from the public
+    /// one, which a request without addresses would publish.
+    fn for_private_address(&self, sent: Ipv4Addr) -> DesiredAddresses {
+        let mut desired = self.publishable(Some(Ok(sent)), None);
+        let is_sender_usable = self.address.is_ipv4()
+            && self.check_publishable(self.address).is_ok()
+            && !self.trusted_proxies.is_trusted(self.address);
+
+        if is_sender_usable && let Some(refusal) = &mut desired.refusal {
+            refusal.details.push_str("; behind another router, remove myip from the update URL");
         }
         desired
     }

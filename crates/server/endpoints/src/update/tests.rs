@@ -323,6 +323,24 @@ async fn an_unpublishable_address_is_refused_and_never_replaced_by_the_clients()
 }
 
 #[tokio::test]
+async fn a_router_is_only_advised_to_leave_out_its_address_if_that_works() {
+    for (myip, peer, is_advised) in [
+        ("192.168.0.20", "203.0.113.9:4711", true),
+        ("192.168.0.20", "192.168.0.20:4711", false),
+        ("192.168.0.20", "[2001:db8::9]:4711", false),
+        // The sender's address is shared with other customers.
+        ("100.72.3.4", "203.0.113.9:4711", false),
+        // With a prefix, the sender's address is never used.
+        ("192.168.0.20&ip6lanprefix=2001:db8::/64", "203.0.113.9:4711", false),
+    ] {
+        let stage = Stage::new().from(peer);
+        let (_, body) = stage.update(&format!("hostname=home.example.org&myip={myip}")).await;
+        assert!(body.starts_with("dnserr 1") && body.contains(" is not public: "), "{body}");
+        assert_eq!(body.ends_with("remove myip from the update URL\n"), is_advised, "{body}");
+    }
+}
+
+#[tokio::test]
 async fn a_refused_address_does_not_stop_the_other_family() {
     let (v4, v6) = (Some("203.0.113.7"), Some("2001:db8::7"));
     for (query, reason, expected) in [
