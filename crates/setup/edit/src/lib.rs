@@ -34,6 +34,7 @@ pub mod notifications;
 pub mod options;
 pub mod plan;
 pub mod prepared;
+pub mod preview;
 pub mod providers;
 pub mod removal;
 pub mod signals;

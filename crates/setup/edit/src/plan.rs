@@ -10,6 +10,7 @@ use crate::file_edit::FileEdit;
 use crate::name_answer::{ANSWERING_TYPES, NameAnswer};
 use crate::name_change::{self, AnswerChange};
 use crate::prepared::{NamedRecord, PreparedEdit};
+use crate::preview::{self, NamePreviews};
 use dynflare_config::{RecordSelector, SecretsToRead};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
@@ -24,6 +25,8 @@ use std::collections::BTreeMap;
 pub struct DnsEffect {
     /// The changes and what they mean for visitors, without secrets.
     pub lines: Vec<Block>,
+    /// The same changes, by name.
+    pub previews: NamePreviews,
     /// Whether an existing record that Dynflare does not manage gets another address.
     pub replaces_address: bool,
     /// Whether a record is deleted.
@@ -68,9 +71,11 @@ impl PreparedEdit {
     async fn plan_records(&self) -> Result<(DnsEffect, Vec<AnswerChange>), EditError> {
         let state = self.saved_state()?;
         let mut effect = DnsEffect::default();
+        let mut cleaner = Cleaner::default();
 
         if self.updates_records() {
             let settings = self.round_settings()?;
+            cleaner = Cleaner::new(settings.secrets());
             effect.events = match &self.planned {
                 Some(events) => events.clone(),
                 None => {
@@ -90,6 +95,7 @@ impl PreparedEdit {
 
         let mut deletions = Vec::new();
         if let Some(request) = &self.deletion {
+            cleaner = Cleaner::new(request.settings.secrets());
             deletions = request.read(&state, &self.draft.adapters).await?;
             if !effect.has_changes() {
                 // The summary of the round would say that nothing changes.
@@ -100,6 +106,7 @@ impl PreparedEdit {
         }
 
         let changes = name_change::find(self, &effect.events, &deletions).await?;
+        effect.previews = preview::describe(&changes, &effect.events, &deletions, &cleaner);
         Ok((effect, changes))
     }
 

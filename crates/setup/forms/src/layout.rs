@@ -6,9 +6,11 @@ use crate::form::FormData;
 use dynflare_daemon::page::{PageBody, PageFrame, PageRoute, PageViewer, paragraph, prose};
 use dynflare_daemon::status_server::status_pages::StatusPageData;
 use dynflare_edit::concerns::NameConcern;
+use dynflare_edit::plan::DnsEffect;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::{Problem, ProblemLine};
 use dynflare_net::http_server::{IncomingRequest, ServerResponse};
+use dynflare_net::idn::to_unicode;
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::block::Block;
 use dynflare_report::words::capitalize;
@@ -230,6 +232,21 @@ pub fn changes(blocks: &[Block]) -> Markup {
         @if !visible.is_empty() { (list(visible)) }
         @if !folded.is_empty() { details { summary { (folded.len()) " more" } (list(folded)) } }
         @for remark in remarks { (remark) }
+    }
+}
+
+/// One line for each name that would change, and the warnings and notes about them.
+pub fn preview(planned: &DnsEffect) -> Markup {
+    html! {
+        @if !planned.previews.is_empty() {
+            dl.facts.preview {
+                @for (name, changes) in &planned.previews {
+                    dt { (to_unicode(name.as_str())) }
+                    dd { (changes.join("; ").replace(" -> ", " → ")) }
+                }
+            }
+        }
+        @for line in &planned.lines { @if let Block::Problem(problem) = line { (remark(problem)) } }
     }
 }
 

@@ -12,6 +12,7 @@ use dynflare_daemon::page::{PageRoute, hidden, prose};
 use dynflare_daemon::trigger::{Trigger, TriggerSender};
 use dynflare_edit::add::AddOptions;
 use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::entries::list_names;
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::transaction::{self, TaskContext};
@@ -232,7 +233,7 @@ impl TaskPages {
         let fields = html! {
             @if task.is_asked_again { p { strong { "The records have changed in the meantime, so \
                 nothing was done yet." } } }
-            (layout::changes(&planned.lines))
+            (layout::preview(&planned))
             @for consequence in &edit.consequences { p { (prose(&capitalize(consequence))) "." } }
             @for (index, concern) in planned.concerns.iter().enumerate() {
                 (layout::concern(concern))
@@ -271,7 +272,7 @@ impl TaskPages {
         task.edit.draft.check_unchanged()?;
         task.edit.planned = None;
         let mut planned = task.edit.plan().await?;
-        if planned.lines != shown.lines {
+        if planned.lines != shown.lines || planned.previews != shown.previews {
             task.question = Some(PageQuestion::new("Continue?", "Continue"));
             task.is_asked_again = true;
             return self.review(task, page).await;
@@ -347,15 +348,17 @@ type PageRenderer = fn(&ConfigDraft, &FormPage, &[Problem]) -> Result<ServerResp
 
 /// The offer to shorten long TTLs, if there are any.
 pub fn ttl_choice(edit: &PreparedEdit) -> Markup {
+    let Some(first) = edit.long_ttls.first() else { return html! {} };
+    let ttl = first.recommended;
+    let effect = if edit.long_ttls.len() == 1 {
+        first.description()
+    } else {
+        let names = list_names(edit.long_ttls.iter().map(|long| &long.selector.name));
+        format!("visitors of {names} keep an old address for more than {ttl} seconds")
+    };
+
     html! {
-        @for long in &edit.long_ttls { p { (capitalize(&long.description())) "." } }
-        @if let Some(ttl) = edit.long_ttls.first().map(|long| long.recommended) {
-            (
-                choice(
-                    "checkbox", "shorten_ttl", "true", true,
-                    &format!("Shorten this to {ttl} seconds")
-                )
-            )
-        }
+        p { (capitalize(&effect)) "." }
+        (choice("checkbox", "shorten_ttl", "true", true, &format!("Shorten this to {ttl} seconds")))
     }
 }
