@@ -6,6 +6,7 @@ use crate::tasks::everyday::{ADDRESS, Home, NEW_TOKEN, ORG_TOKEN, ntfy};
 use crate::tasks::whole_name::question_id;
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::FakeRecord;
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::nameserver::ZONE;
 use serde_json::json;
 use std::sync::atomic::Ordering;
@@ -190,4 +191,34 @@ async fn the_form_and_the_buttons_of_hints_set_confirm_and_the_type() {
         let text = home.read("dynflare.toml");
         assert!(text.contains(entry), "{text}");
     }
+}
+
+#[tokio::test]
+async fn a_confirmation_has_one_line_for_each_name_and_a_monitor_its_interval_once() {
+    let home = Home::new().await;
+    home.run(&["add", "cloudflare:example.org:TXT:home?content=hi"]).await.exits(0);
+    home.lab
+        .cloudflare
+        .add_record(ZONE, FakeRecord::new("A", "shop.example.org", ADDRESS).ttl(300));
+    let (_daemon, mut visitor) = start_with_password(&home).await;
+    let page = log_in(&mut visitor).await;
+
+    let names = "names=www.example.org+nas.example.org+shop.example.org?ttl=120";
+    let question = visitor.submit(&page, "/add", names).await;
+    question.shows(&[
+        "<dt>nas.example.org</dt><dd>no address → 203.0.113.7</dd>",
+        "<dt>shop.example.org</dt><dd>A: set TTL 120 s",
+        "<dt>www.example.org</dt><dd>198.51.100.4 → 203.0.113.7</dd></dl>",
+    ]);
+    assert_eq!(question.body.matches("198.51.100.4").count(), 1, "{question:?}");
+
+    let question = visitor.submit(&page, "/name", "name=home.example.org&task=delete").await;
+    question.shows(&["<dt>home.example.org</dt><dd>203.0.113.7 → no address; TXT: delete "]);
+
+    let monitor = TestHttpServer::http(handler(|_| async { reply(200, r#"{"ok":true}"#) })).await;
+    let answers = format!("notify=kuma&kuma.ping_url={}/api/push/s3cret", monitor.base());
+    let saved = visitor.submit(&page, "/notifications", &answers).await;
+    saved.shows(&["Added the notification target kuma"]);
+    let counts = ["Heartbeat Interval", "with cron"].map(|text| saved.body.matches(text).count());
+    assert_eq!(counts, [1, 0], "{saved:?}");
 }

@@ -4,6 +4,7 @@
 use dynflare_config::Settings;
 use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::hint::Hint;
 use dynflare_notify::losses::MessageLosses;
 use dynflare_report::status::DaemonProblem;
 use std::collections::BTreeMap;
@@ -44,7 +45,7 @@ pub async fn note_tests(settings: &Settings, results: &[(String, Result<(), Faul
 }
 
 /// What to enter at the service of a target, if that is a monitor.
-pub fn monitor_advice(settings: &Settings, name: &str) -> Option<String> {
+pub fn monitor_advice(settings: &Settings, name: &str) -> Option<Hint> {
     let kind = settings.notify.get(name)?.kind;
     kind.monitor_advice(|| settings.schedule.value.max_gap(dynflare_engine::now()))
 }

@@ -4,6 +4,7 @@
 //! address of the API's documentation.
 
 use crate::template;
+use dynflare_messages::hint::Hint;
 use std::time::Duration;
 
 mod fields;
@@ -42,7 +43,7 @@ pub struct ChannelKind {
 impl ChannelKind {
     /// What to enter at a service that expects pings. `max_gap` returns the longest time between
     /// two pings of the daemon, or `None` if it has no regular checks.
-    pub fn monitor_advice(&self, max_gap: impl Fn() -> Option<Duration>) -> Option<String> {
+    pub fn monitor_advice(&self, max_gap: impl Fn() -> Option<Duration>) -> Option<Hint> {
         let ChannelTransport::Http(HttpChannelRow { pings: Some(pings), .. }) = &self.transport
         else {
             return None;
@@ -53,21 +54,16 @@ impl ChannelKind {
             format!("with cron, the {interval_setting} must be longer than your cron interval");
 
         let title = self.title;
-        Some(match max_gap() {
+        let advice = match max_gap() {
             Some(gap) => {
                 let count = gap.as_secs().div_ceil(60) * 60 / seconds;
-                format!(
-                    "in {title}, set the {interval_setting} to {count} {unit}{further_advice}; \
-                     {for_cron}"
-                )
+                format!("in {title}, set the {interval_setting} to {count} {unit}{further_advice}")
             }
             None => {
-                format!(
-                    "set `interval`, because {title} raises an alarm without regular checks; \
-                     {for_cron}"
-                )
+                format!("set `interval`, because {title} raises an alarm without regular checks")
             }
-        })
+        };
+        Some(Hint::from(advice).with_detail(for_cron))
     }
 }
 

@@ -6,7 +6,7 @@ use crate::notification_fields;
 use crate::page_task::{PageQuestion, PageTask};
 use dynflare_command::notification_targets::{monitor_advice, warnings};
 use dynflare_config::SecretsToRead;
-use dynflare_daemon::page::{PageRoute, text};
+use dynflare_daemon::page::{PageRoute, prose, text};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, notifications};
@@ -51,7 +51,7 @@ pub(super) fn render(
                 }
                 p.quiet { (cleaner.clean(&describe_receiver(target))) }
                 @if let Some(advice) = monitor_advice(&settings, name) {
-                    p.quiet { (capitalize(&advice)) }
+                    p.quiet { (prose(&capitalize(advice.steps()))) }
                 }
                 @if let Some(warning) = warnings.get(name.as_str()) {
                     (page.problems(&[warning.to_problem(&cleaner)]))
@@ -105,6 +105,11 @@ pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
 
     let mut edit = PreparedEdit::new(draft);
     let name = notification_fields::add_target(&mut edit, page).await?;
+
+    // The next page shows this advice next to the target.
+    let advice = monitor_advice(&*edit.draft.settings(SecretsToRead::Notifications)?, &name);
+    edit.notes.retain(|note| Some(note) != advice.as_ref());
+
     edit.summary = format!("added the notification target {name}").into();
     Ok(PageTask::new(edit, PageRoute::Notifications.address()))
 }
