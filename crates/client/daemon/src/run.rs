@@ -202,6 +202,7 @@ impl Daemon {
             self.settings.records.iter().map(|record| &record.key().name).collect();
         let (version, names) = (env!("CARGO_PKG_VERSION"), pluralize(names.len(), "name"));
         self.report(&LogEvent::Lifecycle(format!("dynflare {version} started, managing {names}")));
+        self.detect_for_first_screen();
         loop {
             let reported = matches!(event, DaemonEvent::RoundEnded(_) | DaemonEvent::Answered(_));
             // The user may have fixed a problem and reported that to a single run of another
@@ -231,7 +232,7 @@ impl Daemon {
                 actions
                     .extend(self.recorder.scheduler.handle_event(now, DaemonEvent::ConfigChanged));
             }
-            let incidents = self.recorder.incident_events(&actions, now.wall);
+            let incidents = self.recorder.incident_events(&actions, now);
             if reported || !incidents.is_empty() {
                 self.recorder.update_saved_incidents(&mut self.state.lock().troubles, now.wall);
                 self.save_state_if_changed();
@@ -274,21 +275,21 @@ impl Daemon {
                     self.dependencies.service.alive();
                     None
                 }
-                trigger = self.dependencies.triggers.recv() => Some(
-                    self.triggered(trigger.as_ref())
-                ),
+                trigger = self.dependencies.triggers.recv() => {
+                    Some(self.triggered(trigger.as_ref()))
+                }
                 // A task that has panicked has no result.
-                Some(ended) = self.background.join_next() => ended.ok().and_then(
-                    |ended| self.task_ended(ended)
-                ),
+                Some(ended) = self.background.join_next() => {
+                    ended.ok().and_then(|ended| self.task_ended(ended))
+                }
                 results = self.confirmations.next_results(self.setup.records.len()) => {
                     self.note_confirmations(results);
                     None
                 }
                 // A late outcome of a round must be processed after the end of the round.
-                Some(result) = OptionFuture::from(round) => Some(
-                    DaemonEvent::RoundEnded(self.round_ended(result))
-                ),
+                Some(result) = OptionFuture::from(round) => {
+                    Some(DaemonEvent::RoundEnded(self.round_ended(result)))
+                }
                 Some(events) = self.late_results.recv() => Some(self.note_late_results(events)),
                 Ok(()) = self.dependencies.watcher_states.changed() => {
                     self.note_watcher_states();

@@ -8,7 +8,8 @@ use dynflare_round_setup as round_setup;
 impl Daemon {
     /// Starts the detections, if the page asks for the first name.
     pub(super) fn detect_for_first_screen(&mut self) {
-        if self.settings.page_password.is_none() || !self.settings.paused.is_empty() {
+        let has_names = !self.setup.records.is_empty() || !self.settings.paused.is_empty();
+        if has_names || self.settings.page_password.is_none() {
             return;
         }
 

@@ -61,6 +61,7 @@ impl Daemon {
                 self.guard = dynflare_round_setup::guard(&self.settings);
                 self.note_config_status();
                 self.sentinel = Arc::new(sentinel(&self.settings, &self.setup));
+                self.detect_for_first_screen();
                 self.report(&LogEvent::Lifecycle("the configuration was reloaded".to_owned()));
                 DaemonEvent::Loaded(Ok(Box::new(translate::scheduler_settings(
                     &self.settings,
