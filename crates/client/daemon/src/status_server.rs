@@ -8,6 +8,7 @@ mod config_report;
 pub mod control;
 pub mod metrics;
 mod page_events;
+pub mod page_thread;
 pub mod status_pages;
 
 pub use config_report::ConfigReport;

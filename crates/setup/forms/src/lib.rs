@@ -31,11 +31,11 @@ use confirmations::PendingConfirmations;
 use dynflare_config::{ConfigArguments, Environment, Settings};
 use dynflare_core::address::check_publishable;
 use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer};
+use dynflare_daemon::status_server::page_thread::PageThread;
 use dynflare_daemon::status_server::status_pages::{PageTasks, RoutingOutcome, StatusPageData};
 use dynflare_daemon::trigger::{ReloadCause, Trigger, TriggerSender};
 use dynflare_edit::transaction::TIME_AFTER_SIGNAL;
 use dynflare_engine::round::Interrupt;
-use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::{EventualResponse, IncomingRequest, ServerResponse};
 use dynflare_net::secret::Secret;
 use hyper::Method;
@@ -48,9 +48,6 @@ use std::time::{Duration, Instant};
 use tasks::TaskPages;
 pub use tasks::ttl_choice;
 use tokio::time::{sleep, timeout};
-
-/// The query of the login after a form was sent without a session.
-const LOST_FORM: &str = "ended";
 
 /// The maximum size of a form in bytes. Some secrets are long keys.
 pub const MAX_FORM_SIZE: usize = 64 * 1024;
@@ -74,6 +71,8 @@ pub struct BrowserTasks {
     has_chosen_address: AtomicBool,
     /// Only one request at a time changes the configuration.
     pages: Arc<tokio::sync::Mutex<TaskPages>>,
+    /// Runs the tasks. They can take minutes, so the status pages have another one.
+    thread: PageThread,
     confirmations: PendingConfirmations,
     triggers: TriggerSender,
     /// Set when the daemon stops.
@@ -106,6 +105,7 @@ impl BrowserTasks {
             login,
             has_chosen_address: false.into(),
             pages,
+            thread: PageThread::default(),
             confirmations,
             triggers,
             interrupt,
@@ -140,12 +140,7 @@ impl BrowserTasks {
             PageRoute::Login if request.method == Method::POST => {
                 EventualResponse::Later(Box::pin(self.login.log_in(request)))
             }
-            PageRoute::Login if request.query == Some(LOST_FORM) => {
-                let problem = Problem::error("nothing was changed, because your session has ended")
-                    .with_hint("log in, and do it again");
-                login::page(request, &[problem]).into()
-            }
-            PageRoute::Login => login::page(request, &[]).into(),
+            PageRoute::Login => login::first_page(request).into(),
             // The relative address of the login would be wrong there.
             _ if request.path.matches('/').count() > 1 => {
                 ServerResponse::text(404, "not found").into()
@@ -153,7 +148,7 @@ impl BrowserTasks {
             // Without a message, the status page after the login would look like the result of the
             // form.
             route if request.method == Method::POST && tasks::ROUTES.contains(&route) => {
-                layout::redirect(&format!("{}?{LOST_FORM}", PageRoute::Login.address())).into()
+                login::after_lost_form(request).into()
             }
             _ => layout::redirect(PageRoute::Login.address()).into(),
         }
@@ -205,7 +200,7 @@ impl BrowserTasks {
         )
     }
 
-    /// Runs a task in a thread of its own. It reads files and can run the programs of secrets, and
+    /// Runs a task in another thread. It reads files and can run the programs of secrets, and
     /// it must be completed even if the browser disconnects.
     async fn run_task(&self, page: FormPage) -> ServerResponse {
         let frame = page.frame.clone();
@@ -219,14 +214,10 @@ impl BrowserTasks {
             Some(response)
         };
 
-        match tokio::task::spawn_blocking(task).await {
-            Ok(Some(response)) => response,
-            Ok(None) | Err(_) => frame.message(
-                500,
-                "Internal error",
-                &html! { p { "Check the status, and try again." } },
-            ),
-        }
+        self.thread.run(task).await.flatten().unwrap_or_else(|| {
+            let advice = html! { p { "Check the status, and try again." } };
+            frame.message(500, "Internal error", &advice)
+        })
     }
 }
 

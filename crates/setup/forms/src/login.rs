@@ -10,7 +10,7 @@ use crate::sessions::{self, BrowserSessions, KNOWN_BROWSER, SESSION};
 use crate::{PageLog, foreign_form, password};
 use dynflare_config::Settings;
 use dynflare_core::quantity::format_rounded_duration;
-use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer};
+use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer, hidden};
 use dynflare_engine::now;
 use dynflare_login::lockouts::{LoginLockouts, LoginOrigin, LoginRefusal};
 use dynflare_login::password::PasswordChecker;
@@ -27,6 +27,13 @@ use std::net::{IpAddr, Ipv6Addr};
 use std::path::Path;
 use std::sync::Arc;
 use tokio::time::Instant;
+
+/// The key in the query of the login after a form was sent without a session. Its value is the
+/// names that the form wanted to add.
+const LOST_FORM: &str = "ended";
+
+/// The maximum length of these names in bytes, because they become part of an address.
+const MAX_NAMES_LENGTH: usize = 1000;
 
 /// Starts and ends the sessions.
 pub(super) struct PageLogin {
@@ -119,10 +126,11 @@ impl PageLogin {
         (self.log)(format!("page: login from {sender}"));
 
         let session = self.state.lock().sessions.start(request, &configured, now());
-        self.remember_browser(
-            request,
-            layout::redirect(PageRoute::Home.address()).with_header(SET_COOKIE, session),
-        )
+        let next = match FormData::of(request).text(LOST_FORM) {
+            "" => PageRoute::Home.address().to_owned(),
+            names => PageRoute::Add.address_with("names", names),
+        };
+        self.remember_browser(request, layout::redirect(&next).with_header(SET_COOKIE, session))
     }
 
     pub(super) fn log_out(&self, request: &IncomingRequest<'_>) -> ServerResponse {
@@ -201,8 +209,29 @@ fn any_password() -> Secret {
     Secret::new("")
 }
 
+/// Leads to the login, and keeps the names that the user has typed. A pasted URL or an option can
+/// contain a secret, so such a text does not get into the address.
+pub(super) fn after_lost_form(request: &IncomingRequest<'_>) -> ServerResponse {
+    let form = FormData::of(request);
+    let names = form.text("names");
+    let is_kept = names.len() <= MAX_NAMES_LENGTH && !names.contains([':', '/', '?', '@']);
+
+    layout::redirect(&PageRoute::Login.address_with(LOST_FORM, if is_kept { names } else { "" }))
+}
+
+/// The page before the first attempt.
+pub(super) fn first_page(request: &IncomingRequest<'_>) -> ServerResponse {
+    if FormData::of(request).get(LOST_FORM).is_none() {
+        return page(request, &[]);
+    }
+
+    let problem = Problem::error("nothing was changed, because your session has ended")
+        .with_hint("log in, and do it again");
+    page(request, &[problem])
+}
+
 /// The page with the form.
-pub(super) fn page(request: &IncomingRequest<'_>, problems: &[Problem]) -> ServerResponse {
+fn page(request: &IncomingRequest<'_>, problems: &[Problem]) -> ServerResponse {
     let is_exposed =
         !request.peer.ip().to_canonical().is_loopback() && !sessions::is_encrypted(request);
     let frame =
@@ -215,6 +244,7 @@ pub(super) fn page(request: &IncomingRequest<'_>, problems: &[Problem]) -> Serve
             input type="password" #password name="password" autocomplete="current-password"
                 autofocus required;
         }
+        (hidden(LOST_FORM, FormData::of(request).text(LOST_FORM)))
         button.primary { "Log in" }
     };
     let body = html! {

@@ -6,21 +6,29 @@
 use dynflare_net::file_versions::file_version;
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
-use parking_lot::Mutex;
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use std::collections::VecDeque;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-/// The maximum number of events, which covers some years of a typical connection.
-const MAX_EVENTS: usize = 2_000;
+/// The maximum number of events, which covers a year of daily changes for two records.
+const MAX_EVENTS: usize = 1_000;
 
 /// The recent events, shared by the daemon and the pages.
 #[derive(Debug, Default)]
 pub struct RecentEvents {
     /// The directory of the history.
     folder: Option<PathBuf>,
-    /// The version of its current file that was read last.
-    version: Mutex<Option<String>>,
-    events: Mutex<VecDeque<HistoryEvent>>,
+    /// The events of the daemon since the last view. They have their own lock, so that the daemon
+    /// never waits for a page.
+    added: Mutex<VecDeque<HistoryEvent>>,
+    shown: Mutex<ShownEvents>,
+}
+
+#[derive(Debug, Default)]
+struct ShownEvents {
+    /// The version of the history's current file that was read last.
+    version: Option<String>,
+    events: VecDeque<HistoryEvent>,
 }
 
 impl RecentEvents {
@@ -31,32 +39,52 @@ impl RecentEvents {
 
     /// Adds an event without its votes.
     pub fn add(&self, event: &HistoryEvent) {
-        let mut events = self.events.lock();
-        events.push_back(without_votes(event));
-        if events.len() > MAX_EVENTS {
-            events.pop_front();
-        }
+        push(&mut self.added.lock(), event);
     }
 
-    /// All events, oldest first. This can read files. A history that cannot be read is ignored, and
-    /// `dynflare history` reports why.
-    pub fn read(&self) -> Vec<HistoryEvent> {
-        let mut known_version = self.version.lock();
-        if let Some(folder) = &self.folder
-            && let version = file_version(&folder.join(history::FILE_NAME))
-            && version != *known_version
-        {
-            let newest = Self::default();
-            if history::read_each(folder, |event| newest.add(&event)).is_ok() {
-                *self.events.lock() = newest.events.into_inner();
-                *known_version = version;
-            }
-        }
+    /// All events, oldest first. They are lent, because a copy would double their memory. This
+    /// can read files. A history that cannot be read is ignored; `dynflare history` reports why.
+    pub fn read(&self) -> MappedMutexGuard<'_, [HistoryEvent]> {
+        let mut shown = self.shown.lock();
+        let is_reloaded = self.folder.as_deref().is_some_and(|folder| shown.reload(folder));
 
-        self.events.lock().iter().cloned().collect()
+        let added = std::mem::take(&mut *self.added.lock());
+        if !is_reloaded {
+            added.iter().for_each(|event| push(&mut shown.events, event));
+        }
+        MutexGuard::map(shown, |shown| shown.events.make_contiguous())
     }
 }
 
-fn without_votes(event: &HistoryEvent) -> HistoryEvent {
-    HistoryEvent::new(event.at, event.record.clone(), event.details.clone())
+impl ShownEvents {
+    /// Reads the history if it has changed, and returns whether that has happened.
+    fn reload(&mut self, folder: &Path) -> bool {
+        let version = file_version(&folder.join(history::FILE_NAME));
+        if version == self.version {
+            return false;
+        }
+
+        // The new events push the old ones out, so that there are never two lists in memory.
+        let mut count = 0;
+        let result = history::read_each(folder, |event| {
+            push(&mut self.events, &event);
+            count += 1;
+        });
+        if result.is_ok() || count > 0 {
+            self.events.drain(..self.events.len().saturating_sub(count));
+        }
+
+        if result.is_ok() {
+            self.version = version;
+        }
+        result.is_ok()
+    }
+}
+
+/// Appends an event without its votes, and drops the oldest one if there are too many.
+fn push(events: &mut VecDeque<HistoryEvent>, event: &HistoryEvent) {
+    if events.len() == MAX_EVENTS {
+        events.pop_front();
+    }
+    events.push_back(HistoryEvent::new(event.at, event.record.clone(), event.details.clone()));
 }

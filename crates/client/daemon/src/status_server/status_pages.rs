@@ -11,6 +11,7 @@ use crate::page::{
     diagnosis_page, history_page, status_page, text,
 };
 use crate::status_server::metrics;
+use crate::status_server::page_thread::PageThread;
 use dynflare_config::Settings;
 use dynflare_net::http_server::host_header::{host_name, is_local_host};
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
@@ -127,6 +128,7 @@ pub struct StatusPageService {
     /// At most half of the connections may wait for events, so that other requests are always
     /// accepted.
     watchers: Arc<Semaphore>,
+    thread: PageThread,
 }
 
 /// Opens a listener and serves the pages. Needs a tokio runtime.
@@ -145,7 +147,7 @@ pub fn serve_on_listener(
         listener,
         None,
         limits,
-        Arc::new(StatusPageService { data: data.into(), watchers }),
+        Arc::new(StatusPageService { data: data.into(), watchers, thread: PageThread::default() }),
     )
 }
 
@@ -162,8 +164,8 @@ impl StatusPageService {
         let respond = move || frame.respond(200, &data.with_content(&frame, body));
 
         EventualResponse::Later(Box::pin(async {
-            let response = tokio::task::spawn_blocking(respond).await;
-            response.unwrap_or_else(|_| ServerResponse::text(500, "internal error"))
+            let response = self.thread.run(respond).await;
+            response.unwrap_or_else(|| ServerResponse::text(500, "internal error"))
         }))
     }
 
