@@ -39,13 +39,13 @@ async fn inspect_all_pages(browser: &mut Browser, situation: &str, width: u64) {
         ("History", "Past problems", "history"),
         ("Diagnosis", "Counters", "diagnosis"),
         ("Look for problems", "Checks that passed", "doctor"),
-        ("Status", "Last addresses", "status"),
+        ("Status", "Add a name", "status"),
         ("home.example.org", "Recent events", "name"),
     ] {
         activate(browser, button, text).await;
         inspect(browser, &format!("pages-{situation}-{page}"), width).await;
     }
-    activate(browser, "Status", "Last addresses").await;
+    activate(browser, "Status", "Add a name").await;
 }
 
 #[tokio::test]
@@ -100,7 +100,7 @@ async fn every_page_fits_and_an_expired_token_has_its_button() {
 
         fill(browser, "0.token", NEW_TOKEN).await;
         activate(browser, "Check and save", "Replaced the credentials").await;
-        wait_for_text(browser, "203.0.113.8 ").await;
+        browser.wait_until("document.querySelector('#records').innerText.includes('.113.8')").await;
         browser.wait_until("document.title === 'Up to date · Dynflare'").await;
     }
 }

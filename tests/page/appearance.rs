@@ -80,17 +80,20 @@ async fn the_pictures_work_without_scripts_on_a_phone_and_in_the_dark() {
                     .all(|part| vote.contains(part)),
                 "{vote}"
             );
-            let summary = browser.text(".month .quiet").await.join(" ");
+            let colours = "(dot => [dot.backgroundColor, dot.color])\
+                           (getComputedStyle(document.querySelector('.vote .failed')))";
+            let colours = browser.evaluate(colours).await;
+            assert_eq!(colours[0], colours[1], "with a majority, a failed service is grey");
+
             let expected = match name {
-                "no-names" => "",
-                "first-day" => "1 IPv4 address, no reported problem since ",
-                "daily-changes" => "31 IPv4 addresses, no reported problem.",
-                _ => "4 IPv4 addresses, 2 IPv6 addresses, 3 reported problems.",
+                "no-names" | "first-day" => "",
+                "daily-changes" => "The address has changed 30 times.",
+                _ => {
+                    "The IPv4 address has changed 3 times. The IPv6 address has changed once. \
+                     Dynflare has reported 3 problems."
+                }
             };
-            assert!(
-                summary.starts_with(expected) && summary.is_empty() == expected.is_empty(),
-                "{name}: {summary}"
-            );
+            assert_eq!(browser.text(".month .quiet").await.concat(), expected, "{name}");
             assert_eq!(browser.reported_problems().await, json!([]));
         }
     }

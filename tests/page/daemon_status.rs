@@ -1,5 +1,6 @@
 //! The status page of a daemon in a real browser, compared with the output of `status --json`.
 
+use crate::page::visitor::wait_for_text;
 use crate::support::daemon::Daemon;
 use dynflare_testkit::browser::Browser;
 use serde_json::{Value, json};
@@ -15,7 +16,9 @@ async fn page_matches_status_and_updates_live() {
     daemon.says("\"outcome\":\"changed\"").await;
     browser.open(&format!("http://{at}/"), json!({})).await;
     browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
-    browser.wait_until("document.querySelectorAll('#changes .timeline li').length === 1").await;
+    browser.wait_until("document.title === 'Up to date · Dynflare'").await;
+    let text = browser.text("main").await.concat();
+    assert_eq!(text.matches("203.0.113.7").count(), 2, "the machine and the name: {text}");
 
     let said = daemon.asked(&["status", "--json"]).await.exits(0).stdout;
     let said: Value = serde_json::from_str(&said).expect("JSON");
@@ -50,7 +53,7 @@ async fn page_matches_status_and_updates_live() {
     browser
         .wait_until("document.querySelector('#records tbody tr').innerText.includes('203.0.113.8')")
         .await;
-    browser.wait_until("document.querySelectorAll('#changes .timeline li').length === 2").await;
+    wait_for_text(&mut browser, "The address has changed once.").await;
     assert_eq!(browser.evaluate("window.same").await, json!(true), "the page was not reloaded");
     assert_eq!(browser.reported_problems().await, json!([]));
     daemon.stop().await;

@@ -79,8 +79,7 @@ async fn without_scripts_the_page_shows_the_same_content_and_how_to_refresh_it()
     let Some(mut browser) = Browser::start() else { return };
     let stage = Stage::showing(troubled(now()), &past(now())).await;
     browser.open(&stage.url(), json!({})).await;
-    let parts =
-        "#problems h3, .problem p:not(.quiet), #records tbody th, #overview code, #changes code";
+    let parts = "#problems h3, .problem p:not(.quiet), #records tbody th, #overview code, .month p";
     let with_scripts = browser.text(parts).await;
     browser.open(&stage.url(), json!({ "script": false })).await;
     let without_scripts = browser.text(parts).await;

@@ -150,6 +150,15 @@ async fn only_forms_of_a_browser_that_is_logged_in_are_accepted() {
     assert!(logout.cookie("dynflare-browser").len() > 40, "the browser stays known");
     let refusal = visitor.send("POST", "/name", "", &own).await;
     visitor.follow(refusal).await.shows(&["Nothing was changed, because your session has ended"]);
+
+    // A typed name comes back after the login. A URL can contain a secret.
+    let refusal = visitor.send("POST", "/add", "", "names=https://me:s3cret@example.org/").await;
+    assert_eq!(refusal.header("location"), Some("login?ended="));
+    let refusal = visitor.send("POST", "/add", "", "names=nas.example.org").await;
+    visitor.follow(refusal).await.shows(&["name=\"ended\" value=\"nas.example.org\""]);
+    let answers = format!("ended=nas.example.org&password={PASSWORD}");
+    let login = visitor.send("POST", "/login", "", &answers).await;
+    visitor.follow(login).await.shows(&["name=\"names\" value=\"nas.example.org\""]);
 }
 
 #[tokio::test]
@@ -168,6 +177,15 @@ async fn a_container_needs_only_the_password_and_follows_its_first_name() {
     let (_daemon, mut visitor) = start(words.map(str::to_owned).into(), &variables).await;
     let page = log_in(&mut visitor).await;
     page.shows(&["Which name should point to this machine?"]);
+    let shows_address = async {
+        while !visitor.get("/").await.body.contains(ADDRESS) {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), shows_address)
+        .await
+        .expect("the address does not wait for the first regular check");
+
     // The browser cannot choose another server for a provider, so the file leads to the fake one.
     let file = "volume/dynflare/dynflare.toml";
     let account = format!(
@@ -208,7 +226,7 @@ async fn every_task_works_by_keyboard_on_a_phone_and_without_scripts() {
         activate(browser, "Check now", "The check ").await;
         wait_until("the daemon checks", || home.addresses("home.example.org") == ["203.0.113.8"])
             .await;
-        reload_until(browser, "lasted").await;
+        reload_until(browser, "The address has changed once").await;
         inspect(browser, "tasks-status", width).await;
         assert_eq!(browser.reported_problems().await, json!([]));
     }
@@ -236,6 +254,10 @@ async fn change_names(browser: &mut Browser, home: &Home, width: u64) {
     fill(browser, "names", "www.example.org").await;
     activate(browser, "Continue", "Replace the address of an existing record?").await;
     inspect(browser, "tasks-confirm", width).await;
+    assert_eq!(
+        browser.text("main :is(dt, dd, li)").await,
+        ["www.example.org", "198.51.100.4 → 203.0.113.7"]
+    );
     assert_eq!(home.addresses("www.example.org"), ["198.51.100.4"]);
     activate(browser, "Replace the address", "Added www.example.org").await;
     assert_eq!(
@@ -258,6 +280,7 @@ async fn change_names(browser: &mut Browser, home: &Home, width: u64) {
     }
 
     activate(browser, "Remove, and delete the records", "Delete these DNS records?").await;
+    assert_eq!(browser.text("main dd").await, ["Cloudflare's proxy for 203.0.113.7 → no address"]);
     activate(browser, "Delete the records", "Removed www.example.org").await;
     assert!(
         home.record("www.example.org").is_none() && !home.read("dynflare.toml").contains("www")

@@ -75,7 +75,7 @@ pub fn status_page(page: PageContent<'_>) -> PageBody {
         (problems::render_problems(page, &problems))
         @if state != OverallStatus::Starting {
             (records::render_names(page))
-            (history::render_last_month(page))
+            (month::render_month(page))
         }
     };
     PageBody { has_problem: !problems.is_empty(), ..live_page(&state.title(), &main) }
@@ -195,7 +195,19 @@ fn commands(text: &str) -> Markup {
     }
 }
 
+/// A URL in brackets is not shown: the clause before it becomes the link.
 fn links(text: &str) -> Markup {
+    if let Some((before, rest)) = text.split_once(" (https://")
+        && let Some((url, after)) = rest.split_once(')')
+        && !url.contains(' ')
+        && let Some(clause) = before.rsplit([',', ';']).next().map(str::trim_start)
+        && clause.contains(' ')
+        && !clause.contains("https://")
+    {
+        let start = &before[..before.len() - clause.len()];
+        return html! { (links(start)) a href={ "https://" (url) } { (clause) } (links(after)) };
+    }
+
     html! {
         @for word in text.split_inclusive(' ') {
             @let start = word.find("https://").unwrap_or(word.len());

@@ -43,7 +43,7 @@ pub fn group<K: Ord, V>(items: impl IntoIterator<Item = (K, V)>) -> Vec<(K, Vec<
 /// Capitalizes the first word of a sentence, unless it is a file name or a host name.
 pub fn capitalize(sentence: &str) -> String {
     let first_word = sentence.split(' ').next().unwrap_or_default();
-    if !first_word.trim_end_matches([',', ':']).chars().all(char::is_alphabetic) {
+    if !first_word.trim_end_matches([',', ':', ';']).chars().all(char::is_alphabetic) {
         return sentence.to_owned();
     }
     let mut characters = sentence.chars();

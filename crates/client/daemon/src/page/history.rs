@@ -1,7 +1,7 @@
 //! The past: the addresses with their durations, and apart from them the tasks and the problems.
 
 use crate::page::address_periods::{AddressPeriod, AddressTimeline};
-use crate::page::{PageContent, capitalize, month, prose, section, text, time, value};
+use crate::page::{PageContent, capitalize, prose, section, text, time, value};
 use dynflare_core::quantity::{format_rounded_duration, pluralize};
 use dynflare_messages::event_kind::HistoryEventKind;
 use dynflare_messages::record::RecordIdentity;
@@ -10,11 +10,14 @@ use itertools::Itertools as _;
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The number of entries in a list on the page of the status or of a name.
+/// The number of entries in the list on the page of a name.
 const SHORT_LIST: usize = 4;
 
 /// The same on the page of the history. Further ones are folded away.
 const LONG_LIST: usize = 8;
+
+/// The same including the folded ones. The daemon keeps the memory of its largest page.
+const MAX_LIST: usize = 100;
 
 /// How many seconds the events of one check can be apart.
 const ONE_CHECK: u64 = 60;
@@ -35,30 +38,15 @@ pub(super) fn render_history(page: PageContent<'_>) -> Markup {
         .into_iter()
         .partition(|event| event.details.kind() == HistoryEventKind::Changed);
 
-    let addresses = periods.iter().rev().map(|period| render_period(page, period)).collect_vec();
-    let render =
-        |events| group_events(events).iter().map(|entry| render_entry(page, entry)).collect_vec();
+    let addresses = periods.iter().rev().map(|period| render_period(page, period));
+    let render = |events| {
+        render_long_list(group_events(events).iter().map(|entry| render_entry(page, entry)))
+    };
     html! {
         h1 { "History" }
-        (section("changes", "Addresses", &render_long_list(&addresses)))
-        (section("tasks", "Tasks and other changes", &render_long_list(&render(changes))))
-        (section("incidents", "Past problems", &render_long_list(&render(problems))))
-    }
-}
-
-/// The picture of the last 30 days and the last addresses, for the status page.
-pub(super) fn render_last_month(page: PageContent<'_>) -> Markup {
-    let periods = AddressTimeline::new(page).periods;
-    let items = periods
-        .iter()
-        .rev()
-        .take(SHORT_LIST)
-        .map(|period| render_period(page, period))
-        .collect_vec();
-
-    html! {
-        (section("month", "Last 30 days", &month::render_month(page, &periods)))
-        @if !items.is_empty() { (section("changes", "Last addresses", &render_list(&items))) }
+        (section("changes", "Addresses", &render_long_list(addresses)))
+        (section("tasks", "Tasks and other changes", &render(changes)))
+        (section("incidents", "Past problems", &render(problems)))
     }
 }
 
@@ -85,7 +73,8 @@ fn render_list(items: &[Markup]) -> Markup {
     }
 }
 
-fn render_long_list(items: &[Markup]) -> Markup {
+fn render_long_list(items: impl Iterator<Item = Markup>) -> Markup {
+    let items = items.take(MAX_LIST).collect_vec();
     let (recent, older) = items.split_at(items.len().min(LONG_LIST));
     html! {
         (render_list(recent))

@@ -2,10 +2,10 @@
 //! problems.
 //!
 //! It only shows what the history and the status know. Dynflare does not record when it runs, so
-//! this is no uptime.
+//! this is no uptime, and nothing in it is green.
 
-use crate::page::address_periods::AddressPeriod;
-use crate::page::{PageContent, text};
+use crate::page::address_periods::{AddressPeriod, AddressTimeline};
+use crate::page::{PageContent, section, text, time};
 use dynflare_core::quantity::{format_rounded_duration, pluralize};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use itertools::Itertools as _;
@@ -32,26 +32,35 @@ struct Segment {
     is_current: bool,
 }
 
-/// The picture, with a summary in words.
-pub(super) fn render_month(page: PageContent<'_>, periods: &[AddressPeriod<'_>]) -> Markup {
+/// The picture with a summary in words, unless nothing has happened.
+pub(super) fn render_month(page: PageContent<'_>) -> Markup {
     let month = page.now.saturating_sub(MONTH)..page.now;
-    let (ipv6, ipv4) =
-        find_segments(page, periods, &month).into_iter().partition(|one| one.address.contains(':'));
+    let segments = find_segments(page, &AddressTimeline::new(page).periods, &month);
+    let (ipv6, ipv4) = segments.into_iter().partition(|one| one.address.contains(':'));
     let families: [(&str, Vec<Segment>); 2] = [("IPv4", ipv4), ("IPv6", ipv6)];
     let problems = find_problems(page, &month);
 
-    html! {
+    let summary = summarize(&families, problems.len());
+    if summary.is_empty() {
+        return html! {};
+    }
+
+    // Older events are missing on a new machine, and if there are too many.
+    let first_event = page.events.first().map(|event| event.at).filter(|at| *at > month.start);
+    let picture = html! {
         div.card.panel.month {
             @for (family, segments) in &families {
                 @for strip in arrange(segments) { (render_strip(page, family, &strip)) }
             }
             (render_problems(page, &problems))
-            p.axis aria-hidden="true" {
-                span { "30 days ago" } span { "15 days ago" } span { "now" }
+            p.axis aria-hidden="true" { span { "30 days ago" } span { "now" } }
+            p.quiet {
+                (summary)
+                @if let Some(at) = first_event { " The history begins at " (time(page, at)) "." }
             }
-            p.quiet { (summarize(page, &families, problems.len(), &month)) }
         }
-    }
+    };
+    section("month", "Last 30 days", &picture)
 }
 
 /// The addresses of this month, oldest first.
@@ -164,8 +173,7 @@ fn clamp(time: &Range<u64>, month: &Range<u64>) -> Range<u64> {
 fn render_strip(page: PageContent<'_>, family: &str, segments: &[Segment]) -> Markup {
     let shapes = html! {
         @for (index, segment) in segments.iter().enumerate() {
-            @let past = if index % 2 == 0 { "even" } else { "odd" };
-            @let class = if segment.is_current { "current" } else { past };
+            @let class = if index % 2 == 0 { "even" } else { "odd" };
             @let label = match segment.count {
                 1 => text(&segment.address),
                 count => format!("{count} addresses"),
@@ -191,7 +199,7 @@ fn render_problems(page: PageContent<'_>, problems: &[Range<u64>]) -> Markup {
     html! { @if !problems.is_empty() { (render_row("Problems", "marks", &shapes)) } }
 }
 
-/// A row of the picture. The summary and the list of addresses say the same to a screen reader.
+/// A row of the picture. The summary says the same to a screen reader.
 fn render_row(label: &str, class: &str, shapes: &Markup) -> Markup {
     html! { div.row aria-hidden="true" { span { (label) } svg class=(class) { (shapes) } } }
 }
@@ -218,36 +226,35 @@ fn percentage(seconds: u64) -> String {
     format!("{}.{:02}%", hundredths / 100, hundredths % 100)
 }
 
-/// The picture in words: `3 IPv4 addresses, 1 reported problem.`
-fn summarize(
-    page: PageContent<'_>,
-    families: &[(&str, Vec<Segment>)],
-    problems: usize,
-    month: &Range<u64>,
-) -> String {
-    let mut parts = Vec::new();
-    for (family, segments) in families {
-        match segments.iter().map(|segment| &segment.address).unique().count() {
-            0 => {}
-            1 => parts.push(format!("1 {family} address")),
-            count => parts.push(format!("{count} {family} addresses")),
-        }
-    }
-    parts.push(if problems == 0 {
-        "no reported problem".to_owned()
-    } else {
-        pluralize(problems, "reported problem")
-    });
+/// The picture in words: `The address has changed 3 times. Dynflare has reported 1 problem.`
+fn summarize(families: &[(&str, Vec<Segment>)], problems: usize) -> String {
+    let has_both_families = families.iter().all(|(_, segments)| !segments.is_empty());
 
-    let starts =
-        families.iter().flat_map(|(_, segments)| segments).map(|segment| segment.time.start);
-    match starts.chain(page.events.first().map(|event| event.at)).min() {
-        None if problems == 0 => "Nothing is recorded yet.".to_owned(),
-        Some(oldest) if oldest > month.start => {
-            format!("{} since {}.", parts.join(", "), page.clock.format_minute(oldest))
-        }
-        Some(_) | None => format!("{}.", parts.join(", ")),
+    let mut sentences = Vec::new();
+    for (family, segments) in families {
+        let times = match count_changes(segments) {
+            0 => continue,
+            1 => "once".to_owned(),
+            count => format!("{count} times"),
+        };
+        let address = if has_both_families { &format!("{family} address") } else { "address" };
+        sentences.push(format!("The {address} has changed {times}."));
     }
+
+    if problems > 0 {
+        sentences.push(format!("Dynflare has reported {}.", pluralize(problems, "problem")));
+    }
+    sentences.join(" ")
+}
+
+/// How often an address was followed by another one. Names with their own sources can have several
+/// at the same time.
+fn count_changes(segments: &[Segment]) -> usize {
+    let was_replaced = |(index, old): &(usize, &Segment)| {
+        let next = segments[index + 1..].iter().find(|next| next.time.start >= old.time.end);
+        !old.is_current && next.is_some_and(|next| next.address != old.address)
+    };
+    segments.iter().enumerate().filter(was_replaced).count()
 }
 
 #[cfg(test)]

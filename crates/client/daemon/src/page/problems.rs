@@ -4,7 +4,7 @@ use crate::page::icon::StatusIcon;
 use crate::page::{PageContent, ago, capitalize, detection, records, section, text};
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_report::status::text::next_attempt;
+use dynflare_report::status::text::next_step;
 use dynflare_report::status::{DaemonProblem, DaemonStatus, RecordStatus};
 use dynflare_report::words::group;
 use maud::{Markup, html};
@@ -101,14 +101,20 @@ fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>) -> Markup {
     };
     let since =
         records.iter().filter(|record| record.warnings.is_empty()).map(|record| record.since).min();
-    let next = next_attempt(records, page.now);
+    let (hint, next) = next_step(records, problem.explanation.hint.clone(), page.now);
+    let explanation = Explanation { hint, ..problem.explanation.clone() };
 
-    let fallback = if records.is_empty() { HintAction::Diagnose } else { HintAction::TryAgain };
+    let fallback = match problem.explanation.hint {
+        _ if records.is_empty() => Some(HintAction::Diagnose),
+        Some(_) => Some(HintAction::TryAgain),
+        // The advice is to wait, so a button would contradict it.
+        None => None,
+    };
 
     html! {
         article.problem {
             h3 { (StatusIcon::Bad.with_text(&title)) }
-            (page.frame.explanation(&problem.explanation, Some(&fallback)))
+            (page.frame.explanation(&explanation, fallback.as_ref()))
             @if let Some(since) = since {
                 p.quiet {
                     "Started " (ago(page, since))

@@ -105,7 +105,7 @@ fn hostile() -> (DaemonStatus, Vec<HistoryEvent>) {
         ..Default::default()
     });
     let change = HistoryEventDetails::Changed { from: Some(vec![hostile()]), to: vec![hostile()] };
-    let event = [change, HistoryEventDetails::Refused { cause: hostile() }];
+    let event = [change, HistoryEventDetails::Refused { cause: hostile(), hint: None }];
     let event = event.map(|details| HistoryEvent {
         at: 5,
         record: Some(record.clone()),
@@ -336,6 +336,22 @@ fn the_reply_of_a_provider_is_plain_text() {
 }
 
 #[test]
+fn a_url_in_brackets_becomes_the_link_of_its_clause() {
+    for (sentence, expected) in [
+        (
+            "wait, or create a token (https://example.org/a), then log in",
+            "wait, <a href=\"https://example.org/a\">or create a token</a>, then log in",
+        ),
+        (
+            "set `token` (https://example.org/a)",
+            "set <code>token</code> (<a href=\"https://example.org/a\">https://example.org/a</a>)",
+        ),
+    ] {
+        assert_eq!(prose(sentence).into_string(), expected);
+    }
+}
+
+#[test]
 fn a_warning_is_shown_with_its_solution_and_is_never_green() {
     let page = shown(&checked(vec![RecordStatus { proxied: true, ..warned(false) }]), &[]);
     assert_eq!(headline(&page), ("bad".to_owned(), "Updated with a warning".to_owned()));
@@ -512,6 +528,13 @@ fn a_command_stays_visible_if_no_button_replaces_it() {
 }
 
 #[test]
+fn the_advice_to_wait_has_no_button() {
+    let outage = RecordStatus { hint: None, next_try: Some(105), ..failing("a") };
+    let text = visible_text(&shown_to_owner(&checked(vec![outage])));
+    assert!(text.contains(" Wait") && !text.contains("Try again"), "{text}");
+}
+
+#[test]
 fn check_now_also_retries_while_there_is_a_problem() {
     let refused =
         explained(Hint::from("wait").and_command("log in", HintAction::LogIn("work".into())));
@@ -580,6 +603,21 @@ fn the_timeline_only_has_changes_of_the_address() {
 }
 
 #[test]
+fn the_history_lists_the_latest_hundred_entries() {
+    let event = |number: u64| {
+        HistoryEvent::new(
+            number,
+            None,
+            HistoryEventDetails::Config { cause: format!("#{number}.") },
+        )
+    };
+    let events: Vec<_> = (1..=101).map(event).collect();
+
+    let page = shown_to(PageViewer::Reader, &checked(Vec::new()), &events, history_page);
+    assert_eq!(["#101.", "#2.", "#1."].map(|cause| page.contains(cause)), [true, true, false]);
+}
+
+#[test]
 fn an_address_ends_when_only_new_names_get_another_one() {
     let created = |at, name: &str, to: &str| {
         HistoryEvent::new(
@@ -590,7 +628,8 @@ fn an_address_ends_when_only_new_names_get_another_one() {
     };
     let events = [created(10, "old", "203.0.113.1"), created(40, "new", "203.0.113.2")];
 
-    let text = visible_text(&shown(&checked(vec![up_to_date("new")]), &events));
+    let status = checked(vec![up_to_date("new")]);
+    let text = visible_text(&shown_to(PageViewer::Reader, &status, &events, history_page));
     assert!(
         text.contains("203.0.113.2 60 s so far") && text.contains("203.0.113.1 lasted 30 s"),
         "{text}"
@@ -619,8 +658,8 @@ fn the_events_are_limited_and_include_those_of_other_processes() {
         |recent: &RecentEvents| recent.read().iter().map(|event| event.at).collect::<Vec<_>>();
 
     let recent = RecentEvents::default();
-    (0..2_100).for_each(|at| recent.add(&event(at)));
-    assert_eq!(times(&recent), (100..2_100).collect::<Vec<_>>());
+    (0..1_100).for_each(|at| recent.add(&event(at)));
+    assert_eq!(times(&recent), (100..1_100).collect::<Vec<_>>());
 
     let folder = tempfile::tempdir().expect("a temporary folder");
     let mut history = dynflare_report::history::History::open(folder.path());

@@ -87,11 +87,11 @@ impl<'a> Vote<'a> {
     }
 
     /// One dot for each operator. The words after each group explain its dots, also to a screen
-    /// reader.
+    /// reader. With a majority, a failed service is no problem, so it is not red.
     pub(super) fn render(&self) -> Markup {
         html! {
             @if !self.0.is_empty() {
-                span.vote {
+                span.vote.majority[self.0.contains_key(&Part::Agreed)] {
                     @for (part, operators) in &self.0 {
                         span {
                             @for operator in operators {

@@ -1,7 +1,6 @@
 //! Tests which segments and marks the picture has.
 
 use super::*;
-use crate::page::address_periods::AddressTimeline;
 use crate::page::{PageFrame, TimeFormatter};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::status::{DaemonStatus, RecordState, RecordStatus};
@@ -42,7 +41,7 @@ fn picture(events: &[HistoryEvent]) -> String {
     let (clock, frame) = (&TimeFormatter::utc(), &PageFrame::default());
 
     let page = PageContent { status, events, now: NOW, clock, frame };
-    render_month(page, &AddressTimeline::new(page).periods).into_string()
+    render_month(page).into_string()
 }
 
 /// The class, the position and the width of each rectangle.
@@ -55,16 +54,16 @@ fn shapes(picture: &str) -> Vec<String> {
 fn each_address_has_a_segment_and_the_time_before_the_oldest_event_is_blank() {
     let picture = picture(&changes([NOW - 15 * DAY, NOW - 3 * DAY]));
 
-    assert_eq!(shapes(&picture), ["even 50.00% 40.00%", "current 90.00% 10.00%"]);
-    assert!(picture.contains("2 IPv4 addresses, no reported problem since "), "{picture}");
+    assert_eq!(shapes(&picture), ["even 50.00% 40.00%", "odd 90.00% 10.00%"]);
+    assert!(picture.contains("changed once. The history begins at "), "{picture}");
 }
 
 #[test]
 fn older_addresses_are_left_out_or_cut() {
     let picture = picture(&changes([NOW - 60 * DAY, NOW - 40 * DAY, NOW - 6 * DAY]));
 
-    assert_eq!(shapes(&picture), ["even 0.00% 80.00%", "current 80.00% 20.00%"]);
-    assert!(picture.contains("2 IPv4 addresses, no reported problem."), "{picture}");
+    assert_eq!(shapes(&picture), ["even 0.00% 80.00%", "odd 80.00% 20.00%"]);
+    assert!(picture.contains(">The address has changed once.<"), "{picture}");
 }
 
 #[test]
@@ -83,13 +82,13 @@ fn a_failure_and_its_recovery_are_one_mark() {
 
     let picture = picture(&events);
     assert_eq!(shapes(&picture), ["mark 80.00% 10.00%"]);
-    assert!(picture.contains("1 reported problem since "), "{picture}");
+    assert!(picture.contains(">Dynflare has reported 1 problem. "), "{picture}");
 }
 
 #[test]
 fn a_new_address_is_visible_and_one_from_the_future_stays_inside() {
     for at in [NOW - 1, NOW + DAY] {
-        assert_eq!(shapes(&picture(&changes([at]))), ["current 99.16% 0.83%"]);
+        assert_eq!(shapes(&picture(&changes([NOW - MONTH, at])))[1], "odd 99.16% 0.83%");
     }
 }
 
@@ -98,14 +97,12 @@ fn addresses_that_are_too_short_to_be_seen_share_a_segment() {
     let picture = picture(&changes((0..2000).map(|number| NOW - MONTH + number * 1200)));
 
     assert!(shapes(&picture).len() < 130, "{picture}");
-    assert!(picture.contains("2000 IPv4 addresses"), "{picture}");
+    assert!(picture.contains("The address has changed 1999 times."), "{picture}");
 }
 
 #[test]
-fn an_empty_history_claims_nothing() {
-    let picture = picture(&[]);
-    assert!(
-        shapes(&picture).is_empty() && picture.contains("Nothing is recorded yet."),
-        "{picture}"
-    );
+fn without_a_change_or_a_problem_there_is_no_picture() {
+    for times in [&[][..], &[NOW - 5], &[NOW - 60 * DAY, NOW - 40 * DAY]] {
+        assert_eq!(picture(&changes(times.iter().copied())), "");
+    }
 }
