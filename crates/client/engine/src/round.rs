@@ -8,15 +8,14 @@
 mod address;
 mod desired;
 mod dns;
+mod input;
 mod interrupt;
 mod isolation;
 mod managed_record;
 mod readable;
-mod refused_ipv6;
 mod results;
-mod unsaved_failures;
+mod shared;
 mod write_only;
-mod write_permit;
 
 use crate::detection::DetectionReport;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
@@ -44,6 +43,7 @@ use dynflare_core::uplink::UplinkHistory;
 use dynflare_provider::credential_source::CredentialSource;
 use dynflare_provider::push::PushFamilyScope;
 use dynflare_provider::{Adapter, ProviderZone};
+pub use input::unsaved_failures::UnsavedFailures;
 pub use interrupt::Interrupt;
 use isolation::isolate;
 pub use managed_record::{AddressInput, ManagedRecord};
@@ -56,7 +56,6 @@ use std::sync::atomic::AtomicUsize;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
-pub use unsaved_failures::UnsavedFailures;
 
 /// What a round does with the required changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

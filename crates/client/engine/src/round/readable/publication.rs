@@ -6,7 +6,7 @@
 
 use crate::round::isolation::isolate;
 use crate::round::readable::reconcile::ZoneReconciler;
-use crate::round::write_permit::while_permitted;
+use crate::round::shared::write_permit::while_permitted;
 use dynflare_core::decision::KeptRecords;
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::{

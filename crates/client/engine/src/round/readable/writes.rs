@@ -2,7 +2,7 @@
 
 use crate::round::isolation::{isolate, run_all};
 use crate::round::readable::reconcile::ZoneReconciler;
-use crate::round::write_permit::while_permitted;
+use crate::round::shared::write_permit::while_permitted;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{RrSetReplacement, Steps};
 use dynflare_provider::{Adapter, RrSetAdapter};

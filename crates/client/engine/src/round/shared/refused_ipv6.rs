@@ -9,7 +9,7 @@ use dynflare_core::record::RecordType;
 use std::collections::BTreeMap;
 
 impl RoundContext {
-    pub(super) fn note_refused_ipv6(&self, events: &mut IndexedRecordEvents) {
+    pub(crate) fn note_refused_ipv6(&self, events: &mut IndexedRecordEvents) {
         let ipv4 = events.values().filter(|event| event.key.rtype == RecordType::A);
         let ipv4_failures: BTreeMap<DomainName, bool> =
             ipv4.map(|event| (event.key.name.clone(), event.outcome.fault().is_some())).collect();

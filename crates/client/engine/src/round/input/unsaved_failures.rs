@@ -90,7 +90,7 @@ impl UnsavedFailures {
     }
 
     /// The event of a record, if these values must wait. `event` creates one from its outcome.
-    pub(super) fn held_event(
+    pub(crate) fn held_event(
         &self,
         key: &AccountRrSetKey,
         values: &[String],

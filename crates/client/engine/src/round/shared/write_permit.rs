@@ -10,7 +10,7 @@ use std::pin::pin;
 use std::task::Poll;
 
 /// Continues a write only while the store of the state permits it.
-pub(super) async fn while_permitted<T>(
+pub(crate) async fn while_permitted<T>(
     state: &StateHandle,
     write: impl Future<Output = T>,
 ) -> Result<T, Fault> {

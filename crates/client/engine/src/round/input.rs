@@ -1,0 +1,3 @@
+//! The input of a round.
+
+pub(super) mod unsaved_failures;

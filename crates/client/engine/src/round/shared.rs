@@ -1,0 +1,4 @@
+//! What the two kinds of providers share.
+
+mod refused_ipv6;
+pub(super) mod write_permit;
