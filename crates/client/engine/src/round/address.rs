@@ -1,4 +1,13 @@
-//! Finds the addresses of this machine.
+//! Finds the addresses of this machine, once for each family and uplink or named source:
+//!
+//! 1. [`detections`] asks the sources until their vote is decided. A record that names its own
+//!    source gets that one's answer instead ([`named_source`]).
+//! 2. [`review`] replaces a temporary IPv6 address, and [`detours`] holds back the address of a
+//!    VPN. Both compare the result with earlier rounds ([`detection_history`]).
+//! 3. [`record_address`] lets each record choose, if the machine has several IPv6 addresses.
+//! 4. [`breakers`] notes which sources have failed.
+//!
+//! [`expected_addresses`] runs the first three steps without a round.
 
 pub(super) mod breakers;
 pub(super) mod detection_history;

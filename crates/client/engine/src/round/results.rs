@@ -3,7 +3,10 @@
 
 use crate::detection::DetectionReport;
 use crate::event::RecordEvent;
-use crate::round::{IndexedRecordEvents, RoundContext};
+use crate::round::context::RoundContext;
+use crate::round::desired::absence::check_absence;
+use crate::round::dns::check::judge_without_look;
+use crate::round::record::RoundRecord;
 use dynflare_core::fault::Fault;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,7 +17,7 @@ use tokio::task::JoinSet;
 /// remaining work.
 pub struct RecordResults {
     pub(super) context: Arc<RoundContext>,
-    pub(super) tasks: JoinSet<IndexedRecordEvents>,
+    pub(super) tasks: JoinSet<BTreeMap<usize, RecordEvent>>,
     pub(super) detections: Vec<Arc<DetectionReport>>,
     /// The records without an outcome.
     pub(super) open: BTreeSet<usize>,
@@ -26,11 +29,12 @@ impl RecordResults {
     pub async fn next(&mut self) -> Option<BTreeMap<usize, RecordEvent>> {
         let mut events =
             self.tasks.join_next().await?.expect("invariant: the tasks catch their panics");
-        for (index, event) in &mut events {
-            self.open.remove(index);
-            self.context.check_absence(*index, event, &self.detections);
+        for (&index, event) in &mut events {
+            self.open.remove(&index);
+            let record = RoundRecord { context: &self.context, index };
+            check_absence(record, event, &self.detections);
             if event.dns.is_none() {
-                event.dns = self.context.judge_without_look(*index, event);
+                event.dns = judge_without_look(record, event);
             }
 
             // The next process only respects the waits at write-only providers.
@@ -55,6 +59,8 @@ impl RecordResults {
 
     /// Cancels the remaining work, and returns this fault for each record without an outcome.
     pub fn abort(self, fault: Fault) -> Vec<RecordEvent> {
-        self.context.aborted_events(&Vec::from_iter(self.open), fault).into_values().collect()
+        let context = &self.context;
+        let aborted = move |index| RoundRecord { context, index }.aborted_event(&fault);
+        self.open.into_iter().map(aborted).collect()
     }
 }

@@ -1,10 +1,11 @@
 //! What earlier rounds have detected and published, so that a new result can be compared with it.
 
 use crate::detection::{DetectionKey, DetectionReport};
-use crate::round::{DetectionPath, ManagedRecord};
+use crate::round::managed_record::ManagedRecord;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::detour::{PublishedMatch, RouteHistory};
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::uplink::DetectionPath;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
@@ -55,23 +56,23 @@ impl DetectionHistory {
 
     /// Whether this machine has two Internet connections, because services have recently seen two
     /// addresses at once.
-    pub(crate) fn has_two_lines(&self, key: &DetectionKey) -> bool {
+    pub(super) fn has_two_lines(&self, key: &DetectionKey) -> bool {
         key.named_source.is_none() && self.routes.has_two_lines(&key.path)
     }
 
     /// Whether the agreed address is published already.
-    pub(crate) fn keeps_address(&self, report: &DetectionReport) -> bool {
+    pub(super) fn keeps_address(&self, report: &DetectionReport) -> bool {
         report.address().is_some_and(|address| self.addresses(&report.key()).contains(&address))
     }
 
     /// Whether a record depends on this detection alone, because it has no other uplink.
-    pub(crate) fn is_sole_detection(&self, key: &DetectionKey) -> bool {
+    pub(super) fn is_sole_detection(&self, key: &DetectionKey) -> bool {
         self.sole_detections.contains(key)
     }
 
     /// Compares the result of a detection with the addresses of its records. For IPv6, the same
     /// network is sufficient.
-    pub(crate) fn compare(&self, report: &DetectionReport) -> PublishedMatch {
+    pub(super) fn compare(&self, report: &DetectionReport) -> PublishedMatch {
         let networks = detected_networks(report);
         let is_detected =
             |address: &IpAddr| networks.iter().any(|network| network.contains(*address));

@@ -2,8 +2,11 @@
 //! shared by all zones that need it.
 
 use crate::detection::{DetectionKey, DetectionReport};
+use crate::round::address::detection_history::DetectionHistory;
 use crate::round::address::detours::NetworkSnapshots;
-use crate::round::{DetectionHistory, Interrupt, ManagedRecord, ReviewSetup};
+use crate::round::address::review::ReviewSetup;
+use crate::round::interrupt::Interrupt;
+use crate::round::managed_record::ManagedRecord;
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, QuorumRules};
@@ -78,7 +81,7 @@ impl DetectionSetup {
 
     /// Asks sources until the vote is decided. `None` if too few support the family, which the
     /// configuration check only accepts if no record requires it.
-    pub(crate) async fn vote(&self, family: Family, parts: &[AddressPart]) -> Option<Detection> {
+    pub(super) async fn vote(&self, family: Family, parts: &[AddressPart]) -> Option<Detection> {
         self.detection_context().detect_parts(family, parts, self.seed).await.ok()
     }
 
@@ -113,7 +116,7 @@ impl DetectionSetup {
     }
 
     /// Runs the detections of these records without a round.
-    pub(crate) async fn detect(
+    pub(super) async fn detect(
         &self,
         records: Vec<&ManagedRecord>,
         history: DetectionHistory,

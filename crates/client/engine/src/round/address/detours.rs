@@ -51,7 +51,7 @@ impl<'a> NetworkSnapshots<'a> {
 
 impl ReviewSetup {
     /// Finds the detour of a detection, and decides whether its result is published.
-    pub(crate) fn find_detour(
+    pub(super) fn find_detour(
         &self,
         report: &DetectionReport,
         snapshots: NetworkSnapshots,

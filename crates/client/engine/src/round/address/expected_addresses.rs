@@ -1,8 +1,9 @@
 //! Detects which addresses a name should have, without asking its provider.
 
 use crate::detection::DetectionReport;
-use crate::round::address::detections::{detected_address, with_networks};
-use crate::round::{AddressInput, DetectionHistory, DetectionSetup, ManagedRecord};
+use crate::round::address::detection_history::DetectionHistory;
+use crate::round::address::detections::{DetectionSetup, detected_address, with_networks};
+use crate::round::managed_record::{AddressInput, ManagedRecord};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, DesiredRrSetOutcome, OwnerMark, RecordTemplate};
 use dynflare_core::record::RrSetKey;

@@ -3,7 +3,7 @@
 //! The user has chosen it for this record, so it decides alone. If it is on this machine, it may
 //! also report an address of a private network.
 
-use crate::round::DetectionSetup;
+use crate::round::address::detections::DetectionSetup;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumRules, VotingRule};
 use dynflare_source::{Detection, Source};
@@ -23,7 +23,7 @@ pub(crate) fn accepted_blocks(source: &Source) -> impl Iterator<Item = Prefix> +
 
 impl DetectionSetup {
     /// The setup in which only this source is asked.
-    pub(crate) fn for_single_source(&self, source: &Source) -> Self {
+    pub(super) fn for_single_source(&self, source: &Source) -> Self {
         let rules = QuorumRules::new(Some(1), Some(1), VotingRule::Majority)
             .and_then(|rules| rules.with_timeouts(self.rules.times()))
             .expect("invariant: one source is a majority, and the times are from valid rules");
@@ -31,7 +31,7 @@ impl DetectionSetup {
     }
 
     /// Asks the only source of a setup from [`Self::for_single_source`].
-    pub(crate) async fn ask_named_source(
+    pub(super) async fn ask_named_source(
         &self,
         family: Family,
         parts: &[AddressPart],

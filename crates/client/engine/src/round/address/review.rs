@@ -28,7 +28,7 @@ pub struct ReviewSetup {
 
 impl ReviewSetup {
     /// The current state of this machine's network.
-    pub(crate) async fn read_network(&self) -> LocalNetwork {
+    pub(super) async fn read_network(&self) -> LocalNetwork {
         match &self.local_network {
             Some(read) => read().await,
             None => LocalNetwork::default(),
@@ -38,7 +38,7 @@ impl ReviewSetup {
     /// If only address services have agreed on a temporary address, replaces it by the permanent
     /// one. Other sources report an address that the user has chosen. `parts` are the parts of the
     /// address that records need; a prefix is never temporary.
-    pub(crate) fn replace_temporary_address(
+    pub(super) fn replace_temporary_address(
         &self,
         report: &mut DetectionReport,
         parts: &[AddressPart],
@@ -69,7 +69,7 @@ impl ReviewSetup {
     }
 
     /// Notes the other IPv6 addresses of this machine, among which each record chooses.
-    pub(crate) fn note_other_addresses(
+    pub(super) fn note_other_addresses(
         &self,
         report: &mut DetectionReport,
         network: &LocalNetwork,

@@ -3,7 +3,8 @@
 
 use crate::detection::DetectionReport;
 use crate::round::address::detections::{DetectionProgress, detected_address, with_networks};
-use crate::round::{AddressInput, ManagedRecord, RoundContext};
+use crate::round::context::RoundContext;
+use crate::round::managed_record::{AddressInput, ManagedRecord};
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::quorum::{Opinion, QuorumOutcome};
@@ -45,7 +46,7 @@ type Reports = Vec<Arc<DetectionReport>>;
 
 impl UplinkSelector<'_> {
     /// The known addresses for the record. `None` while it depends on a running detection.
-    pub(crate) fn known_addresses(&self) -> Option<KnownAddresses> {
+    pub(super) fn known_addresses(&self) -> Option<KnownAddresses> {
         let addresses = match &self.managed.addresses {
             AddressInput::Pool | AddressInput::Source(_) => return self.detected_addresses(),
             AddressInput::Given(addresses) => vec![addresses.clone()],
@@ -194,10 +195,9 @@ impl UplinkSelector<'_> {
         found: DetectedAddress,
     ) -> DetectedAddress {
         let DetectedAddress::Unknown(_) = found else { return found };
-        if matches!(
-            self.progress(family, Some(name)),
-            DetectionProgress::Finished(report) if report.is_held()
-        ) {
+        if let DetectionProgress::Finished(report) = self.progress(family, Some(name))
+            && report.is_held()
+        {
             // The uplink works, so the user must see that its address is unknown.
             return found;
         }

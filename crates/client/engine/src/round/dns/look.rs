@@ -1,30 +1,26 @@
-//! The look at DNS. A round asks the public name servers for a record, and both the decision and
-//! the status use these answers. One look is enough, unless it would start or end an alarm.
-//!
-//! A regular check of the daemon looks while it detects the address, to spare the provider
-//! (`regular_check.rs`). Every other round looks last, and only at unchanged records
-//! (`dns/check.rs`). No update waits for either.
+//! Asks the public name servers for a record, and collects the facts with which their answers are
+//! judged. One look is enough, unless it would start or end an alarm.
 
-use crate::confirm::{DnsQuestion, NameServers};
-use crate::round::Round;
+use crate::confirm::DnsQuestion;
+use crate::round::input::DnsView;
 use crate::round::isolation::run_all;
+use crate::round::record::RoundRecord;
 use dynflare_core::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_core::dns_rule::{DnsFacts, DnsProvider};
 use dynflare_core::dns_state::DnsState;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_provider::Adapter;
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 
 /// How many records a round looks up without a special reason.
-pub(crate) const MAX_RECORDS: usize = 50;
+pub(super) const MAX_RECORDS: usize = 50;
 
 /// The time limit for finding the name servers and for their answers.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(4);
@@ -38,93 +34,50 @@ const FURTHER_LOOK_LIMIT: Duration = Duration::from_secs(2);
 /// How often further looks are started, because their answers can be lost, too.
 const MAX_FURTHER_ATTEMPTS: usize = 2;
 
-/// What a round needs to look at DNS.
-#[derive(Clone)]
-pub struct DnsAccess {
-    /// Asks the public name servers.
-    pub name_servers: Arc<dyn NameServers>,
-    /// Where the records of each account appear. The default is [`DnsView::Public`].
-    pub views: BTreeMap<String, DnsView>,
-}
+impl RoundRecord<'_> {
+    /// Where the record appears, or why it is not looked up.
+    pub(crate) fn dns_view(self) -> Result<DnsView, DnsObstacle> {
+        let access = match &self.round().dns {
+            Some(access) if self.is_compared_with_dns => access,
+            Some(_) | None => return Err(DnsObstacle::NotAsked),
+        };
 
-/// Where the records of an account appear.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum DnsView {
-    /// At the public name servers of their zone.
-    #[default]
-    Public,
-    /// There, and at the account's server, which is a name server itself.
-    OwnServer,
-    /// Not in public DNS.
-    Hidden,
-}
-
-impl Round {
-    /// Where a record appears, or why it is not looked up.
-    pub(crate) fn dns_view(&self, index: usize) -> Result<DnsView, DnsObstacle> {
-        let managed = &self.records[index];
-        let access = self
-            .dns
-            .as_ref()
-            .filter(|_| managed.is_compared_with_dns)
-            .ok_or(DnsObstacle::NotAsked)?;
-
-        match (
-            access.views.get(&managed.account).copied().unwrap_or_default(),
-            self.adapter_of(index),
-        ) {
-            (DnsView::Hidden, _) => Err(DnsObstacle::NotPublic),
-            (_, Some(Adapter::Push(adapter)))
-                if !adapter.is_in_dns(&managed.template.key().name) =>
-            {
-                Err(DnsObstacle::NotPublic)
-            }
-            (view, _) => Ok(view),
-        }
+        let view = access.views.get(&self.account).copied().unwrap_or_default();
+        let is_hidden = view == DnsView::Hidden
+            || matches!(self.adapter(), Adapter::Push(adapter) if !adapter.is_in_dns(self.name()));
+        if is_hidden { Err(DnsObstacle::NotPublic) } else { Ok(view) }
     }
 
-    pub(crate) fn adapter_of(&self, index: usize) -> Option<&Adapter> {
-        self.accounts.get(&self.records[index].adapter_key())
-    }
-
-    /// Whether the provider of a record does not return records.
-    pub(crate) fn is_write_only(&self, index: usize) -> bool {
-        matches!(self.adapter_of(index), Some(Adapter::Push(_)))
-    }
-
-    /// Asks the public name servers for a record, as often as the rule needs it.
+    /// Asks the public name servers for the record, as often as the rule needs it.
     pub(crate) async fn look(
-        &self,
-        index: usize,
+        self,
         zone: Option<&DomainName>,
         facts: DnsFacts<'_>,
         deadline: Instant,
     ) -> Vec<DnsAnswers> {
-        let earlier = self.dns_state(index);
-        let mut looks = vec![self.look_once(index, zone, facts, deadline).await];
+        let earlier = self.dns_state();
+        let mut looks = vec![self.look_once(zone, facts, deadline).await];
 
         for _ in 0..MAX_FURTHER_ATTEMPTS {
             let deadline = Instant::now() + FURTHER_LOOK_LIMIT;
             let missing = facts.missing_looks(&earlier, &looks);
-            looks.extend(
-                join_all((0..missing).map(|_| self.look_once(index, zone, facts, deadline))).await,
-            );
+            let further = (0..missing).map(|_| self.look_once(zone, facts, deadline));
+            looks.extend(join_all(further).await);
         }
         looks
     }
 
     /// Asks them once.
-    pub(crate) async fn look_once(
-        &self,
-        index: usize,
+    async fn look_once(
+        self,
         zone: Option<&DomainName>,
         facts: DnsFacts<'_>,
         deadline: Instant,
     ) -> DnsAnswers {
-        let access = self.dns.as_ref().ok_or(DnsObstacle::NotAsked)?;
-        let key = self.records[index].template.key();
+        let access = self.round().dns.as_ref().ok_or(DnsObstacle::NotAsked)?;
+        let key = self.key();
         // A write-only provider does not confirm the configured zone.
-        let zone = if self.is_write_only(index) { None } else { zone };
+        let zone = if self.is_write_only() { None } else { zone };
 
         let question = DnsQuestion { zone, key, expected: facts.values, deadline };
         let answers = access.name_servers.look_up(question).await?;
@@ -139,81 +92,95 @@ impl Round {
         Ok(answers)
     }
 
-    /// Whether the provider's proxy answered for a record when it was last read.
-    pub(crate) fn was_proxied(&self, index: usize) -> bool {
-        self.state
-            .lock()
-            .details(&self.records[index].account_rrset_key())
-            .is_some_and(|details| details.proxied)
+    /// Whether the provider's proxy answered for the record when it was last read.
+    pub(super) fn was_proxied(self) -> bool {
+        self.state().details(&self.account_rrset_key()).is_some_and(|details| details.proxied)
     }
 
-    /// Whether this is an update from cron, which waits an hour if a look is unlikely to show
-    /// something new. With `--force`, the user asks for a look.
-    pub(crate) fn spares_looks(&self) -> bool {
-        self.state.is_single_run() && self.mode.writes() && !self.is_forced
+    /// What earlier checks have seen of the record in DNS.
+    pub(crate) fn dns_state(self) -> DnsState {
+        self.state().dns_state(&self.account_rrset_key())
     }
 
-    /// What earlier checks have seen of a record in DNS.
-    pub(crate) fn dns_state(&self, index: usize) -> DnsState {
-        self.state.lock().dns_state(&self.records[index].account_rrset_key())
+    /// Whether a write-only provider gets these values again, because of what the looks show.
+    pub(crate) fn needs_correction(self, values: &[String], looks: &[DnsAnswers]) -> bool {
+        let repeats = self.state().push_repeats(&self.account_rrset_key());
+        self.dns_facts(values, None).needs_repeat(&self.dns_state(), looks, repeats)
     }
 
-    /// What is known about a record with these values. `is_proxied` is `None` if it was not read.
-    pub(crate) fn dns_facts<'a>(
-        &self,
-        index: usize,
-        values: &'a [String],
-        is_proxied: Option<bool>,
-    ) -> DnsFacts<'a> {
-        let key = self.records[index].account_rrset_key();
-        let is_proxied = is_proxied.unwrap_or_else(|| self.was_proxied(index));
-        let has_routing_lines = matches!(
-            self.adapter_of(index), Some(Adapter::RrSets(adapter)) if
-                adapter.has_routing_lines(&key.key)
-        );
+    /// What is known about the record with these values. `is_proxied` is `None` if it was not read.
+    pub(crate) fn dns_facts(self, values: &[String], is_proxied: Option<bool>) -> DnsFacts<'_> {
+        let is_proxied = is_proxied.unwrap_or_else(|| self.was_proxied());
+        let (provider, has_routing_lines) = match self.adapter() {
+            Adapter::Records(_) => (DnsProvider::Cloudflare, false),
+            Adapter::RrSets(adapter) => {
+                (DnsProvider::Readable, adapter.has_routing_lines(self.key()))
+            }
+            Adapter::Push(_) => (DnsProvider::WriteOnly, false),
+        };
 
-        let state = self.state.lock();
-        let is_saved = state
-            .published(&key)
-            .is_some_and(|saved| values.iter().all(|value| saved.contains(value)));
-        let mut written = if is_saved { state.last_written(&key) } else { None };
-        if !self.state.is_usable() {
-            // Each run would take the values for new.
-            written.take_if(|at| *at == self.now);
-        }
-
-        let provider = self.dns_provider(index);
+        let state = self.state();
         DnsFacts {
             values,
             provider,
             is_proxied,
             has_routing_lines,
             has_working_ipv4: false,
-            publication_time: self.publication_time(index, &state),
-            written,
-            now: self.now,
+            publication_time: self.publication_time(&state),
+            written: self.written_at(values, &state),
+            now: self.round().now,
         }
+    }
+
+    /// When these values were last written, if the state knows that.
+    fn written_at(self, values: &[String], state: &SavedState) -> Option<u64> {
+        let key = self.account_rrset_key();
+        let saved = state.published(&key)?;
+        let written = state.last_written(&key)?;
+
+        let has_values = values.iter().all(|value| saved.contains(value));
+        // Without a usable state, each run would take the values for new.
+        let only_seems_new = !self.round().state.is_usable() && written == self.round().now;
+        (has_values && !only_seems_new).then_some(written)
     }
 
     /// The unusually long time that a provider may need for new values. A repeat does not start it
     /// again, because a lost name would count as healthy meanwhile.
-    fn publication_time(&self, index: usize, state: &SavedState) -> Option<u64> {
-        let Adapter::Push(adapter) = self.adapter_of(index)? else { return None };
+    fn publication_time(self, state: &SavedState) -> Option<u64> {
+        let Adapter::Push(adapter) = self.adapter() else { return None };
         let seconds = adapter.publication_time()?.as_secs();
 
-        let key = self.records[index].account_rrset_key();
+        let key = self.account_rrset_key();
         let changed = state.changes(&key).iter().rfind(|change| !change.to.is_empty())?.at;
         let is_last_write = state.last_written(&key) == Some(changed);
-        (is_last_write || changed.abs_diff(self.now) < seconds).then_some(seconds)
+        (is_last_write || changed.abs_diff(self.round().now) < seconds).then_some(seconds)
     }
+}
 
-    fn dns_provider(&self, index: usize) -> DnsProvider {
-        match self.adapter_of(index) {
-            Some(Adapter::Records(_)) => DnsProvider::Cloudflare,
-            Some(Adapter::Push(_)) => DnsProvider::WriteOnly,
-            Some(Adapter::RrSets(_)) | None => DnsProvider::Readable,
-        }
+/// Asks once for each of these records, which should have these values.
+pub(crate) async fn look_once_at<'a>(
+    records: &[(RoundRecord<'a>, &[String])],
+) -> BTreeMap<RoundRecord<'a>, DnsAnswers> {
+    let deadline = Instant::now() + TIME_LIMIT;
+
+    let mut lookups = Vec::new();
+    for &(record, values) in records {
+        let facts = record.dns_facts(values, None);
+        lookups.push((record, async move { Some(record.look_once(None, facts, deadline).await) }));
     }
+    run_lookups(lookups, deadline).await
+}
+
+/// The answers of name servers that contain these values of the records.
+pub(crate) async fn find_in_dns<'a>(
+    records: &[(RoundRecord<'a>, &[String])],
+) -> BTreeMap<RoundRecord<'a>, RrSet> {
+    let mut looks = look_once_at(records).await;
+    let with_values = |&(record, values): &(_, &[String])| {
+        let answers = looks.remove(&record)?.ok()?;
+        Some((record, answers.into_iter().find(|answer| answer.contains_all(values))?))
+    };
+    records.iter().filter_map(with_values).collect()
 }
 
 /// Runs lookups at the name servers, and returns their answers. None starts after the deadline.

@@ -18,33 +18,36 @@
 
 use crate::config_lock::ConfigLock;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
-use crate::round::IndexedRecordEvents;
-use crate::round::readable::decisions::update_or_fault;
+use crate::round::desired::target::RecordTarget;
+use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::failed_writes::FailedWrite;
-use crate::round::readable::read_back::unlisted_fault;
-use crate::round::readable::reconcile::{RecordTarget, ZoneReconciler};
-use crate::round::readable::service_checks::covering_records;
-use crate::round::readable::writes::RecordWriteOutcome;
+use crate::round::readable::writes::{RecordWriteOutcome, apply};
+use crate::round::readable::zone::ReadableZone;
+use crate::round::readable::{new_names, publication, read_back, saved_results, service_checks};
+use crate::round::record::{RecordEvents, RoundRecord};
+use crate::round::shared::decision::{
+    DecisionBasis, event_without_write, unlisted_fault, update_or_fault,
+};
 use dynflare_core::decision::{KeptRecords, RecordDecision, UpdateDecision, WildcardFacts};
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::{PlannedChange, Steps};
 use std::mem::take;
 
 /// A record that is being updated.
-pub(crate) struct PendingRecord {
-    target: RecordTarget,
+pub(super) struct PendingRecord<'a> {
+    target: RecordTarget<'a>,
     /// The write of the previous attempt, if there was one.
     unclear_write: Option<Box<UnclearWrite>>,
 }
 
-impl PendingRecord {
-    pub(crate) fn new(target: RecordTarget) -> Self {
+impl<'a> PendingRecord<'a> {
+    pub(super) fn new(target: RecordTarget<'a>) -> Self {
         Self { target, unclear_write: None }
     }
 
-    pub(crate) fn index(&self) -> usize {
-        self.target.index
+    pub(super) fn record(&self) -> RoundRecord<'a> {
+        self.target.record
     }
 
     fn unclear_change(&self) -> Option<&PlannedChange> {
@@ -59,40 +62,40 @@ struct UnclearWrite {
 }
 
 /// A record with its change.
-struct ChangingRecord {
-    pending: PendingRecord,
+struct ChangingRecord<'a> {
+    pending: PendingRecord<'a>,
     change: PlannedChange,
     /// The intended values that this attempt has added to the saved state so far.
     newly_intended: Vec<String>,
 }
 
-impl ChangingRecord {
-    fn new(pending: PendingRecord, change: PlannedChange) -> Self {
+impl<'a> ChangingRecord<'a> {
+    fn new(pending: PendingRecord<'a>, change: PlannedChange) -> Self {
         Self { pending, change, newly_intended: Vec::new() }
     }
 }
 
 /// The results of an attempt. Each record is in one of the two.
 #[derive(Default)]
-pub(crate) struct AttemptResults {
-    pub(crate) events: IndexedRecordEvents,
+pub(super) struct AttemptResults<'a> {
+    pub(super) events: RecordEvents<'a>,
     /// The records whose write may or may not have succeeded.
-    pub(crate) unclear: Vec<PendingRecord>,
+    pub(super) unclear: Vec<PendingRecord<'a>>,
 }
 
 /// A running attempt. Records move from `to_write` to `to_publish`, and from either to `results`.
-pub(crate) struct UpdateAttempt<'a> {
-    reconciler: &'a ZoneReconciler<'a>,
-    listing: &'a ExistingRecords,
-    to_write: Vec<ChangingRecord>,
-    to_publish: Vec<ChangingRecord>,
-    results: AttemptResults,
+pub(super) struct UpdateAttempt<'a, 'z> {
+    zone: &'z ReadableZone<'a>,
+    listing: &'z ExistingRecords,
+    to_write: Vec<ChangingRecord<'a>>,
+    to_publish: Vec<ChangingRecord<'a>>,
+    results: AttemptResults<'a>,
 }
 
-impl<'a> UpdateAttempt<'a> {
-    pub(crate) fn new(reconciler: &'a ZoneReconciler<'a>, listing: &'a ExistingRecords) -> Self {
+impl<'a, 'z> UpdateAttempt<'a, 'z> {
+    pub(super) fn new(zone: &'z ReadableZone<'a>, listing: &'z ExistingRecords) -> Self {
         Self {
-            reconciler,
+            zone,
             listing,
             to_write: Vec::new(),
             to_publish: Vec::new(),
@@ -101,7 +104,7 @@ impl<'a> UpdateAttempt<'a> {
     }
 
     /// Decides about the records, and makes their changes.
-    pub(crate) async fn update(mut self, records: Vec<PendingRecord>) -> AttemptResults {
+    pub(super) async fn update(mut self, records: Vec<PendingRecord<'a>>) -> AttemptResults<'a> {
         let decisions = self.decide_with_wildcards(&records).await;
         let decisions = self.reconsider_new_names(decisions).await;
 
@@ -113,12 +116,7 @@ impl<'a> UpdateAttempt<'a> {
                 Ok(UpdateDecision::Keep(kept)) => self.queue_or_report_kept(pending, kept),
                 Ok(decision) => self.report_decision(pending, decision),
                 Err(_) if pending.unclear_write.is_some() => self.report_unconfirmed(&pending),
-                Err(fault) => {
-                    self.report(
-                        pending.index(),
-                        self.reconciler.failed_event(pending.index(), fault),
-                    );
-                }
+                Err(fault) => self.report_failure(pending.record(), fault),
             }
         }
 
@@ -131,9 +129,9 @@ impl<'a> UpdateAttempt<'a> {
 
     /// Determines the outcome of unclear writes from the listing, and publishes those that have
     /// succeeded.
-    pub(crate) async fn verify(mut self, records: Vec<PendingRecord>) -> IndexedRecordEvents {
+    pub(super) async fn verify(mut self, records: Vec<PendingRecord<'a>>) -> RecordEvents<'a> {
         for pending in records {
-            match self.reconciler.compare(self.listing, &pending.target, pending.unclear_change()) {
+            match self.decide(&pending, DecisionPurpose::Compare).and_then(update_or_fault) {
                 Ok(UpdateDecision::Keep(kept)) => self.queue_or_report_kept(pending, kept),
                 // Other records have appeared, which the user must resolve in any case.
                 Ok(refusal @ UpdateDecision::Refuse(_)) => self.report_decision(pending, refusal),
@@ -155,36 +153,41 @@ impl<'a> UpdateAttempt<'a> {
 
     /// Whether the round makes changes, and does not only plan them.
     fn may_write(&self) -> bool {
-        self.reconciler.context.round.mode.writes()
+        self.zone.context.round.mode.writes()
+    }
+
+    fn decide(
+        &self,
+        pending: &PendingRecord,
+        purpose: DecisionPurpose,
+    ) -> Result<RecordDecision, Fault> {
+        let basis = DecisionBasis::new(&pending.target);
+        decide(self.zone, self.listing, &basis, pending.unclear_change(), purpose)
     }
 
     /// Decides about each record, in the same order. A new name could hide a wildcard, so such a
     /// record is decided again once the wildcards above it are read.
     async fn decide_with_wildcards(
         &self,
-        records: &[PendingRecord],
+        records: &[PendingRecord<'a>],
     ) -> Vec<Result<UpdateDecision, Fault>> {
-        let decide = |pending: &PendingRecord, wildcard: Option<WildcardFacts>| {
-            self.reconciler.decide_write(
-                self.listing,
-                &pending.target,
-                pending.unclear_change(),
-                wildcard,
-            )
-        };
-        let mut decisions: Vec<Result<RecordDecision, Fault>> =
-            records.iter().map(|pending| decide(pending, None)).collect();
+        let mut decisions: Vec<Result<RecordDecision, Fault>> = records
+            .iter()
+            .map(|pending| self.decide(pending, DecisionPurpose::Write(None)))
+            .collect();
 
-        if let Some(covering_listing) = self.reconciler.read_covering_records(&decisions).await {
-            let configured = self.reconciler.configured_names();
+        if let Some(covering_listing) =
+            service_checks::read_covering_records(self.zone, &decisions).await
+        {
+            let configured = service_checks::configured_names(&self.zone.context.round);
             for (pending, decision) in records.iter().zip(&mut decisions) {
                 let Ok(RecordDecision::NeedsCoveringRecords(keys)) = decision else { continue };
-                *decision = match covering_records(&covering_listing, keys) {
-                    Ok(covering) => {
-                        decide(pending, Some(WildcardFacts::new(&covering, &configured)))
-                    }
-                    Err(fault) => Err(fault),
-                };
+                *decision = service_checks::covering_records(&covering_listing, keys).and_then(
+                    |covering| {
+                        let wildcard = WildcardFacts::new(&covering, &configured);
+                        self.decide(pending, DecisionPurpose::Write(Some(wildcard)))
+                    },
+                );
             }
         }
 
@@ -198,7 +201,7 @@ impl<'a> UpdateAttempt<'a> {
         decisions: Vec<Result<UpdateDecision, Fault>>,
     ) -> Vec<Result<UpdateDecision, Fault>> {
         let without_faults = decisions.iter().filter_map(|decision| decision.as_ref().ok());
-        let new_names = self.reconciler.examine_new_names(without_faults.collect()).await;
+        let new_names = new_names::examine_new_names(self.zone, without_faults.collect()).await;
         decisions
             .into_iter()
             .map(|decision| decision.map(|update| new_names.reconsider(update)))
@@ -207,19 +210,18 @@ impl<'a> UpdateAttempt<'a> {
 
     /// A record has its desired values. It is finished, unless the write that has set them is not
     /// published yet.
-    fn queue_or_report_kept(&mut self, pending: PendingRecord, kept: KeptRecords) {
+    fn queue_or_report_kept(&mut self, pending: PendingRecord<'a>, kept: KeptRecords) {
         if !pending.target.desired.values.is_empty()
-            && let Some(fault) = self.reconciler.ineffective_zone_fault()
+            && let Some(fault) = publication::ineffective_zone_fault(self.zone)
         {
-            let event = self.reconciler.failed_event(pending.index(), fault);
-            return self.report(pending.index(), event);
+            return self.report_failure(pending.record(), fault);
         }
 
         let awaiting_publication = match pending.unclear_change() {
             // The values show that the unclear write has succeeded.
             Some(change) => Some(PlannedChange { after: kept.current.clone(), ..change.clone() }),
             // An earlier round may have ended between its write and the publication.
-            None => self.reconciler.unpublished_change(&pending.target.desired.key, &kept),
+            None => publication::unpublished_change(self.zone, pending.record(), &kept),
         };
 
         match awaiting_publication {
@@ -229,29 +231,33 @@ impl<'a> UpdateAttempt<'a> {
             // A plan shows the missing publication as a pending change.
             Some(change) => self.report_decision(pending, UpdateDecision::Change(change)),
             None => {
-                self.reconciler.note_unchanged(&pending.target.desired.key, &kept.current);
-                self.reconciler.note_options(&pending.target);
+                saved_results::note_unchanged(pending.record(), &kept.current);
+                saved_results::note_options(&pending.target);
                 self.report_decision(pending, UpdateDecision::Keep(kept));
             }
         }
     }
 
     /// Finishes a record with this event.
-    fn report(&mut self, index: usize, event: RecordEvent) {
-        self.results.events.insert(index, event);
+    fn report(&mut self, record: RoundRecord<'a>, event: RecordEvent) {
+        self.results.events.insert(record, event);
+    }
+
+    fn report_failure(&mut self, record: RoundRecord<'a>, fault: Fault) {
+        self.report(record, record.failed_event(fault));
     }
 
     /// Finishes a record that is not written.
-    fn report_decision(&mut self, pending: PendingRecord, decision: UpdateDecision) {
-        self.report(pending.index(), self.reconciler.event_without_write(pending.target, decision));
+    fn report_decision(&mut self, pending: PendingRecord<'a>, decision: UpdateDecision) {
+        self.report(pending.record(), event_without_write(pending.target, decision));
     }
 
     /// Finishes a record whose write stays unclear.
-    fn report_unconfirmed(&mut self, pending: &PendingRecord) {
+    fn report_unconfirmed(&mut self, pending: &PendingRecord<'a>) {
         let write =
             pending.unclear_write.as_ref().expect("invariant: the record has an unclear write");
         let outcome = RecordOutcome::Unconfirmed(write.fault.clone());
-        self.report(pending.index(), self.reconciler.event(pending.index(), outcome));
+        self.report(pending.record(), pending.record().event(outcome));
     }
 
     /// The lock that permits the queued changes. `None` if there are none, or if a task holds the
@@ -261,7 +267,7 @@ impl<'a> UpdateAttempt<'a> {
             return None;
         }
 
-        match self.reconciler.context.round.state.guard.permit_write().await {
+        match self.zone.context.round.state.guard.permit_write().await {
             Ok(lock) => Some(lock),
             Err(fault) => {
                 self.report_unpermitted(&fault);
@@ -273,12 +279,12 @@ impl<'a> UpdateAttempt<'a> {
     fn report_unpermitted(&mut self, fault: &Fault) {
         let queued = take(&mut self.to_write).into_iter().chain(take(&mut self.to_publish));
         for ChangingRecord { pending, .. } in queued {
-            let mut event = self.reconciler.unpermitted_event(pending.index(), fault);
+            let mut event = pending.record().unpermitted_event(fault);
             if pending.unclear_write.is_some() {
                 // The previous attempt may have changed the record.
                 event.outcome = RecordOutcome::Unconfirmed(fault.clone());
             }
-            self.report(pending.index(), event);
+            self.report(pending.record(), event);
         }
     }
 
@@ -288,13 +294,13 @@ impl<'a> UpdateAttempt<'a> {
         // A few refused writes end the requests of a round. If they always came first, the others
         // would never be sent.
         records.sort_by_cached_key(|record| {
-            let key = self.reconciler.account_rrset_key(&record.pending.target.desired.key);
-            self.reconciler.state().has_unfinished_write(&key)
+            let key = record.pending.record().account_rrset_key();
+            self.zone.context.state().has_unfinished_write(&key)
         });
         self.save_intended_values(&mut records).await;
 
         let steps: Vec<&Steps> = records.iter().map(|record| &record.change.steps).collect();
-        let outcomes = self.reconciler.apply(&steps).await;
+        let outcomes = apply(self.zone, &steps).await;
 
         let mut needs_saving = false;
         for (record, outcome) in records.into_iter().zip(outcomes) {
@@ -312,36 +318,34 @@ impl<'a> UpdateAttempt<'a> {
                         step_results: &step_results,
                     };
                     needs_saving |= write.is_partial();
-                    self.report(
-                        record.pending.index(),
-                        self.reconciler.note_failed_write(&write, fault),
-                    );
+                    self.report(record.pending.record(), write.note(self.zone, fault));
                 }
             }
         }
 
         if needs_saving {
-            self.reconciler.context.round.state.save().await;
+            self.zone.context.round.state.save().await;
         }
     }
 
-    async fn save_intended_values(&self, records: &mut [ChangingRecord]) {
+    async fn save_intended_values(&self, records: &mut [ChangingRecord<'a>]) {
         let mut needs_saving = false;
         for record in records {
             let has_values_without_mark = !record.change.unmarked.is_empty();
             if has_values_without_mark {
-                let key = self.reconciler.account_rrset_key(&record.pending.target.desired.key);
-                record.newly_intended = self.reconciler.state().note_planned(&key, &record.change);
+                let key = record.pending.record().account_rrset_key();
+                record.newly_intended =
+                    self.zone.context.state().note_planned(&key, &record.change);
                 needs_saving = true;
             }
         }
 
         if needs_saving {
-            self.reconciler.context.round.state.save().await;
+            self.zone.context.round.state.save().await;
         }
     }
 
-    fn queue_for_listing(&mut self, record: ChangingRecord, fault: Fault) {
+    fn queue_for_listing(&mut self, record: ChangingRecord<'a>, fault: Fault) {
         let unclear_write = Some(Box::new(UnclearWrite { change: record.change, fault }));
         self.results.unclear.push(PendingRecord { target: record.pending.target, unclear_write });
     }
@@ -349,34 +353,33 @@ impl<'a> UpdateAttempt<'a> {
     /// Publishes the changes in `to_publish`, and saves the results. No task can run until they are
     /// saved.
     async fn publish_and_save(&mut self, lock: ConfigLock) {
-        let reconciler = self.reconciler;
+        let context = self.zone.context;
         let records = take(&mut self.to_publish);
         if records.is_empty() {
             return;
         }
 
-        let publication = reconciler.publish().await;
+        let publication = publication::publish(self.zone).await;
         let targets = records.iter().map(|record| &record.pending.target).collect();
-        let unlisted = reconciler.find_unlisted(self.listing, targets).await;
+        let unlisted = read_back::find_unlisted(self.zone, self.listing, targets).await;
 
         for ChangingRecord { pending, change, .. } in records {
-            let index = pending.index();
-            let key = reconciler.account_rrset_key(&pending.target.desired.key);
+            let record = pending.record();
+            let key = record.account_rrset_key();
             let event = if let Err(fault) = &publication {
-                reconciler.state().note_unpublished(&key, &change.after);
-                reconciler
-                    .event(index, RecordOutcome::Failed(fault.clone(), ApplyProgress::Partial))
-            } else if unlisted.contains(&index) {
-                reconciler.state().note_unpublished(&key, &change.after);
-                reconciler.state().note_unlisted(&key, true);
-                reconciler.event(index, RecordOutcome::Unconfirmed(unlisted_fault()))
+                context.state().note_unpublished(&key, &change.after);
+                record.event(RecordOutcome::Failed(fault.clone(), ApplyProgress::Partial))
+            } else if unlisted.contains(&record) {
+                context.state().note_unpublished(&key, &change.after);
+                context.state().note_unlisted(&key, true);
+                record.event(RecordOutcome::Unconfirmed(unlisted_fault()))
             } else {
-                reconciler.note_changed(&pending.target, change)
+                saved_results::note_changed(&pending.target, change)
             };
-            self.report(index, event);
+            self.report(record, event);
         }
 
-        reconciler.context.round.state.save_results(lock).await;
+        context.round.state.save_results(lock).await;
     }
 }
 

@@ -11,19 +11,16 @@ use dynflare_core::record::{Record, RrSet, RrSetKey};
 use std::collections::{BTreeMap, HashMap};
 
 /// The existing records of the zone with the requested names and types.
-pub(crate) enum ExistingRecords {
+pub(super) enum ExistingRecords {
     /// By name, because each decision only depends on the records with one name.
     Records(Result<HashMap<DomainName, Vec<Record>>, Fault>),
     RrSets(BTreeMap<RrSetKey, Result<RrSet, Fault>>),
-    /// The provider does not return records, so only the saved state is available.
-    Unavailable,
 }
 
 impl ExistingRecords {
-    /// The existing records with this name and type. `None` if the provider does not return
-    /// records.
-    pub(crate) fn observed(&self, key: &RrSetKey) -> Option<Result<ObservedRecords<'_>, Fault>> {
-        Some(match self {
+    /// The existing records with this name and type.
+    pub(super) fn observed(&self, key: &RrSetKey) -> Result<ObservedRecords<'_>, Fault> {
+        match self {
             Self::Records(Ok(records)) => {
                 Ok(ObservedRecords::Records(records.get(&key.name).map_or(&[], Vec::as_slice)))
             }
@@ -32,14 +29,13 @@ impl ExistingRecords {
                 Some(set) => set.as_ref().map(ObservedRecords::RrSet).map_err(Fault::clone),
                 None => Err(Fault::new(FaultClass::Unexpected, "the record was not read")),
             },
-            Self::Unavailable => return None,
-        })
+        }
     }
 
     /// The values of a record. `None` if they were not read.
-    pub(crate) fn values(&self, template: &RecordTemplate) -> Option<ExistingValues> {
+    pub(super) fn values(&self, template: &RecordTemplate) -> Option<ExistingValues> {
         let mut existing = ExistingValues::default();
-        match self.observed(template.key())?.ok()? {
+        match self.observed(template.key()).ok()? {
             ObservedRecords::Records(records) => {
                 for record in records.iter().filter(|record| record.key == *template.key()) {
                     existing.values.push(record.content.clone());
@@ -61,7 +57,7 @@ impl ExistingRecords {
     }
 
     /// The known address records of a name.
-    pub(crate) fn addresses(&self, name: &DomainName) -> Vec<ExistingAddress<'_>> {
+    pub(super) fn addresses(&self, name: &DomainName) -> Vec<ExistingAddress<'_>> {
         let mut addresses = Vec::new();
         match self {
             Self::Records(records) => {
@@ -83,14 +79,13 @@ impl ExistingRecords {
                     addresses.extend(set.values.iter().map(String::as_str).map(address));
                 }
             }
-            Self::Unavailable => {}
         }
         addresses.retain(|address| address.key.rtype.family().is_some());
         addresses
     }
 
     /// Whether the provider did not accept the identifier of the zone.
-    pub(crate) fn is_zone_unknown(&self) -> bool {
+    pub(super) fn is_zone_unknown(&self) -> bool {
         matches!(
             self,
             Self::Records(Err(Fault { class: FaultClass::NoSuchZone | FaultClass::Denied, .. }))

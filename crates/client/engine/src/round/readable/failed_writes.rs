@@ -2,26 +2,28 @@
 //! part.
 
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome, changed_attributes};
-use crate::round::readable::reconcile::{RecordTarget, ZoneReconciler};
+use crate::round::desired::target::RecordTarget;
+use crate::round::readable::zone::ReadableZone;
+use crate::round::readable::{publication, saved_results};
 use dynflare_core::desired::DriftPolicy;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::PlannedChange;
 
 /// A write that has certainly failed.
-pub(crate) struct FailedWrite<'a> {
-    pub(crate) target: &'a RecordTarget,
-    pub(crate) change: &'a PlannedChange,
+pub(super) struct FailedWrite<'a> {
+    pub(super) target: &'a RecordTarget<'a>,
+    pub(super) change: &'a PlannedChange,
     /// The change of the previous attempt, whose result was unclear.
-    pub(crate) unclear_change: Option<&'a PlannedChange>,
+    pub(super) unclear_change: Option<&'a PlannedChange>,
     /// The values that were saved as intended for this write.
-    pub(crate) newly_intended: &'a [String],
+    pub(super) newly_intended: &'a [String],
     /// For each step of the change, whether it has succeeded.
-    pub(crate) step_results: &'a [bool],
+    pub(super) step_results: &'a [bool],
 }
 
 impl FailedWrite<'_> {
     /// Whether some of its steps have succeeded.
-    pub(crate) fn is_partial(&self) -> bool {
+    pub(super) fn is_partial(&self) -> bool {
         self.step_results.contains(&true)
     }
 
@@ -43,33 +45,27 @@ impl FailedWrite<'_> {
         self.target.desired.on_drift == DriftPolicy::Leave
             && changed_attributes(&self.change.steps).is_some()
     }
-}
 
-impl ZoneReconciler<'_> {
-    /// Notes what remains of a write, and returns its event.
-    pub(crate) fn note_failed_write(
-        &self,
-        write: &FailedWrite<'_>,
-        mut fault: Fault,
-    ) -> RecordEvent {
-        let key = &write.target.desired.key;
+    /// Notes what remains of it, and returns its event.
+    pub(super) fn note(&self, zone: &ReadableZone, mut fault: Fault) -> RecordEvent {
+        let record = self.target.record;
 
         // If the zone needs publishing, the intended values stay, because they remind later rounds
         // of that.
-        if self.publisher().is_none() {
-            self.state().forget_intended(&self.account_rrset_key(key), write.newly_intended);
+        if publication::publisher(zone).is_none() {
+            zone.context.state().forget_intended(&record.account_rrset_key(), self.newly_intended);
         }
-        if write.is_partial() {
-            self.set_managed_values(key, &write.change.after_some(write.step_results));
+        if self.is_partial() {
+            saved_results::set_managed_values(record, &self.change.after_some(self.step_results));
         }
 
         // Notes rejected options as handled, so that the next round updates the address without
         // them.
-        if fault.class == FaultClass::Invalid && write.changes_unenforced_options() {
-            self.note_options(write.target);
+        if fault.class == FaultClass::Invalid && self.changes_unenforced_options() {
+            saved_results::note_options(self.target);
 
             // A task that fails is not saved, so no check continues it.
-            if !self.context.round.state.is_for_task {
+            if !record.round().state.is_for_task {
                 let remedy = fault.hint.as_deref().unwrap_or(fault.class.remedy());
                 fault.hint = Some(format!(
                     "{remedy}; the next check updates the record without the changed options"
@@ -77,6 +73,6 @@ impl ZoneReconciler<'_> {
             }
         }
 
-        self.event(write.target.index, RecordOutcome::Failed(fault, write.progress()))
+        record.event(RecordOutcome::Failed(fault, self.progress()))
     }
 }

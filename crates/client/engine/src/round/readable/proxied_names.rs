@@ -2,14 +2,14 @@
 //! of them (<https://developers.cloudflare.com/dns/proxy-status/#mix-proxied-and-unproxied>).
 
 use crate::event::{OutcomeSeverity, RecordEvent, RecordOutcome};
-use crate::round::IndexedRecordEvents;
 use crate::round::readable::existing_records::ExistingRecords;
+use crate::round::record::RecordEvents;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use std::collections::BTreeMap;
 
 /// Notes in the events of address records whether their name is proxied after all changes.
-pub(crate) fn note_proxied_names(listing: &ExistingRecords, events: &mut IndexedRecordEvents) {
+pub(super) fn note_proxied_names(listing: &ExistingRecords, events: &mut RecordEvents) {
     let ExistingRecords::Records(Ok(listed)) = listing else { return };
 
     // For each name, whether each of its address records is proxied. A new record has its value in

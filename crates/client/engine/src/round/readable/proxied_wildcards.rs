@@ -5,70 +5,67 @@
 //! failure is ignored.
 
 use crate::event::{RecordEvent, RecordOutcome};
-use crate::round::IndexedRecordEvents;
 use crate::round::readable::existing_records::ExistingRecords;
-use crate::round::readable::reconcile::ZoneReconciler;
 use crate::round::readable::service_checks::covering_records;
+use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
+use crate::round::record::RecordEvents;
 use dynflare_core::decision::covering_keys;
 use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{Record, RrSetKey};
-use dynflare_provider::Adapter;
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 
-impl ZoneReconciler<'_> {
-    /// Notes in the events of new records which proxied wildcard has answered for their name.
-    pub(crate) async fn note_proxied_wildcards(
-        &self,
-        listing: &ExistingRecords,
-        events: &mut IndexedRecordEvents,
-    ) {
-        let (Adapter::Records(_), Some(zone)) = (self.adapter, self.zone) else { return };
-        // A task compares whole names itself, before it changes anything.
-        if self.context.round.state.is_for_task {
-            return;
+/// Notes in the events of new records which proxied wildcard has answered for their name.
+pub(super) async fn note_proxied_wildcards(
+    zone: &ReadableZone<'_>,
+    listing: &ExistingRecords,
+    events: &mut RecordEvents<'_>,
+) {
+    let ReadableAdapter::Records(_) = zone.adapter else { return };
+    // A task compares whole names itself, before it changes anything.
+    if zone.context.round.state.is_for_task {
+        return;
+    }
+
+    let mut new_records: Vec<&mut RecordEvent> = Vec::new();
+    for (record, event) in events {
+        let is_first = creates_address(event) && listing.addresses(&event.key.name).is_empty();
+        if is_first && !record.is_requested() {
+            new_records.push(event);
         }
+    }
 
-        let mut new_records: Vec<&mut RecordEvent> = Vec::new();
-        for (index, event) in events {
-            let is_first = creates_address(event) && listing.addresses(&event.key.name).is_empty();
-            if is_first && !self.is_requested(*index) {
-                new_records.push(event);
-            }
-        }
+    // Records of this round have not answered before it.
+    let new_names: BTreeSet<DomainName> =
+        new_records.iter().map(|event| event.key.name.clone()).collect();
+    let keys_above = |name: &DomainName| {
+        let mut keys = covering_keys(name, &zone.identity.name);
+        keys.retain(|key| !new_names.contains(&key.name));
+        keys
+    };
 
-        // Records of this round have not answered before it.
-        let new_names: BTreeSet<DomainName> =
-            new_records.iter().map(|event| event.key.name.clone()).collect();
-        let keys_above = |name: &DomainName| {
-            let mut keys = covering_keys(name, &zone.name);
-            keys.retain(|key| !new_names.contains(&key.name));
-            keys
-        };
+    let chosen: BTreeSet<DomainName> = new_records
+        .iter()
+        .filter(|event| has_proxy_choice(event))
+        .map(|event| event.key.name.clone())
+        .collect();
+    new_records.retain(|event| !chosen.contains(&event.key.name) && has_public_value(event));
 
-        let chosen: BTreeSet<DomainName> = new_records
-            .iter()
-            .filter(|event| has_proxy_choice(event))
-            .map(|event| event.key.name.clone())
-            .collect();
-        new_records.retain(|event| !chosen.contains(&event.key.name) && has_public_value(event));
+    let keys: BTreeMap<DomainName, Vec<RrSetKey>> = new_records
+        .iter()
+        .map(|event| (event.key.name.clone(), keys_above(&event.key.name)))
+        .collect();
+    let all_keys: Vec<RrSetKey> = keys.values().flatten().cloned().sorted().dedup().collect();
+    if all_keys.is_empty() {
+        return;
+    }
 
-        let keys: BTreeMap<DomainName, Vec<RrSetKey>> = new_records
-            .iter()
-            .map(|event| (event.key.name.clone(), keys_above(&event.key.name)))
-            .collect();
-        let all_keys: Vec<RrSetKey> = keys.values().flatten().cloned().sorted().dedup().collect();
-        if all_keys.is_empty() {
-            return;
-        }
-
-        let above = self.read(all_keys).await;
-        for event in new_records {
-            let covering = covering_records(&above, &keys[&event.key.name]).unwrap_or_default();
-            event.proxied_wildcard = proxied_wildcard(&covering).cloned();
-        }
+    let above = zone.read(all_keys).await;
+    for event in new_records {
+        let covering = covering_records(&above, &keys[&event.key.name]).unwrap_or_default();
+        event.proxied_wildcard = proxied_wildcard(&covering).cloned();
     }
 }
 
@@ -87,10 +84,9 @@ fn creates_address(event: &RecordEvent) -> bool {
 
 /// Whether the new record gets the proxy, or the user has turned that off.
 fn has_proxy_choice(event: &RecordEvent) -> bool {
-    let is_proxied = |change: &RecordChange| {
-        matches!(
-            change, RecordChange::Create { attributes, .. } if attributes.proxied == Some(true)
-        )
+    let is_proxied = |change: &RecordChange| match change {
+        RecordChange::Create { attributes, .. } => attributes.proxied == Some(true),
+        RecordChange::Update { .. } | RecordChange::Delete { .. } => false,
     };
     changes(event).iter().any(is_proxied)
         || event.desired.as_ref().is_some_and(|desired| desired.attributes.proxied.is_some())

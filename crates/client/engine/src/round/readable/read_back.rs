@@ -3,10 +3,11 @@
 //! If an API lists names in another form than its adapter expects, the record always seems to be
 //! missing. Each check would create another one, and report a success.
 
+use crate::round::desired::target::RecordTarget;
 use crate::round::readable::existing_records::ExistingRecords;
-use crate::round::readable::reconcile::{RecordTarget, ZoneReconciler};
-use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_provider::Adapter;
+use crate::round::readable::zone::ReadableZone;
+use crate::round::record::RoundRecord;
+use dynflare_provider::RrSetAdapter;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -15,86 +16,65 @@ use tokio::time::timeout;
 /// documents for its lists.
 const READ_INTERVALS: [u64; 4] = [2, 4, 10, 20];
 
-/// The fault of a record that was created, but not found.
-pub(crate) fn unlisted_fault() -> Fault {
-    let cause = "the provider has accepted the new record, but does not list it";
-    Fault::new(FaultClass::Unconfirmed, cause).with_hint(
-        "look at the provider: if the record exists, report this as a bug; otherwise, run \
-         `dynflare update --retry-stopped` to create it again",
-    )
+/// Whether a record needs values, and had none when it was read.
+pub(super) fn is_missing(listing: &ExistingRecords, target: &RecordTarget) -> bool {
+    let existing = listing.values(&target.record.template);
+    !target.desired.values.is_empty() && existing.is_some_and(|existing| existing.values.is_empty())
 }
 
-impl ZoneReconciler<'_> {
-    /// Whether a record needs values, and had none when it was read.
-    pub(crate) fn is_missing(&self, listing: &ExistingRecords, target: &RecordTarget) -> bool {
-        let existing = listing.values(&self.context.round.records[target.index].template);
-        !target.desired.values.is_empty()
-            && existing.is_some_and(|existing| existing.values.is_empty())
-    }
-
-    /// Notes the records that the provider lists after all.
-    pub(crate) fn note_listed(&self, listing: &ExistingRecords, indices: &[usize]) {
-        for managed in indices.iter().map(|index| &self.context.round.records[*index]) {
-            let key = managed.account_rrset_key();
-            let is_listed = || {
-                listing
-                    .values(&managed.template)
-                    .is_some_and(|existing| !existing.values.is_empty())
-            };
-            if self.state().is_unlisted(&key) && is_listed() {
-                self.context.note(|state| state.note_unlisted(&key, false));
-            }
+/// Notes the records that the provider lists after all.
+pub(super) fn note_listed(listing: &ExistingRecords, records: &[RoundRecord]) {
+    for record in records {
+        let key = record.account_rrset_key();
+        let was_unlisted = record.state().is_unlisted(&key);
+        if was_unlisted
+            && listing.values(&record.template).is_some_and(|existing| !existing.values.is_empty())
+        {
+            record.context.note(|state| state.note_unlisted(&key, false));
         }
     }
+}
 
-    /// The written records that were missing `before`, and stay missing. If the first read fails,
-    /// the response to the write counts.
-    pub(crate) async fn find_unlisted(
-        &self,
-        before: &ExistingRecords,
-        mut targets: Vec<&RecordTarget>,
-    ) -> BTreeSet<usize> {
-        targets.retain(|target| self.is_missing(before, target));
-        if targets.is_empty() {
-            return BTreeSet::new();
-        }
-
-        let after = self.read_targets(&targets).await;
-        targets.retain(|target| self.is_missing(&after, target));
-
-        let may_list_late =
-            matches!(self.adapter, Adapter::RrSets(adapter) if adapter.may_list_late());
-        if may_list_late && !targets.is_empty() {
-            self.wait_until_listed(&mut targets).await;
-        }
-        targets.iter().map(|target| target.index).collect()
+/// The written records that were missing `before`, and stay missing. If the first read fails, the
+/// response to the write counts.
+pub(super) async fn find_unlisted<'a>(
+    zone: &ReadableZone<'a>,
+    before: &ExistingRecords,
+    mut targets: Vec<&RecordTarget<'a>>,
+) -> BTreeSet<RoundRecord<'a>> {
+    targets.retain(|target| is_missing(before, target));
+    if targets.is_empty() {
+        return BTreeSet::new();
     }
 
-    /// Reads the records again at growing intervals, and removes those that appear.
-    async fn wait_until_listed(&self, targets: &mut Vec<&RecordTarget>) {
-        // If this process ends while it waits, the next one must not create them again.
-        for target in &*targets {
-            self.state().note_unlisted(&self.account_rrset_key(&target.desired.key), true);
-        }
-        self.context.round.state.save().await;
+    let after = zone.read(targets.iter().map(|target| target.desired.key.clone()).collect()).await;
+    targets.retain(|target| is_missing(&after, target));
 
-        for seconds in READ_INTERVALS {
-            let interrupt = self.context.round.interrupt.wait();
-            if targets.is_empty() || timeout(Duration::from_secs(seconds), interrupt).await.is_ok()
-            {
-                return;
-            }
-
-            let listing = self.read_targets(targets).await;
-            let indices: Vec<usize> = targets.iter().map(|target| target.index).collect();
-            self.note_listed(&listing, &indices);
-            targets.retain(|target| {
-                self.state().is_unlisted(&self.account_rrset_key(&target.desired.key))
-            });
-        }
+    let mut missing: Vec<RoundRecord> = targets.iter().map(|target| target.record).collect();
+    if zone.rrset_adapter().is_some_and(RrSetAdapter::may_list_late) && !missing.is_empty() {
+        wait_until_listed(zone, &mut missing).await;
     }
+    BTreeSet::from_iter(missing)
+}
 
-    async fn read_targets(&self, targets: &[&RecordTarget]) -> ExistingRecords {
-        self.read(targets.iter().map(|target| target.desired.key.clone()).collect()).await
+/// Reads the records again at growing intervals, and removes those that appear.
+async fn wait_until_listed(zone: &ReadableZone<'_>, records: &mut Vec<RoundRecord<'_>>) {
+    let context = zone.context;
+
+    // If this process ends while it waits, the next one must not create them again.
+    for record in &*records {
+        context.state().note_unlisted(&record.account_rrset_key(), true);
+    }
+    context.round.state.save().await;
+
+    for seconds in READ_INTERVALS {
+        let interrupt = context.round.interrupt.wait();
+        if records.is_empty() || timeout(Duration::from_secs(seconds), interrupt).await.is_ok() {
+            return;
+        }
+
+        let listing = zone.read(records.iter().map(|record| record.key().clone()).collect()).await;
+        note_listed(&listing, records);
+        records.retain(|record| context.state().is_unlisted(&record.account_rrset_key()));
     }
 }

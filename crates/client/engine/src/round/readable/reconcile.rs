@@ -4,233 +4,146 @@
 //! records are listed again, and a second attempt applies what is missing. A later round does the
 //! rest.
 
-use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
-use crate::round::isolation::{isolate, read_all};
+use crate::event::RecordEvent;
+use crate::round::desired::target::RecordTarget;
+use crate::round::desired::waiting_records::{ReadyRecords, WaitingRecords};
+use crate::round::managed_record::ManagedRecord;
 use crate::round::readable::attempt::{PendingRecord, UpdateAttempt};
+use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
-use crate::round::{IndexedRecordEvents, RoundContext};
+use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
+use crate::round::readable::{
+    non_addresses, proxied_names, proxied_wildcards, read_back, saved_results,
+};
+use crate::round::record::{RecordEvents, RoundRecord};
+use crate::round::shared::batch::UpdateBatch;
 use dynflare_core::address::Family;
-use dynflare_core::decision::UpdateDecision;
-use dynflare_core::desired::{DesiredRrSet, TakeoverPolicy};
-use dynflare_core::fault::Fault;
-use dynflare_core::plan::KnownValues;
-use dynflare_core::record::{AccountRrSetKey, Record, RrSet, RrSetKey};
-use dynflare_core::record_policy::GraceState;
-use dynflare_core::saved_state::SavedState;
-use dynflare_provider::{Adapter, ProviderZone, RecordFilter, SharedResponses};
-use itertools::Itertools;
-use parking_lot::MutexGuard;
-use std::collections::{BTreeMap, BTreeSet};
-use std::convert::identity;
+use dynflare_core::desired::TakeoverPolicy;
+use dynflare_core::record::RrSetKey;
+use dynflare_provider::ProviderZone;
+use std::collections::BTreeSet;
+use tokio::sync::SemaphorePermit;
 
-/// Reads and updates the records of one zone. Its methods are in the modules of the steps.
-pub(crate) struct ZoneReconciler<'a> {
-    pub(crate) context: &'a RoundContext,
-    /// The account name in the saved state.
-    pub(crate) account: &'a str,
-    pub(crate) adapter: &'a Adapter,
-    /// `None` if the provider only knows names, not zones.
-    pub(crate) zone: Option<&'a ProviderZone>,
-    pub(crate) repeats: RepeatReasons,
+/// A zone whose records have been read.
+pub(super) struct ListedZone<'a> {
+    zone: ReadableZone<'a>,
+    pub(super) listing: ExistingRecords,
+    /// Limits the number of zones that an account updates at once.
+    _permit: Option<SemaphorePermit<'a>>,
 }
 
-/// Why a write-only provider gets unchanged values again.
-#[derive(Default)]
-pub(crate) struct RepeatReasons {
-    /// What the name servers return instead of them.
-    pub(crate) in_dns: BTreeMap<RrSetKey, RrSet>,
-    /// The records for which the user has requested it.
-    pub(crate) forced: BTreeSet<RrSetKey>,
-    /// The indexes of the records whose unclear update DNS shows. `None` before that look.
-    pub(crate) applied: Option<BTreeSet<usize>>,
-}
+impl<'a> ListedZone<'a> {
+    /// Reads these records, as soon as their account may work on a further zone.
+    pub(super) async fn read(
+        adapter: ReadableAdapter<'a>,
+        identity: ProviderZone,
+        records: &[RoundRecord<'a>],
+    ) -> Self {
+        let first = records[0];
+        let context = first.context;
+        let permit = context.zone_permits[&first.adapter_key()].acquire().await.ok();
 
-/// The values that a record should have.
-pub(crate) struct RecordTarget {
-    /// The position in the records of the round.
-    pub(crate) index: usize,
-    pub(crate) desired: DesiredRrSet,
-    /// The address family that the machine certainly does not have, if the record has no values for
-    /// this reason.
-    pub(crate) absent: Option<Family>,
-}
-
-impl ZoneReconciler<'_> {
-    pub(crate) fn account_rrset_key(&self, key: &RrSetKey) -> AccountRrSetKey {
-        AccountRrSetKey { account: self.account.to_owned(), key: key.clone() }
+        let zone = ReadableZone { context, adapter, account: first.account.clone(), identity };
+        let listing = list(&zone, records).await;
+        read_back::note_listed(&listing, records);
+        Self { zone, listing, _permit: permit }
     }
 
-    pub(crate) fn state(&self) -> MutexGuard<'_, SavedState> {
-        self.context.state()
-    }
+    /// Updates each record as soon as its addresses are known.
+    pub(super) async fn update(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
+        let listed_values =
+            |record: &ManagedRecord| Some(self.listing.values(&record.template)?.values);
 
-    /// Creates an event about a record of this zone.
-    pub(crate) fn event(&self, index: usize, outcome: RecordOutcome) -> RecordEvent {
-        self.context.event(index, self.zone, outcome)
-    }
-
-    /// The event of a record whose update has failed without changing anything.
-    pub(crate) fn failed_event(&self, index: usize, fault: Fault) -> RecordEvent {
-        self.event(index, RecordOutcome::Failed(fault, ApplyProgress::Nothing))
-    }
-
-    /// The event of a record that the guard of the configuration did not let this round write.
-    pub(crate) fn unpermitted_event(&self, index: usize, fault: &Fault) -> RecordEvent {
-        let is_superseded = self.context.round.state.guard.is_outdated();
-        RecordEvent { is_superseded, ..self.failed_event(index, fault.clone()) }
-    }
-
-    /// Lists the existing records with these names and types.
-    pub(crate) async fn list(&self, indices: &[usize]) -> ExistingRecords {
-        let listing = self.read_and_forget_deleted(indices).await;
-        self.note_listed(&listing, indices);
-        listing
-    }
-
-    /// The names and types on which the decisions about these records depend.
-    fn keys_to_read(&self, indices: &[usize]) -> Vec<RrSetKey> {
-        let mut keys = BTreeSet::new();
-        for index in indices {
-            let template = &self.context.round.records[*index].template;
-            keys.insert(template.key().clone());
-
-            // Whether a name is proxied or belongs to others depends on its records of both types.
-            // Cloudflare returns them in one response.
-            let may_be_proxied = matches!(self.adapter, Adapter::Records(_))
-                && template.key().rtype.family().is_some();
-            if may_be_proxied || template.takeover() == TakeoverPolicy::Forbidden {
-                for family in Family::BOTH {
-                    keys.insert(RrSetKey {
-                        name: template.key().name.clone(),
-                        rtype: family.into(),
-                    });
-                }
-            }
-        }
-        keys.into_iter().collect()
-    }
-
-    /// Reads records, and updates the saved state with what exists.
-    async fn read_and_forget_deleted(&self, indices: &[usize]) -> ExistingRecords {
-        let keys = self.keys_to_read(indices);
-        let listing = self.read(keys.clone()).await;
-        if self.context.round.mode.writes() {
-            self.forget_deleted_values(&listing, &keys).await;
-        }
-        listing
-    }
-
-    /// Reads records from the provider.
-    pub(crate) async fn read(&self, keys: Vec<RrSetKey>) -> ExistingRecords {
-        match self.adapter {
-            Adapter::Records(adapter) => {
-                let listed = isolate(async {
-                    adapter.list_records(self.required_zone(), RecordFilter::Keys(&keys)).await
-                })
-                .await;
-                let by_name = |records: Vec<Record>| {
-                    records.into_iter().into_group_map_by(|record| record.key.name.clone())
-                };
-                ExistingRecords::Records(listed.and_then(identity).map(by_name))
-            }
-            Adapter::RrSets(adapter) => {
-                let responses = &SharedResponses::default();
-                let read = |key: RrSetKey| {
-                    (key.clone(), async move {
-                        adapter.get_shared(self.required_zone(), &key, responses).await
-                    })
-                };
-                let sets = read_all(keys.into_iter().map(read).collect()).await;
-                ExistingRecords::RrSets(sets.into_iter().collect())
-            }
-            Adapter::Push(_) => ExistingRecords::Unavailable,
-        }
-    }
-
-    /// The zone of a provider that returns records.
-    pub(crate) fn required_zone(&self) -> &ProviderZone {
-        self.zone.expect("invariant: these providers require a zone")
-    }
-
-    /// Updates records whose values are known. The values of the `undecided` ones are currently
-    /// unknown.
-    pub(crate) async fn reconcile(
-        &self,
-        listing: &ExistingRecords,
-        targets: Vec<RecordTarget>,
-        undecided: &BTreeSet<RrSetKey>,
-    ) -> IndexedRecordEvents {
-        if matches!(listing, ExistingRecords::Unavailable) {
-            return self.reconcile_push(targets, undecided).await;
+        let mut events = RecordEvents::new();
+        let mut waiting = WaitingRecords::new(records);
+        while let Some(ready) = waiting.next_listed(listed_values).await {
+            events.extend(self.update_ready(ready).await);
         }
 
+        proxied_names::note_proxied_names(&self.listing, &mut events);
+        proxied_wildcards::note_proxied_wildcards(&self.zone, &self.listing, &mut events).await;
+        events
+    }
+
+    /// Updates records whose detections have ended.
+    async fn update_ready(&self, ready: ReadyRecords<'a>) -> RecordEvents<'a> {
+        let Self { zone, listing, .. } = self;
+        let batch = UpdateBatch::new(ready, |basis| {
+            decide(zone, listing, basis, None, DecisionPurpose::Compare)
+        });
+        let events = self.reconcile(batch.targets()).await;
+
+        let mut events = batch.finish(events);
+        for (record, event) in &mut events {
+            event.zone = Some(zone.identity.name.clone());
+            event.existing = listing.values(&record.template);
+            non_addresses::add_non_addresses(zone, listing, event);
+            saved_results::note_unmanaged_values(*record, event);
+        }
+        events
+    }
+
+    /// Gives these records their values.
+    async fn reconcile(&self, targets: Vec<RecordTarget<'a>>) -> RecordEvents<'a> {
         let records = targets.into_iter().map(PendingRecord::new).collect();
-        let first = UpdateAttempt::new(self, listing).update(records).await;
+        let first = UpdateAttempt::new(&self.zone, &self.listing).update(records).await;
 
         let mut events = first.events;
-        for (index, event) in self.resolve_unclear_writes(first.unclear).await {
-            events.insert(index, RecordEvent { had_unclear_write: true, ..event });
+        for (record, event) in self.resolve_unclear_writes(first.unclear).await {
+            events.insert(record, RecordEvent { had_unclear_write: true, ..event });
         }
         events
     }
 
     /// Lists the records again, and writes what is missing. If that is unclear too, a last listing
     /// determines the outcome.
-    async fn resolve_unclear_writes(&self, records: Vec<PendingRecord>) -> IndexedRecordEvents {
+    async fn resolve_unclear_writes(&self, records: Vec<PendingRecord<'a>>) -> RecordEvents<'a> {
         if records.is_empty() {
-            return IndexedRecordEvents::new();
+            return RecordEvents::new();
         }
 
         let listing = self.list_again(&records).await;
-        let second = UpdateAttempt::new(self, &listing).update(records).await;
+        let second = UpdateAttempt::new(&self.zone, &listing).update(records).await;
 
         let mut events = second.events;
         if !second.unclear.is_empty() {
             let listing = self.list_again(&second.unclear).await;
-            events.extend(UpdateAttempt::new(self, &listing).verify(second.unclear).await);
+            events.extend(UpdateAttempt::new(&self.zone, &listing).verify(second.unclear).await);
         }
         events
     }
 
-    async fn list_again(&self, records: &[PendingRecord]) -> ExistingRecords {
-        let indices: Vec<usize> = records.iter().map(PendingRecord::index).collect();
-        self.read_and_forget_deleted(&indices).await
+    async fn list_again(&self, records: &[PendingRecord<'a>]) -> ExistingRecords {
+        let records: Vec<RoundRecord> = records.iter().map(PendingRecord::record).collect();
+        list(&self.zone, &records).await
     }
+}
 
-    /// The event of a record that is not written now.
-    pub(crate) fn event_without_write(
-        &self,
-        target: RecordTarget,
-        decision: UpdateDecision,
-    ) -> RecordEvent {
-        let index = target.index;
-        let (outcome, notes) = match decision {
-            UpdateDecision::Keep(kept) => (self.kept_outcome(target, kept.current), kept.notes),
-            UpdateDecision::Change(change) => {
-                (RecordOutcome::Pending(change.steps, change.effect), change.notes)
-            }
-            UpdateDecision::DeleteLater(seconds) => {
-                let family = target
-                    .absent
-                    .expect("invariant: only records without an address are deleted later");
-                (RecordOutcome::Grace(family, seconds), Vec::new())
-            }
-            UpdateDecision::Refuse(refusal) => (RecordOutcome::Refused(refusal), Vec::new()),
-            UpdateDecision::Block(refusal) => (RecordOutcome::Guarded(refusal), Vec::new()),
-        };
-        RecordEvent { notes, ..self.event(index, outcome) }
+/// Reads records, and updates the saved state with what exists.
+async fn list(zone: &ReadableZone<'_>, records: &[RoundRecord<'_>]) -> ExistingRecords {
+    let keys = keys_to_read(zone, records);
+    let listing = zone.read(keys.clone()).await;
+    if zone.context.round.mode.writes() {
+        saved_results::forget_deleted_values(zone, &listing, keys).await;
     }
+    listing
+}
 
-    /// The outcome of a record that is not changed. If it has no address, its remaining values are
-    /// left over: those that Dynflare has created would have led to a deletion.
-    fn kept_outcome(&self, target: RecordTarget, known: KnownValues) -> RecordOutcome {
-        // A client of `dynflare serve` can request a deletion although this machine has an address.
-        let is_requested = self.is_requested(target.index);
-        match target.absent {
-            Some(family) if !is_requested && !known.managed.is_empty() => {
-                RecordOutcome::LeftOver(family, known.managed, GraceState::NotYet)
+/// The names and types on which the decisions about these records depend.
+fn keys_to_read(zone: &ReadableZone, records: &[RoundRecord]) -> Vec<RrSetKey> {
+    let mut keys = BTreeSet::new();
+    for record in records {
+        keys.insert(record.key().clone());
+
+        // Whether a name is proxied or belongs to others depends on its records of both types.
+        // Cloudflare returns them in one response.
+        let may_be_proxied = matches!(zone.adapter, ReadableAdapter::Records(_))
+            && record.key().rtype.family().is_some();
+        if may_be_proxied || record.template.takeover() == TakeoverPolicy::Forbidden {
+            for family in Family::BOTH {
+                keys.insert(RrSetKey { name: record.name().clone(), rtype: family.into() });
             }
-            Some(_) | None => RecordOutcome::Unchanged(target.desired.values),
         }
     }
+    keys.into_iter().collect()
 }

@@ -2,51 +2,44 @@
 //! the machine has it, but not every provider or name supports that.
 
 use crate::event::{OutcomeSeverity, RecordEvent};
-use crate::round::{IndexedRecordEvents, RoundContext};
+use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use std::collections::BTreeMap;
 
-impl RoundContext {
-    pub(crate) fn note_refused_ipv6(&self, events: &mut IndexedRecordEvents) {
-        let ipv4 = events.values().filter(|event| event.key.rtype == RecordType::A);
-        let ipv4_failures: BTreeMap<DomainName, bool> =
-            ipv4.map(|event| (event.key.name.clone(), event.outcome.fault().is_some())).collect();
+pub(crate) fn note_refused_ipv6(events: &mut RecordEvents) {
+    let ipv4 = events.values().filter(|event| event.key.rtype == RecordType::A);
+    let ipv4_failures: BTreeMap<DomainName, bool> =
+        ipv4.map(|event| (event.key.name.clone(), event.outcome.fault().is_some())).collect();
 
-        for (index, event) in events {
-            let has_ipv4_failed = ipv4_failures.get(&event.key.name).copied();
-            event.is_ipv6_refused = self.is_new_refused_ipv6(event)
-                && self.may_be_cause(*index, event, has_ipv4_failed);
-        }
+    for (&record, event) in events {
+        let has_ipv4_failed = ipv4_failures.get(&event.key.name).copied();
+        event.is_ipv6_refused =
+            is_new_refused_ipv6(record, event) && may_be_cause(record, event, has_ipv4_failed);
+    }
+}
+
+fn is_new_refused_ipv6(record: RoundRecord, event: &RecordEvent) -> bool {
+    let state = record.state();
+    event.key.rtype == RecordType::Aaaa
+        // A block is for the whole name, so leaving out IPv6 would not end it.
+        && event.outcome.fault().is_some_and(|fault| fault.class != FaultClass::Barred)
+        && event.outcome.severity() == OutcomeSeverity::Failed
+        && state.published(&event.account_rrset_key()).is_none_or(<[String]>::is_empty)
+}
+
+/// Whether the name works with IPv4, or one invalid request may have had both addresses.
+/// `has_ipv4_failed` is `None` if the A record is not in this round.
+fn may_be_cause(record: RoundRecord, event: &RecordEvent, has_ipv4_failed: Option<bool>) -> bool {
+    let is_invalid = event.outcome.fault().is_some_and(|fault| fault.class == FaultClass::Invalid);
+    if is_invalid && has_ipv4_failed.is_some() && event.is_write_only {
+        return true;
     }
 
-    fn is_new_refused_ipv6(&self, event: &RecordEvent) -> bool {
-        event.key.rtype == RecordType::Aaaa
-            // A block is for the whole name, so leaving out IPv6 would not end it.
-            && event.outcome.fault().is_some_and(|fault| fault.class != FaultClass::Barred)
-            && event.outcome.severity() == OutcomeSeverity::Failed
-            && self.state().published(&event.account_rrset_key()).is_none_or(<[String]>::is_empty)
-    }
-
-    /// Whether the name works with IPv4, or one invalid request may have had both addresses.
-    /// `has_ipv4_failed` is `None` if the A record is not in this round.
-    fn may_be_cause(
-        &self,
-        index: usize,
-        event: &RecordEvent,
-        has_ipv4_failed: Option<bool>,
-    ) -> bool {
-        let is_invalid =
-            event.outcome.fault().is_some_and(|fault| fault.class == FaultClass::Invalid);
-        if is_invalid && has_ipv4_failed.is_some() && self.round.is_write_only(index) {
-            return true;
-        }
-
-        let mut ipv4 = event.account_rrset_key();
-        ipv4.key.rtype = RecordType::A;
-        let state = self.state();
-        let is_failing = has_ipv4_failed.unwrap_or_else(|| state.troubles.of(&ipv4).is_some());
-        !is_failing && state.published(&ipv4).is_some_and(|values| !values.is_empty())
-    }
+    let mut ipv4 = event.account_rrset_key();
+    ipv4.key.rtype = RecordType::A;
+    let state = record.state();
+    let is_failing = has_ipv4_failed.unwrap_or_else(|| state.troubles.of(&ipv4).is_some());
+    !is_failing && state.published(&ipv4).is_some_and(|values| !values.is_empty())
 }

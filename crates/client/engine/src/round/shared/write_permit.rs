@@ -3,11 +3,24 @@
 //! The permission is checked each time a write continues, and not only at its start: one write can
 //! consist of several requests, and the machine may be suspended between them.
 
+use crate::round::isolation::isolate;
 use crate::state::StateHandle;
 use dynflare_core::fault::{Fault, FaultClass};
 use std::future::poll_fn;
 use std::pin::pin;
 use std::task::Poll;
+
+/// Sends a write as long as it is permitted. After a panic, its result is unknown. Callers pass an
+/// `async` block, so that the adapter is not called before the permission is checked.
+pub(crate) async fn send_write<T>(
+    state: &StateHandle,
+    write: impl Future<Output = T>,
+) -> Result<T, Fault> {
+    match isolate(while_permitted(state, write)).await {
+        Ok(result) => result,
+        Err(panic) => Err(Fault { class: FaultClass::Unconfirmed, ..panic }),
+    }
+}
 
 /// Continues a write only while the store of the state permits it.
 pub(crate) async fn while_permitted<T>(

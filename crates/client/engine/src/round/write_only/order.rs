@@ -4,18 +4,13 @@
 //! An outage or a refusal of the credentials ends the requests of a round, so it must come as late
 //! as possible. Failed records take turns, because one of them may always fail.
 
-use crate::round::IndexedRecordEvents;
-use crate::round::readable::reconcile::ZoneReconciler;
-use crate::round::write_only::{PendingPush, other_family};
+use crate::round::shared::write_permit::send_write;
+use crate::round::write_only::account::{WriteOnlyAccount, other_family};
+use crate::round::write_only::pass::{PendingPush, PushPass, PushResult};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_provider::push::{
-    PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError,
-};
-use std::collections::{BTreeMap, BTreeSet};
-
-/// The response to one update.
-pub(super) type PushResult = Result<PushOutcome, PushUpdateError>;
+use dynflare_provider::push::{PushUpdate, PushUpdateError};
+use std::collections::BTreeMap;
 
 /// The position of the updates that share a request. `None` and `false` come first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,148 +21,100 @@ struct Rank {
     has_only_ipv6: bool,
 }
 
-impl ZoneReconciler<'_> {
-    /// Removes the retries that would share a request with a record that was not refused. Returns
-    /// their events.
-    pub(super) fn postpone_retries(&self, pushes: &mut Vec<PendingPush>) -> IndexedRecordEvents {
-        let PushLimits { per_call, cooldown, .. } = self.push().limits();
-        if per_call == PushFamilyScope::OneFamily || cooldown.is_zero() {
-            return IndexedRecordEvents::new();
-        }
+/// Sends the due updates of a pass, and returns their results in the same order.
+pub(super) async fn send(pass: &PushPass<'_, '_>) -> Vec<PushResult> {
+    let mut results = BTreeMap::new();
+    let mut sent: BTreeMap<&RrSetKey, &[String]> = BTreeMap::new();
+    // The result of all remaining updates, once an error has ended the requests.
+    let mut ended: Option<PushUpdateError> = None;
 
-        let state = self.state();
-        let may_be_refused = |push: &PendingPush| {
-            let is_new = self.is_new(&self.account_rrset_key(&push.step.key), &state);
-            let failure = push.last_failure.as_ref();
-            failure.is_some_and(|last| last.is_known_refusal() || (is_new && !last.is_outage()))
+    for positions in batches(pass.account, &pass.due).into_values() {
+        let pushes: Vec<&PendingPush> =
+            positions.iter().map(|position| &pass.due[*position]).collect();
+        let updates: Vec<PushUpdate> =
+            pushes.iter().map(|push| to_update(pass, push, &sent)).collect();
+        sent.extend(pushes.iter().map(|push| (&push.step.key, push.step.values.as_slice())));
+
+        let batch = match &ended {
+            Some(error) => vec![Err(error.clone()); updates.len()],
+            None => send_batch(pass.account, &updates).await,
         };
-        let unrefused = pushes.iter().filter(|push| !may_be_refused(push));
-        let names: BTreeSet<_> = unrefused.map(|push| push.step.key.name.clone()).collect();
+        if ended.is_none() {
+            ended = batch.iter().find_map(|result| result.as_ref().err()?.for_remaining_updates());
+        }
+        results.extend(positions.into_iter().zip(batch));
+    }
+    results.into_values().collect()
+}
 
-        let postponed: Vec<PendingPush> = pushes
-            .extract_if(.., |push| may_be_refused(push) && names.contains(&push.step.key.name))
-            .collect();
-        drop(state);
+/// The positions of the updates by rank. Both families of a name share a request if the provider
+/// allows that. If only one of them is new, they only do so because a second request would come too
+/// soon.
+fn batches(account: WriteOnlyAccount, pushes: &[PendingPush]) -> BTreeMap<Rank, Vec<usize>> {
+    let state = account.context.state();
+    let is_new = |push: &PendingPush| account.is_new(&push.target.key, &state);
 
-        let event = |push: &PendingPush| self.held_event(push.index, &push.step.values, None);
-        postponed.iter().map(|push| (push.index, event(push))).collect()
+    let mut requests: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+    for (position, push) in pushes.iter().enumerate() {
+        let RrSetKey { name, rtype } = &push.step.key;
+        let rtype = if account.joins_families() { None } else { Some(rtype) };
+        let is_separate = account.adapter.limits().cooldown.is_zero() && is_new(push);
+        requests.entry((name, rtype, is_separate)).or_default().push(position);
     }
 
-    /// Sends the updates, and returns the result of each. A `blocked` record keeps its previous
-    /// value.
-    pub(super) async fn send(
-        &self,
-        pushes: &[PendingPush],
-        blocked: &BTreeSet<RrSetKey>,
-    ) -> Vec<PushResult> {
-        let mut results = BTreeMap::new();
-        let mut ended: Option<PushUpdateError> = None;
-        let mut earlier: BTreeMap<&RrSetKey, &Vec<String>> = BTreeMap::new();
-        for positions in self.batches(pushes).into_values() {
-            let mut updates = Vec::new();
-            for push in positions.iter().map(|position| &pushes[*position]) {
-                let mut update = self.update_of(push, blocked);
-                // The state does not know yet what an earlier batch has sent for the other family.
-                if let Some(values) =
-                    other_family(&update.key).and_then(|(_, other)| earlier.get(&other))
-                {
-                    update.other_family_values.clone_from(values);
-                }
-                updates.push(update);
-            }
-            earlier.extend(
-                positions
-                    .iter()
-                    .map(|position| (&pushes[*position].step.key, &pushes[*position].step.values)),
-            );
-
-            let batch = match &ended {
-                Some(error) => vec![Err(error.clone()); updates.len()],
-                None => self.send_batch(&updates).await,
-            };
-
-            ended = ended.or_else(|| {
-                batch.iter().find_map(|result| result.as_ref().err()?.for_remaining_updates())
-            });
-            results.extend(positions.into_iter().zip(batch));
-        }
-        results.into_values().collect()
-    }
-
-    /// The positions of the updates by rank. Both families of a name share a request if the
-    /// provider allows that. If only one of them is new, they only do so because a second request
-    /// would come too soon.
-    fn batches(&self, pushes: &[PendingPush]) -> BTreeMap<Rank, Vec<usize>> {
-        let state = self.state();
-        let key = |position: &usize| &pushes[*position].step.key;
-        let is_new = |position: &usize| self.is_new(&self.account_rrset_key(key(position)), &state);
-
-        let PushLimits { per_call, cooldown, .. } = self.push().limits();
-        let mut requests: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-        for position in 0..pushes.len() {
-            let RrSetKey { name, rtype } = key(&position);
-            let rtype = (per_call == PushFamilyScope::OneFamily).then_some(rtype);
-            let is_separate = cooldown.is_zero() && is_new(&position);
-            requests.entry((name, rtype, is_separate)).or_default().push(position);
-        }
-
-        let mut batches: BTreeMap<Rank, Vec<usize>> = BTreeMap::new();
-        for positions in requests.into_values() {
-            let failed_at = |position: &usize| Some(pushes[*position].last_attempt()?.at);
-            let rank = Rank {
-                last_failure: positions.iter().map(failed_at).min().flatten(),
-                has_new_record: positions.iter().any(is_new),
-                has_only_new_records: positions.iter().all(is_new),
-                has_only_ipv6: positions
-                    .iter()
-                    .all(|position| key(position).rtype == RecordType::Aaaa),
-            };
-            batches.entry(rank).or_default().extend(positions);
-        }
-
-        for positions in batches.values_mut() {
-            positions.sort_unstable();
-        }
-        batches
-    }
-
-    fn update_of(
-        &self,
-        PendingPush { index, step, .. }: &PendingPush,
-        blocked: &BTreeSet<RrSetKey>,
-    ) -> PushUpdate {
-        let other_values = |(_, key): (_, RrSetKey)| {
-            let record_key = self.account_rrset_key(&key);
-            let state = self.state();
-            let known = if blocked.contains(&key) {
-                state.published(&record_key)
-            } else {
-                self.accepted_values(&state, &record_key)
-            };
-            known.map(<[String]>::to_vec)
+    let mut batches: BTreeMap<Rank, Vec<usize>> = BTreeMap::new();
+    for positions in requests.into_values() {
+        let request = || positions.iter().map(|position| &pushes[*position]);
+        let rank = Rank {
+            last_failure: request().map(|push| Some(push.last_attempt()?.at)).min().flatten(),
+            has_new_record: request().any(is_new),
+            has_only_new_records: request().all(is_new),
+            has_only_ipv6: request().all(|push| push.step.key.rtype == RecordType::Aaaa),
         };
+        batches.entry(rank).or_default().extend(positions);
+    }
 
-        PushUpdate {
-            zone: self.context.round.records[*index].zone.clone(),
-            key: step.key.clone(),
-            values: step.values.clone(),
-            other_family_values: other_family(&step.key).and_then(other_values).unwrap_or_default(),
+    for positions in batches.values_mut() {
+        positions.sort_unstable();
+    }
+    batches
+}
+
+/// An update for the adapter, with the values that the other family of its name must keep. The
+/// state does not know yet what earlier batches have `sent`.
+fn to_update(
+    pass: &PushPass,
+    push: &PendingPush,
+    sent: &BTreeMap<&RrSetKey, &[String]>,
+) -> PushUpdate {
+    let state = pass.account.context.state();
+    let other_values =
+        other_family(&push.target.key).and_then(|(_, other)| match sent.get(&other.key) {
+            Some(values) => Some(*values),
+            None if pass.blocked.contains(&other.key) => state.published(&other),
+            None => pass.account.accepted_values(&other, &state),
+        });
+
+    PushUpdate {
+        zone: push.target.record.zone.clone(),
+        key: push.step.key.clone(),
+        values: push.step.values.clone(),
+        other_family_values: other_values.unwrap_or_default().to_vec(),
+    }
+}
+
+async fn send_batch(account: WriteOnlyAccount<'_>, updates: &[PushUpdate]) -> Vec<PushResult> {
+    let write = async { account.adapter.push(updates).await };
+    let (mut results, rest) = match send_write(&account.round().state, write).await {
+        Ok(results) => {
+            (results, PushUpdateError::unconfirmed("the result of this change is unknown"))
         }
-    }
-
-    async fn send_batch(&self, updates: &[PushUpdate]) -> Vec<PushResult> {
-        let (mut results, rest) = match self.write(async { self.push().push(updates).await }).await
-        {
-            Ok(results) => {
-                (results, PushUpdateError::unconfirmed("the result of this change is unknown"))
-            }
-            Err(fault) if fault.class == FaultClass::Unconfirmed => {
-                (Vec::new(), PushUpdateError::retryable(fault))
-            }
-            // The permission had ended before the first request.
-            Err(fault) => (Vec::new(), PushUpdateError::unsent(fault)),
-        };
-        results.resize(updates.len(), Err(rest));
-        results
-    }
+        Err(fault) if fault.class == FaultClass::Unconfirmed => {
+            (Vec::new(), PushUpdateError::retryable(fault))
+        }
+        // The permission had ended before the first request.
+        Err(fault) => (Vec::new(), PushUpdateError::unsent(fault)),
+    };
+    results.resize(updates.len(), Err(rest));
+    results
 }

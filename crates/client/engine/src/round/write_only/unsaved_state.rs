@@ -1,68 +1,57 @@
 //! Limits the updates of a single run that cannot save its state. Each further run would send the
 //! same again, and providers ban users for that.
 
-use crate::event::{RecordEvent, RecordOutcome, RepeatObstacle};
-use crate::round::IndexedRecordEvents;
-use crate::round::readable::reconcile::ZoneReconciler;
-use crate::round::write_only::{PendingPush, from_saved_state};
-use dynflare_core::plan::RefreshState;
-use std::collections::BTreeSet;
+use crate::event::RepeatObstacle;
+use crate::round::dns::look::find_in_dns;
+use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
 
-impl ZoneReconciler<'_> {
-    /// Removes the updates whose values were accepted before, or are in DNS. Returns the events of
-    /// their records. Another address in DNS is always replaced, because the state cannot know
-    /// whether an earlier run has sent it.
-    pub(super) async fn drop_repeats(&self, pushes: &mut Vec<PendingPush>) -> IndexedRecordEvents {
-        let in_dns = self.find_in_dns(pushes).await;
-        let is_repeat = |push: &mut PendingPush| {
-            let answer = self.repeats.in_dns.get(&push.step.key);
-            let has_other_address = answer.is_some_and(|answer| !answer.values.is_empty());
-            let is_needless = push.step.reason.can_wait() || in_dns.contains(&push.index);
-            is_needless && !has_other_address && !self.may_expire(push)
-        };
+/// Finishes the updates whose values were accepted before, or are in DNS. Another address in DNS is
+/// always replaced, because the state cannot know whether an earlier run has sent it.
+pub(super) async fn drop_repeats(pass: &mut PushPass<'_, '_>) {
+    let account = pass.account;
 
-        let mut events = IndexedRecordEvents::new();
-        for PendingPush { index, step, previous, .. } in pushes.extract_if(.., is_repeat) {
-            let record_key = self.account_rrset_key(&step.key);
-            self.state().note_push_not_sent(&record_key, previous);
-
-            let mut repeat_obstacle = Some(RepeatObstacle::UnsavedState);
-            if in_dns.contains(&index) {
-                // An update of the other family may have to include these values.
-                let fingerprint = self.fingerprint();
-                self.state().note_accepted_push(
-                    &record_key,
-                    &step.values,
-                    self.context.round.now,
-                    fingerprint,
-                );
-                repeat_obstacle = None;
-            }
-
-            let event = from_saved_state(self.event(index, RecordOutcome::Unchanged(step.values)));
-            events.insert(index, RecordEvent { repeat_obstacle, ..event });
+    let mut to_look_up = Vec::new();
+    for PendingPush { target, step, .. } in &pass.due {
+        let has_new_values = !step.values.is_empty() && !step.reason.can_wait();
+        if has_new_values && !may_expire(target) && target.record.dns_view().is_ok() {
+            to_look_up.push((target.record, step.values.as_slice()));
         }
-        events
     }
+    let found = find_in_dns(&to_look_up).await;
 
-    /// Whether the provider may delete the name unless it gets this update.
-    fn may_expire(&self, push: &PendingPush) -> bool {
-        let round = &self.context.round;
-        round.refresh_state(&round.records[push.index], &self.state()) == RefreshState::Due
-    }
-
-    /// The records for which a name server returns values that the state does not know as accepted.
-    async fn find_in_dns(&self, pushes: &[PendingPush]) -> BTreeSet<usize> {
-        let round = &self.context.round;
-
-        let mut records = Vec::new();
-        for push @ PendingPush { index, step, .. } in pushes {
-            let can_be_dropped =
-                !step.values.is_empty() && !step.reason.can_wait() && !self.may_expire(push);
-            if can_be_dropped && round.dns_view(*index).is_ok() {
-                records.push((*index, step.values.as_slice()));
-            }
+    for push in std::mem::take(&mut pass.due) {
+        let is_in_dns = found.contains_key(&push.target.record);
+        let is_needless = push.step.reason.can_wait() || is_in_dns;
+        let has_other_address = pass
+            .input
+            .in_dns
+            .get(&push.target.record)
+            .is_some_and(|answer| !answer.values.is_empty());
+        if !is_needless || has_other_address || may_expire(&push.target) {
+            pass.due.push(push);
+            continue;
         }
-        round.find_in_dns(&records).await.into_keys().collect()
+
+        let mut event = from_saved_state(push.target.unchanged_event());
+        let mut state = account.context.state();
+        state.note_push_not_sent(&push.target.key, push.previous);
+        if is_in_dns {
+            // An update of the other family may have to include these values.
+            let fingerprint = account.fingerprint(None);
+            state.note_accepted_push(
+                &push.target.key,
+                &push.step.values,
+                account.now(),
+                fingerprint,
+            );
+        } else {
+            event.repeat_obstacle = Some(RepeatObstacle::UnsavedState);
+        }
+        pass.events.insert(push.target.record, event);
     }
+}
+
+/// Whether the provider may delete the name unless it gets this update.
+fn may_expire(PushTarget { record, .. }: &PushTarget) -> bool {
+    record.round().is_refresh_due(record, &record.state())
 }

@@ -1,0 +1,124 @@
+//! Sorts the records into groups, and updates each group in a task of its own. The kind of its
+//! adapter decides whether `readable.rs` or `write_only.rs` does that.
+
+use crate::event::RecordEvent;
+use crate::round::context::RoundContext;
+use crate::round::desired::absence::skip_unneeded;
+use crate::round::isolation::isolate;
+use crate::round::readable::zone::ReadableAdapter;
+use crate::round::readable::zone_lookup::{explain_wrong_zone, saved_zone};
+use crate::round::record::{RecordEvents, RoundRecord, events_of, oldest_first};
+use crate::round::shared::refused_ipv6::note_refused_ipv6;
+use crate::round::{readable, write_only};
+use dynflare_core::name::DomainName;
+use dynflare_provider::Adapter;
+use dynflare_provider::push::PushFamilyScope;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tokio::task::JoinSet;
+
+/// Records that are processed together: those of one zone, of an account whose zones must be looked
+/// up, or of a write-only account.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct RecordGroup {
+    adapter_key: String,
+    zone: Option<DomainName>,
+    zone_id: Option<String>,
+}
+
+/// Starts a task for each group. It returns the events by the index of their record.
+pub(super) fn spawn_groups(context: &Arc<RoundContext>) -> JoinSet<BTreeMap<usize, RecordEvent>> {
+    context.note(|state| state.zones.prune(context.round.now));
+
+    let mut groups: BTreeMap<RecordGroup, Vec<RoundRecord>> = BTreeMap::new();
+    for record in RoundRecord::all(context) {
+        groups.entry(RecordGroup::of(record)).or_default().push(record);
+    }
+    announce_zone_lookups(context, &groups);
+
+    let mut tasks = JoinSet::new();
+    for (group, records) in oldest_first(groups) {
+        // A task cannot borrow the context, so it creates its own handles.
+        let indices = records.iter().map(|record| record.index).collect();
+        tasks.spawn(group.run(Arc::clone(context), indices));
+    }
+    tasks
+}
+
+/// Tells the adapters how many zones they must look up by name.
+fn announce_zone_lookups(context: &RoundContext, groups: &BTreeMap<RecordGroup, Vec<RoundRecord>>) {
+    let mut lookups: BTreeMap<&str, usize> = BTreeMap::new();
+    for (group, records) in groups {
+        if group.zone.is_some() && group.zone_id.is_none() && saved_zone(records[0]).is_none() {
+            *lookups.entry(&group.adapter_key).or_default() += 1;
+        }
+    }
+
+    for (key, count) in lookups {
+        if let Adapter::Records(adapter) = context.adapter(key) {
+            adapter.expect_zone_lookups(count);
+        }
+    }
+}
+
+impl RecordGroup {
+    fn of(record: RoundRecord) -> Self {
+        let mut adapter_key = record.adapter_key();
+        let Some(limits) = record.round().push_limits(&record) else {
+            return Self {
+                adapter_key,
+                zone: record.zone.clone(),
+                zone_id: record.zone_id.clone(),
+            };
+        };
+
+        // Both address families of a name need the same adapter, even if they use different
+        // uplinks.
+        if limits.per_call != PushFamilyScope::OneFamily
+            && let Some(first) = RoundRecord::first(record.context, &record.account, record.name())
+        {
+            adapter_key = first.adapter_key();
+        }
+        // One call can contain names of several zones.
+        Self { adapter_key, zone: None, zone_id: None }
+    }
+
+    async fn run(
+        self,
+        context: Arc<RoundContext>,
+        indices: Vec<usize>,
+    ) -> BTreeMap<usize, RecordEvent> {
+        let records: Vec<_> =
+            indices.into_iter().map(|index| RoundRecord { context: &context, index }).collect();
+
+        let events = match isolate(self.update(&records)).await {
+            Ok(events) => events,
+            Err(panic) => events_of(&records, |record| record.aborted_event(&panic)),
+        };
+
+        // `collect` would hold all events twice.
+        let mut by_index = BTreeMap::new();
+        by_index.extend(events.into_iter().map(|(record, event)| (record.index, event)));
+        by_index
+    }
+
+    /// Errors are reported as events of the affected records.
+    async fn update<'a>(&self, records: &[RoundRecord<'a>]) -> RecordEvents<'a> {
+        let mut events = match records[0].context.adapter(&self.adapter_key) {
+            Adapter::Records(adapter) => {
+                readable::update(ReadableAdapter::Records(&**adapter), records).await
+            }
+            Adapter::RrSets(adapter) => {
+                readable::update(ReadableAdapter::RrSets(&**adapter), records).await
+            }
+            Adapter::Push(adapter) => write_only::update(&**adapter, records).await,
+        };
+
+        skip_unneeded(&mut events).await;
+        note_refused_ipv6(&mut events);
+        if let Some(zone) = &self.zone {
+            explain_wrong_zone(zone, &mut events).await;
+        }
+        events
+    }
+}

@@ -1,0 +1,160 @@
+//! The handle with which the steps of a round pass a record.
+
+use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
+use crate::round::context::RoundContext;
+use crate::round::input::Round;
+use crate::round::managed_record::{AddressInput, ManagedRecord};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::name::DomainName;
+use dynflare_core::record::RrSetKey;
+use dynflare_core::saved_state::SavedState;
+use dynflare_provider::Adapter;
+use parking_lot::MutexGuard;
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+use std::ops::Deref;
+
+/// A record of a running round. It dereferences to its settings, and sorts by its index.
+#[derive(Clone, Copy)]
+pub(super) struct RoundRecord<'a> {
+    pub(super) context: &'a RoundContext,
+    /// The position in [`Round::records`], by which the caller of the round knows it.
+    pub(super) index: usize,
+}
+
+/// The events of some records.
+pub(super) type RecordEvents<'a> = BTreeMap<RoundRecord<'a>, RecordEvent>;
+
+impl<'a> RoundRecord<'a> {
+    /// All records of a round.
+    pub(super) fn all(context: &'a RoundContext) -> Vec<Self> {
+        (0..context.round.records.len()).map(|index| Self { context, index }).collect()
+    }
+
+    /// The first record with this account and name.
+    pub(super) fn first(
+        context: &'a RoundContext,
+        account: &str,
+        name: &DomainName,
+    ) -> Option<Self> {
+        let index = *context.first_records.get(&(account.to_owned(), name.clone()))?;
+        Some(Self { context, index })
+    }
+
+    pub(super) fn round(self) -> &'a Round {
+        &self.context.round
+    }
+
+    /// Locks the state.
+    pub(super) fn state(self) -> MutexGuard<'a, SavedState> {
+        self.context.state()
+    }
+
+    pub(super) fn settings(self) -> &'a ManagedRecord {
+        &self.round().records[self.index]
+    }
+
+    /// Its name and type.
+    pub(super) fn key(self) -> &'a RrSetKey {
+        self.settings().template.key()
+    }
+
+    pub(super) fn name(self) -> &'a DomainName {
+        &self.key().name
+    }
+
+    /// The adapter of its account.
+    pub(super) fn adapter(self) -> &'a Adapter {
+        self.context.adapter(&self.adapter_key())
+    }
+
+    /// Whether its provider does not return records.
+    pub(super) fn is_write_only(self) -> bool {
+        self.round().push_limits(&self).is_some()
+    }
+
+    /// Whether its values are requested, for example by a client of `dynflare serve`, and not
+    /// detected.
+    pub(super) fn is_requested(self) -> bool {
+        matches!(self.addresses, AddressInput::Given(_))
+    }
+
+    pub(super) fn event(self, outcome: RecordOutcome) -> RecordEvent {
+        let is_denied = outcome.fault().is_some_and(|fault| fault.class == FaultClass::Denied);
+        let credentials = self.round().credential_sources.get(&self.account);
+
+        RecordEvent {
+            rejected_credentials: credentials.filter(|_| is_denied).cloned(),
+            zone: self.zone.clone(),
+            record_text: self.text.clone(),
+            is_write_only: self.is_write_only(),
+            named_source: self.named_source().map(|source| source.id.clone()),
+            ..RecordEvent::new(self.account.clone(), self.key().clone(), outcome)
+        }
+    }
+
+    /// The event of an update that has failed without changing anything.
+    pub(super) fn failed_event(self, fault: Fault) -> RecordEvent {
+        self.event(RecordOutcome::Failed(fault, ApplyProgress::Nothing))
+    }
+
+    /// The event of a write that the guard of the configuration has not permitted.
+    pub(super) fn unpermitted_event(self, fault: &Fault) -> RecordEvent {
+        let is_superseded = self.round().state.guard.is_outdated();
+        RecordEvent { is_superseded, ..self.failed_event(fault.clone()) }
+    }
+
+    /// The event of an update that was interrupted. It is unknown what was already written.
+    pub(super) fn aborted_event(self, fault: &Fault) -> RecordEvent {
+        if self.round().mode.writes() {
+            self.event(RecordOutcome::Unconfirmed(fault.clone()))
+        } else {
+            self.failed_event(fault.clone())
+        }
+    }
+}
+
+/// Gives each of these records an event.
+pub(super) fn events_of<'a>(
+    records: &[RoundRecord<'a>],
+    event: impl Fn(RoundRecord) -> RecordEvent,
+) -> RecordEvents<'a> {
+    records.iter().map(|&record| (record, event(record))).collect()
+}
+
+/// Sorts groups of records by their oldest write. The others are more likely to be up to date, so
+/// they can wait.
+pub(super) fn oldest_first<K>(groups: BTreeMap<K, Vec<RoundRecord>>) -> Vec<(K, Vec<RoundRecord>)> {
+    let written = |record: &RoundRecord| record.state().last_written(&record.account_rrset_key());
+    let mut groups = Vec::from_iter(groups);
+    groups.sort_by_cached_key(|(_, records)| records.iter().map(written).min().flatten());
+    groups
+}
+
+impl Deref for RoundRecord<'_> {
+    type Target = ManagedRecord;
+
+    fn deref(&self) -> &ManagedRecord {
+        self.settings()
+    }
+}
+
+impl Ord for RoundRecord<'_> {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.index.cmp(&other.index)
+    }
+}
+
+impl PartialOrd for RoundRecord<'_> {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for RoundRecord<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.index == other.index
+    }
+}
+
+impl Eq for RoundRecord<'_> {}

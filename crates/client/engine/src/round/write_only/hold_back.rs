@@ -1,0 +1,110 @@
+//! Removes the updates from a pass that are not sent now:
+//!
+//! | update | then |
+//! |---|---|
+//! | its last result was unclear, and DNS shows it | it counts as accepted |
+//! | its last result was unclear, and DNS may show it | it is left to the second pass |
+//! | it has a wait (`waits.rs`) | it repeats its failure |
+//! | the round is only a plan | it is shown as pending |
+//! | it was refused, and would share a request with a record that was not | it waits a round |
+
+use crate::event::{RecordEvent, RecordOutcome};
+use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
+use crate::round::write_only::{failure_events, responses, unclear_updates, waits};
+use dynflare_core::plan::Steps;
+use dynflare_core::waits::{Wait, WaitReason};
+use dynflare_provider::push::PushOutcome;
+use std::collections::BTreeSet;
+
+/// Applies the table above to the due updates.
+pub(super) fn hold_back(pass: &mut PushPass) {
+    let mut held = Vec::new();
+    for push in std::mem::take(&mut pass.due) {
+        let wait = waits::find_wait(&push.target);
+        let awaits_look =
+            !pass.input.has_looked_up_unclear && unclear_updates::can_settle_in_dns(&push.target);
+
+        if pass.input.applied.contains(&push.target.record) {
+            pass.events.insert(push.target.record, applied_event(push));
+        } else if wait.is_some() || awaits_look {
+            held.push((push, wait));
+        } else {
+            pass.due.push(push);
+        }
+    }
+
+    let due_names: BTreeSet<_> = pass.due.iter().map(|push| push.target.record.name()).collect();
+    for (push, wait) in held {
+        if due_names.contains(push.target.record.name()) && joins_other_family(&push.target, wait) {
+            pass.due.push(push);
+        } else {
+            pass.events.insert(push.target.record, waiting_event(pass, push, wait));
+        }
+    }
+
+    if pass.account.round().mode.writes() {
+        postpone_retries(pass);
+    } else {
+        pass.finish_all(pending_event);
+    }
+}
+
+/// Whether a held update is sent after all, in the request for the other family of its name. After
+/// an unclear result, that request might otherwise bring back the old address.
+fn joins_other_family(PushTarget { account, key, .. }: &PushTarget, wait: Option<Wait>) -> bool {
+    account.joins_families()
+        && account.context.state().has_unclear_push(key)
+        && wait.is_none_or(|wait| wait.reason() == Some(WaitReason::Failure))
+}
+
+/// Removes the retries that could make the request for the other family of their name fail. With a
+/// minimum interval, they cannot get a request of their own.
+fn postpone_retries(pass: &mut PushPass) {
+    let account = pass.account;
+    if !account.joins_families() || account.adapter.limits().cooldown.is_zero() {
+        return;
+    }
+
+    let may_be_refused = |push: &PendingPush| {
+        let Some(failure) = &push.last_failure else { return false };
+        let is_new = account.is_new(&push.target.key, &account.context.state());
+        failure.is_known_refusal() || (is_new && !failure.is_outage())
+    };
+    let unrefused = pass.due.iter().filter(|push| !may_be_refused(push));
+    let names: BTreeSet<_> = unrefused.map(|push| push.target.record.name()).collect();
+
+    let is_postponed =
+        |push: &mut PendingPush| may_be_refused(push) && names.contains(push.target.record.name());
+    for PendingPush { target, .. } in pass.due.extract_if(.., is_postponed) {
+        pass.events.insert(target.record, failure_events::held_event(&target, None));
+    }
+}
+
+/// The event of an update that is not sent now. A minimum interval is no failure for a plan, nor
+/// for values that the provider has accepted before.
+fn waiting_event(pass: &PushPass, push: PendingPush, wait: Option<Wait>) -> RecordEvent {
+    if wait.and_then(Wait::reason) == Some(WaitReason::MinimumInterval) {
+        if !pass.account.round().mode.writes() {
+            return pending_event(push);
+        }
+        if push.step.reason.can_wait() && !pass.input.forced.contains(&push.target.record) {
+            let event = from_saved_state(push.target.unchanged_event());
+            return RecordEvent { notes: push.notes, ..event };
+        }
+    }
+    failure_events::held_event(&push.target, wait)
+}
+
+fn pending_event(PendingPush { target, step, effect, notes, .. }: PendingPush) -> RecordEvent {
+    RecordEvent { notes, ..target.record.event(RecordOutcome::Pending(Steps::Push(step), effect)) }
+}
+
+/// The event of an unclear update that DNS shows.
+fn applied_event(push: PendingPush) -> RecordEvent {
+    if !push.target.account.round().mode.writes() {
+        return push.target.unchanged_event();
+    }
+
+    responses::note_accepted(&push);
+    responses::accepted_event(push, PushOutcome::Updated)
+}

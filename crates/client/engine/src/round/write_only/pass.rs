@@ -1,0 +1,112 @@
+//! The data of one pass over some records of a write-only provider.
+
+use crate::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
+use crate::round::desired::target::RecordTarget;
+use crate::round::record::{RecordEvents, RoundRecord};
+use crate::round::write_only::account::WriteOnlyAccount;
+use dynflare_core::plan::{PlanEffect, PlanNote, PushStep};
+use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
+use dynflare_core::saved_state::{FailedUpdate, LastPush};
+use dynflare_core::waits::FailedAttempt;
+use dynflare_provider::push::{PushOutcome, PushUpdateError};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The records of a pass. The last four fields are only set for a second pass.
+#[derive(Default)]
+pub(super) struct PassInput<'a> {
+    pub(super) targets: Vec<RecordTarget<'a>>,
+    /// The other records, whose address is unknown for now.
+    pub(super) undecided: BTreeSet<RrSetKey>,
+    /// Whether the unclear updates among the targets have been looked up in DNS.
+    pub(super) has_looked_up_unclear: bool,
+    /// The records whose unclear update DNS shows.
+    pub(super) applied: BTreeSet<RoundRecord<'a>>,
+    /// What the name servers return instead of values that the provider has accepted.
+    pub(super) in_dns: BTreeMap<RoundRecord<'a>, RrSet>,
+    /// The records that `--force` sends again.
+    pub(super) forced: BTreeSet<RoundRecord<'a>>,
+}
+
+/// A running pass. Each step moves records from `due` to `events`.
+pub(super) struct PushPass<'a, 'i> {
+    pub(super) account: WriteOnlyAccount<'a>,
+    pub(super) input: &'i PassInput<'a>,
+    /// The updates that are still to be sent.
+    pub(super) due: Vec<PendingPush<'a>>,
+    /// The records that are finished.
+    pub(super) events: RecordEvents<'a>,
+    /// The records that keep their previous values, because a safety check blocks the new ones.
+    pub(super) blocked: BTreeSet<RrSetKey>,
+}
+
+impl<'a, 'i> PushPass<'a, 'i> {
+    pub(super) fn new(account: WriteOnlyAccount<'a>, input: &'i PassInput<'a>) -> Self {
+        Self {
+            account,
+            input,
+            due: Vec::new(),
+            events: RecordEvents::new(),
+            blocked: BTreeSet::new(),
+        }
+    }
+
+    /// Finishes the due updates without sending them.
+    pub(super) fn finish_all(&mut self, event: impl Fn(PendingPush) -> RecordEvent) {
+        self.events.extend(self.due.drain(..).map(|push| (push.target.record, event(push))));
+    }
+}
+
+/// The values that a record of a write-only account should have.
+pub(super) struct PushTarget<'a> {
+    pub(super) account: WriteOnlyAccount<'a>,
+    pub(super) record: RoundRecord<'a>,
+    /// The record's key in the saved state.
+    pub(super) key: AccountRrSetKey,
+    pub(super) values: Vec<String>,
+}
+
+impl<'a> PushTarget<'a> {
+    pub(super) fn new(account: WriteOnlyAccount<'a>, target: &RecordTarget<'a>) -> Self {
+        let RecordTarget { record, desired, .. } = target;
+        Self {
+            account,
+            record: *record,
+            key: record.account_rrset_key(),
+            values: desired.values.clone(),
+        }
+    }
+
+    /// The event that says that the provider has the values already.
+    pub(super) fn unchanged_event(&self) -> RecordEvent {
+        self.record.event(RecordOutcome::Unchanged(self.values.clone()))
+    }
+}
+
+/// The update that a record needs.
+pub(super) struct PendingPush<'a> {
+    pub(super) target: PushTarget<'a>,
+    /// The planned request, with its reason.
+    pub(super) step: PushStep,
+    pub(super) effect: PlanEffect,
+    pub(super) notes: Vec<PlanNote>,
+    /// The previous request. It is set just before this one is sent.
+    pub(super) previous: Option<LastPush>,
+    /// The previous update, if it has failed.
+    pub(super) last_failure: Option<FailedUpdate>,
+    /// Whether `--force` is the only reason for it.
+    pub(super) is_only_forced: bool,
+}
+
+impl PendingPush<'_> {
+    pub(super) fn last_attempt(&self) -> Option<&FailedAttempt> {
+        self.last_failure.as_ref()?.attempt.as_ref()
+    }
+}
+
+/// The response to one update.
+pub(super) type PushResult = Result<PushOutcome, PushUpdateError>;
+
+/// Marks an event as not based on an answer of the provider.
+pub(super) fn from_saved_state(event: RecordEvent) -> RecordEvent {
+    RecordEvent { knowledge_origin: KnowledgeOrigin::EarlierRound, ..event }
+}

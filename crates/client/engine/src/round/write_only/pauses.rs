@@ -1,0 +1,182 @@
+//! Finds the saved failure that pauses a record. `refusals.rs` has saved it as one of these:
+//!
+//! | failure | pauses |
+//! |---|---|
+//! | a final refusal of a whole account or name | all of its records |
+//! | the failed update of a record | that record |
+//! | the same, if the reply is about the account or the name | also its other unchanged records |
+//! | the same, if the credentials were rejected for a new record | also the other new records |
+//!
+//! A record is new until the provider has accepted it with the current settings of the account.
+
+use crate::round::write_only::account::other_family;
+use crate::round::write_only::pass::PushTarget;
+use dynflare_core::fault::Fault;
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{AccountRrSetKey, RecordType};
+use dynflare_core::saved_state::{FailedUpdate, FailureSubject, SavedState};
+use dynflare_core::waits::{FailedAttempt, FailureKind, WaitFacts, decide_wait};
+use std::cmp::Reverse;
+
+/// A failure that applies to a record: its own, or that of its account or of another record.
+pub(super) struct Pause {
+    pub(super) fault: Fault,
+    /// The failed request. Its kind and time determine the end of the pause.
+    pub(super) attempt: FailedAttempt,
+    pub(super) reach: PauseReach,
+}
+
+/// Which records a failure applies to.
+pub(super) enum PauseReach {
+    Account,
+    /// One name, or one of its records.
+    Name,
+    /// The new records, because the credentials were rejected for this name.
+    NewRecords(DomainName),
+}
+
+impl Pause {
+    /// Whether the provider has refused the update with a reply that Dynflare understands.
+    pub(super) fn is_known_refusal(&self) -> bool {
+        !matches!(self.attempt.kind, FailureKind::Outage | FailureKind::UnknownReply)
+    }
+}
+
+/// The pause that keeps a record waiting longest. `None` if all have ended.
+pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Pause> {
+    let PushTarget { account, key, values, .. } = target;
+    if let Some((scope, refusal)) = state.stops.lasting(account.name, &key.key.name) {
+        let reach = if scope.name.is_some() { PauseReach::Name } else { PauseReach::Account };
+        let attempt = FailedAttempt::new(FailureKind::Final, values, None, refusal.since);
+        return Some(Pause { fault: refusal.fault(), attempt, reach });
+    }
+
+    let mut pauses = Vec::new();
+    if let Some(failure) = state.failed_update(key) {
+        let own = SavedFailure { target, state, key, failure };
+        if !own.was_sent_with_removed_record() {
+            pauses.push(own.to_pause());
+        }
+    }
+    for (key, failure) in state.failed_updates() {
+        let other = SavedFailure { target, state, key, failure };
+        if key.account == account.name && *key != target.key && other.also_pauses_target() {
+            // It counts as if the values of the target had failed.
+            let mut pause = other.to_pause();
+            pause.attempt.values.clone_from(values);
+            pauses.push(pause);
+        }
+    }
+
+    // A task is the user's request, so only a final refusal stops it.
+    if account.round().state.is_for_task {
+        pauses.retain(|pause| pause.attempt.kind == FailureKind::Final);
+    }
+
+    let facts = WaitFacts { values, now: account.now(), ..WaitFacts::default() };
+    let wait = |pause: &Pause| decide_wait(&WaitFacts { failure: Some(&pause.attempt), ..facts });
+    pauses.retain(|pause| wait(pause).is_some());
+    pauses.sort_by_key(|pause| Reverse(wait(pause)));
+    pauses.into_iter().next()
+}
+
+/// The failed update of the record `key`, as the record `target` sees it. They can be the same.
+pub(super) struct SavedFailure<'a> {
+    pub(super) target: &'a PushTarget<'a>,
+    pub(super) state: &'a SavedState,
+    pub(super) key: &'a AccountRrSetKey,
+    pub(super) failure: &'a FailedUpdate,
+}
+
+impl SavedFailure<'_> {
+    /// The pause that it has started, which may have ended.
+    pub(super) fn to_pause(&self) -> Pause {
+        let Self { target, state, key, failure } = self;
+        let reach = match failure.subject {
+            _ if failure.refusal.holds_new_records => PauseReach::NewRecords(key.key.name.clone()),
+            FailureSubject::Account => PauseReach::Account,
+            FailureSubject::Name | FailureSubject::Record => PauseReach::Name,
+        };
+
+        // A refusal is saved without its request if it was final, or by an earlier version. If it
+        // is not final now, its retry is due at once.
+        let attempt = failure.attempt.clone().unwrap_or_else(|| {
+            let refusal = &failure.refusal.suspension;
+            let is_final = target.account.is_final(refusal, state);
+            let kind = if is_final { FailureKind::Final } else { FailureKind::Refusal };
+            FailedAttempt {
+                is_released: true,
+                ..FailedAttempt::new(kind, &[], None, refusal.since)
+            }
+        });
+        Pause { fault: failure.fault(), attempt, reach }
+    }
+
+    /// Whether it also pauses the target, which is another record of the account.
+    fn also_pauses_target(&self) -> bool {
+        let Self { target, state, key, failure } = self;
+        if failure.refusal.holds_new_records {
+            return self.pauses_new_target();
+        }
+
+        let is_included = match failure.subject {
+            FailureSubject::Account => true,
+            FailureSubject::Name => key.key.name == target.key.key.name,
+            FailureSubject::Record => false,
+        };
+        let has_own_wait = state.failed_update(&target.key).is_some_and(|own| !own.is_outage());
+        let has_new_address = || {
+            let accepted = target.account.accepted_values(&target.key, state);
+            accepted.is_some_and(|accepted| accepted != target.values)
+        };
+        is_included && !has_own_wait && !has_new_address()
+    }
+
+    /// Whether the credentials, which were rejected for one new record, may fail for the target.
+    fn pauses_new_target(&self) -> bool {
+        let Self { target, state, key, .. } = self;
+
+        // A task asks the provider for its own names.
+        if target.account.round().state.is_for_task || !target.account.is_new(&target.key, state) {
+            return false;
+        }
+
+        let own = state.failed_update(&target.key);
+        let has_own_refusal =
+            own.is_some_and(|own| own.is_known_refusal() && !own.refusal.holds_new_records);
+        // A refused AAAA record says nothing about A records.
+        let is_comparable =
+            key.key.rtype != RecordType::Aaaa || target.key.key.rtype == RecordType::Aaaa;
+
+        !has_own_refusal
+            && is_comparable
+            && self.is_configured(key)
+            && !self.was_sent_with_removed_record()
+    }
+
+    /// Whether the refused request also contained a record that the user has removed since. That
+    /// may have been the cause, so the failure pauses nothing.
+    fn was_sent_with_removed_record(&self) -> bool {
+        let Self { target, state, key, failure } = *self;
+        let is_removed_companion = |other: &AccountRrSetKey| {
+            let reply = state.refusal(other).map(|refusal| &refusal.suspension);
+            reply == Some(&failure.refusal.suspension) && other != key && !self.is_configured(other)
+        };
+
+        // Rejected credentials are saved for all new records of the request, and the refusal of a
+        // name for both of its families.
+        if failure.refusal.holds_new_records {
+            let mut failed = state.failed_updates().map(|(other, _)| other);
+            return failed.any(|other| other.account == key.account && is_removed_companion(other));
+        }
+        failure.subject == FailureSubject::Record
+            && target.account.joins_families()
+            && other_family(key).is_some_and(|(_, other)| is_removed_companion(&other))
+    }
+
+    fn is_configured(&self, key: &AccountRrSetKey) -> bool {
+        let round = self.target.account.round();
+        round.listed_records.contains(key)
+            || round.records.iter().any(|managed| managed.account_rrset_key() == *key)
+    }
+}

@@ -1,0 +1,146 @@
+//! Decides which records of a write-only provider need an update, by comparing their values with
+//! those that it has last accepted.
+
+use crate::event::RecordOutcome;
+use crate::round::desired::target::RecordTarget;
+use crate::round::shared::decision::{DecisionBasis, event_without_write, update_or_fault};
+use crate::round::write_only::account::{WriteOnlyAccount, other_family};
+use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
+use crate::round::write_only::{failure_events, waits};
+use dynflare_core::address::Family;
+use dynflare_core::decision::{RecordDecision, UpdateDecision, decide_record};
+use dynflare_core::plan::{
+    ObservedRecords, PlanNote, PlannedChange, PushReason, RepeatCause, Steps, plan_forced_push,
+};
+use dynflare_core::record::{RrSet, RrSetKey};
+use dynflare_core::waits::Wait;
+use dynflare_provider::push::PushFamilyScope;
+use std::collections::BTreeSet;
+
+/// Asks core about a record. `in_dns` is what the name servers return instead of its values.
+pub(super) fn decide(
+    account: WriteOnlyAccount,
+    basis: &DecisionBasis,
+    in_dns: Option<&RrSet>,
+) -> RecordDecision {
+    let state = account.context.state();
+    let values = account.accepted_values(&basis.key, &state);
+    decide_record(&basis.facts(ObservedRecords::Accepted { values, in_dns }, &state))
+}
+
+/// Puts each target of a pass into `due` if it needs an update, and otherwise into `events`.
+pub(super) fn plan_updates(pass: &mut PushPass) {
+    // The records whose values a request for the other family of their name would include.
+    let mut included = BTreeSet::new();
+    for target in &pass.input.targets {
+        let basis = DecisionBasis::new(target);
+        let decision = decide(pass.account, &basis, pass.input.in_dns.get(&target.record));
+        let decision =
+            update_or_fault(decision).expect("invariant: only a listing needs more checks");
+
+        let is_included = match decision {
+            UpdateDecision::Keep(_) | UpdateDecision::Change(_) | UpdateDecision::Refuse(_) => true,
+            UpdateDecision::DeleteLater(_) => false,
+            // It keeps its previous value, if it has one.
+            UpdateDecision::Block(_) => {
+                pass.blocked.insert(target.desired.key.clone());
+                pass.account.context.state().published(&basis.key).is_some()
+            }
+        };
+        if is_included {
+            included.insert(&target.desired.key);
+        }
+        queue_or_finish(pass, target, decision);
+    }
+
+    protect_other_families(pass, &included);
+}
+
+/// Creates the update of a record, or else its event. `--force` turns "keep" into an update.
+fn queue_or_finish<'a>(
+    pass: &mut PushPass<'a, '_>,
+    derived: &RecordTarget<'a>,
+    decision: UpdateDecision,
+) {
+    let RecordTarget { record, desired, .. } = derived;
+    let target = PushTarget::new(pass.account, derived);
+    let is_up_to_date = matches!(decision, UpdateDecision::Keep(_));
+    let is_only_forced = is_up_to_date && pass.input.forced.contains(record);
+
+    let decision = match decision {
+        UpdateDecision::Keep(kept) if is_only_forced => {
+            let step = plan_forced_push(desired, Some(&desired.values), RepeatCause::Outage);
+            UpdateDecision::Change(PlannedChange::of_push(step, kept.current, kept.notes))
+        }
+        decision => decision,
+    };
+
+    if let UpdateDecision::Change(PlannedChange {
+        steps: Steps::Push(step), effect, notes, ..
+    }) = decision
+    {
+        let last_failure = record.state().failed_update(&target.key).cloned();
+        pass.due.push(PendingPush {
+            target,
+            step,
+            effect,
+            notes,
+            previous: None,
+            last_failure,
+            is_only_forced,
+        });
+    } else if is_up_to_date && waits_for_user(&target) {
+        pass.events.insert(*record, failure_events::held_event(&target, Some(Wait::ForUser)));
+    } else {
+        let mut event = event_without_write(derived.clone(), decision);
+        if matches!(event.outcome, RecordOutcome::Unchanged(_)) {
+            event = from_saved_state(event);
+        }
+        pass.events.insert(*record, event);
+    }
+}
+
+/// Whether a record counts as failing although it is up to date, because its next address would not
+/// be sent. A task has nothing to send, and failing would only undo the user's change.
+fn waits_for_user(target: &PushTarget) -> bool {
+    !target.values.is_empty()
+        && !target.account.round().state.is_for_task
+        && waits::find_wait(target) == Some(Wait::ForUser)
+}
+
+/// At some providers, a request deletes the other family of its name unless that is `included`. If
+/// that family's address may still be detected, the update is not sent. Otherwise, it gets a note.
+fn protect_other_families(pass: &mut PushPass, included: &BTreeSet<&RrSetKey>) {
+    for mut push in std::mem::take(&mut pass.due) {
+        match endangered_family(&push).filter(|(_, other)| !included.contains(other)) {
+            Some((family, other)) if pass.input.undecided.contains(&other) => {
+                // A refusal is the more important news, and lasts longer.
+                let event = match waits::find_wait(&push.target) {
+                    wait @ Some(Wait::ForUser) => failure_events::held_event(&push.target, wait),
+                    _ => push.target.record.event(RecordOutcome::NotAgreed(family)),
+                };
+                pass.events.insert(push.target.record, event);
+            }
+            Some((family, _)) => {
+                push.notes.push(PlanNote::Replaces(family));
+                pass.due.push(push);
+            }
+            None => pass.due.push(push),
+        }
+    }
+}
+
+/// The other address record of the name, if this update may delete a value of it that the saved
+/// state does not know.
+fn endangered_family(push: &PendingPush) -> Option<(Family, RrSetKey)> {
+    let account = push.target.account;
+    if account.adapter.limits().per_call != PushFamilyScope::WholeName {
+        return None;
+    }
+    let (family, other) = other_family(&push.target.key)?;
+
+    // After the first request for the name, its values are known unless a result was unclear.
+    let state = account.context.state();
+    let is_first_request = push.step.reason == PushReason::First && account.is_new(&other, &state);
+    (is_first_request || state.has_unclear_push(&other)).then_some((family, other.key))
+}
