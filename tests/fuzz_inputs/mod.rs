@@ -1,13 +1,12 @@
-//! Repeats the inputs that fuzzing found, and changed copies of them. `cargo xtask fuzz` searches
-//! for new ones.
+//! Repeats the inputs in `fuzz/seeds`, and changed copies of them. They are samples, and inputs
+//! that have caused a crash. `cargo xtask fuzz` searches for new crashes.
 
 use dynflare::fuzzing;
+use dynflare_core::random::Random;
 use dynflare_import::{Tool, fuzzing as import};
 use dynflare_testkit::length::length;
-use std::path::Path;
-
-#[path = "../../crates/tools/xtask/src/fuzz/inputs.rs"]
-mod inputs;
+use std::fs;
+use std::path::{Path, PathBuf};
 
 /// Defines a test for each fuzz target, and the list of all targets.
 macro_rules! targets {
@@ -54,25 +53,28 @@ targets! {
 
 #[test]
 fn every_fuzz_target_is_tested() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/fuzz_targets");
-    let mut names: Vec<String> = std::fs::read_dir(folder)
-        .expect("a folder")
-        .map(|entry| {
-            entry.expect("an entry").path().file_stem().expect("a name").display().to_string()
-        })
-        .collect();
-    names.sort();
+    let files = files_in("fuzz/fuzz_targets");
+    let names: Vec<_> = files.iter().map(|file| file.file_stem().expect("a name")).collect();
     assert_eq!(names, TARGETS);
 }
 
-/// Calls a target with all inputs. Prints the last one if it panics.
+/// The files in a folder of the project, sorted.
+fn files_in(folder: &str) -> Vec<PathBuf> {
+    let entries = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(folder)).expect(folder);
+    let mut files: Vec<_> = entries.map(|entry| entry.expect("an entry").path()).collect();
+    files.sort();
+    files
+}
+
+/// Calls a target with its seeds and their copies. Prints the input if it panics.
 fn run(name: &str, target: fn(&[u8])) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("fuzz/inputs/{name}.txt"));
-    let inputs = inputs::parse(&std::fs::read_to_string(path).expect("a file with inputs"));
+    let files = files_in(&format!("fuzz/seeds/{name}"));
+    let inputs: Vec<_> = files.iter().map(|file| fs::read(file).expect("a seed")).collect();
     assert!(!inputs.is_empty());
-    let mut random = 0x9E37_79B9_7F4A_7C15;
+
+    let mut random = Random::new(1);
     for input in &inputs {
-        let changed = (0..length(1, 4)).map(|_| change(input, &inputs, &mut random));
+        let changed = (0..length(50, 500)).map(|_| change(input, &inputs, &mut random));
         for octets in std::iter::once(input.clone()).chain(changed) {
             assert!(
                 std::panic::catch_unwind(|| target(&octets)).is_ok(),
@@ -84,14 +86,8 @@ fn run(name: &str, target: fn(&[u8])) {
 }
 
 /// A copy of an input with another octet, without its end, or with the end of another input.
-fn change(input: &[u8], others: &[Vec<u8>], random: &mut u64) -> Vec<u8> {
-    let mut below = |limit: usize| {
-        // xorshift64
-        *random ^= *random << 13;
-        *random ^= *random >> 7;
-        *random ^= *random << 17;
-        usize::try_from(*random % (limit.max(1) as u64)).expect("less than a usize")
-    };
+fn change(input: &[u8], others: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
+    let mut below = |bound: usize| usize::try_from(random.below(bound as u64)).expect("a usize");
     let (kind, at) = (below(3), below(input.len()));
     let mut changed = input.to_vec();
     match (kind, changed.get_mut(at)) {

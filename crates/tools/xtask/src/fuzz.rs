@@ -6,13 +6,11 @@
 //! unsafe code. Inputs that cause a failure are saved in `fuzz/artifacts`.
 //!
 //! Building the program with coverage takes longer than all other tests together. `cargo test`
-//! therefore only repeats the inputs in `fuzz/inputs`, which `cargo xtask fuzz save` updates.
+//! therefore only repeats the inputs in `fuzz/seeds`, and changed copies of them.
 
-mod inputs;
-
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::{fs, io};
 
 /// The compiler flags of cargo-fuzz, without those of the sanitizer.
 const COVERAGE: &[&str] = &[
@@ -24,10 +22,6 @@ const COVERAGE: &[&str] = &[
     "-Cllvm-args=-sanitizer-coverage-trace-compares",
     "-Ccodegen-units=1",
 ];
-
-/// The longest input that is saved, in bytes. Longer ones reach no other code, but make the tests
-/// slow.
-const MAX_SAVED_LENGTH: usize = 2048;
 
 /// The built fuzz targets.
 struct FuzzTargets {
@@ -53,26 +47,6 @@ impl FuzzTargets {
         }
         let names = target_names(&folder)?;
         Ok(Self { programs: folder.join(format!("target/{host}/debug")), names, folder })
-    }
-
-    /// The folder with the inputs of a target that fuzzing found since the last build from scratch.
-    /// It also contains those in `fuzz/inputs`, because libFuzzer reads folders.
-    fn corpus(&self, target: &str) -> Result<PathBuf, String> {
-        let corpus = self.folder.join("target/corpus").join(target);
-        let write_all = || -> io::Result<()> {
-            fs::create_dir_all(&corpus)?;
-            let saved = fs::read_to_string(self.saved_inputs(target)).unwrap_or_default();
-            for (number, input) in inputs::parse(&saved).iter().enumerate() {
-                fs::write(corpus.join(format!("saved-{number}")), input)?;
-            }
-            Ok(())
-        };
-        write_all().map_err(|error| format!("{}: {error}", corpus.display()))?;
-        Ok(corpus)
-    }
-
-    fn saved_inputs(&self, target: &str) -> PathBuf {
-        self.folder.join(format!("inputs/{target}.txt"))
     }
 }
 
@@ -103,58 +77,19 @@ pub(crate) fn run(seconds: u32) -> Result<(), String> {
     }
 }
 
-/// Replaces the files in `fuzz/inputs` by the smallest inputs that reach the same code as all
-/// inputs found so far.
-pub(crate) fn save() -> Result<(), String> {
-    let targets = FuzzTargets::build()?;
-    for target in &targets.names {
-        let (corpus, smallest) =
-            (targets.corpus(target)?, targets.folder.join("target/smallest").join(target));
-        // The folder does not exist in the first run.
-        let _ = fs::remove_dir_all(&smallest);
-        fs::create_dir_all(&smallest)
-            .map_err(|error| format!("{}: {error}", smallest.display()))?;
-        let seeds = targets.folder.join("seeds").join(target);
-        let merged = Command::new(targets.programs.join(target))
-            .arg("-merge=1")
-            .args([&smallest, &corpus, &seeds])
-            .stderr(Stdio::null())
-            .status();
-        if !merged.is_ok_and(|status| status.success()) {
-            return Err(format!("{target}: cannot merge the inputs"));
-        }
-        let saved = targets.saved_inputs(target);
-        let count = save_inputs(&smallest, &saved)
-            .map_err(|error| format!("{}: {error}", saved.display()))?;
-        println!("{target}: {count} inputs");
-    }
-    Ok(())
-}
-
-/// Writes the inputs in a folder to a file, and returns their number.
-fn save_inputs(folder: &Path, file: &Path) -> io::Result<usize> {
-    let mut lines = Vec::new();
-    for entry in fs::read_dir(folder)? {
-        let input = fs::read(entry?.path())?;
-        if input.len() <= MAX_SAVED_LENGTH {
-            lines.push(format!("{}\n", input.escape_ascii()));
-        }
-    }
-    lines.sort();
-    fs::write(file, lines.concat())?;
-    Ok(lines.len())
-}
-
 /// Runs one target and prints a summary. Returns whether it found nothing.
 fn run_target(targets: &FuzzTargets, target: &str, seconds: u32) -> Result<bool, String> {
     let artifacts = format!("artifacts/{target}/");
-    fs::create_dir_all(targets.folder.join(&artifacts))
-        .map_err(|error| format!("{artifacts}: {error}"))?;
+    let corpus = format!("target/corpus/{target}");
+    for folder in [&artifacts, &corpus] {
+        fs::create_dir_all(targets.folder.join(folder))
+            .map_err(|error| format!("{folder}: {error}"))?;
+    }
+
     let output = Command::new(targets.programs.join(target))
         // libFuzzer writes new inputs to the first folder, which git ignores. It only reads the
         // seeds.
-        .arg(targets.corpus(target)?)
-        .args([format!("seeds/{target}"), format!("-artifact_prefix={artifacts}")])
+        .args([corpus, format!("seeds/{target}"), format!("-artifact_prefix={artifacts}")])
         .arg(format!("-max_total_time={seconds}"))
         .args(["-max_len=8192", "-timeout=5"])
         .args(["-print_final_stats=1", "-rss_limit_mb=512", "-verbosity=0"])

@@ -44,7 +44,6 @@ const USAGE: &str = "usage: cargo xtask COMMAND
   emulate PLATFORM
                   test the program for another processor with QEMU
   fuzz [SECONDS]  run every fuzz target for a minute, or for this many seconds
-  fuzz save       save the inputs that fuzzing found, so that `cargo test` repeats them
   home PROGRAM    measure for an hour what visitors see and how much traffic the daemon causes, \
       and update
                   docs/performance.md
@@ -102,7 +101,6 @@ fn main() -> ExitCode {
         ["build", platform, "small"] => cross::run(platform, cross::Size::Small),
         ["emulate", platform] => emulate::run(platform),
         ["fuzz"] => fuzz::run(60),
-        ["fuzz", "save"] => fuzz::save(),
         ["fuzz", seconds] => seconds.parse().map_err(|_| USAGE.to_owned()).and_then(fuzz::run),
         ["install"] => test::install(),
         ["package", kind, program, output] => package::run(kind, program, output),
