@@ -11,9 +11,9 @@ const UNIT: &str = "dynflare.service";
 /// Shortens the waiting times of the unit. Nothing else is changed.
 const IMPATIENT: &str = "WatchdogSec=3s\nRestartSec=100ms\nTimeoutStopSec=5s";
 
-fn is_active(machine: &SystemdMachine) -> bool {
-    machine.property(UNIT, "ActiveState") == "active"
-        && machine.property(UNIT, "SubState") == "running"
+#[track_caller]
+fn wait_until_running(machine: &SystemdMachine) {
+    machine.wait_for_property(UNIT, "SubState", "running");
 }
 
 /// Waits until the record has this address.
@@ -64,20 +64,20 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
     // systemd considers the service started when it reports readiness. The unit gives it a user, a
     // directory and a credential.
     machine.run_checked(&["systemctl", "start", UNIT]);
-    assert!(is_active(&machine), "{}", machine.journal());
+    wait_until_running(&machine);
     holds(&world, &machine, "home", "203.0.113.5");
     says(&machine, "1 of 1 name up to date; 203.0.113.5");
     has_entry(&machine, "home.example.org", "created 203.0.113.5");
     let first = machine.property(UNIT, "MainPID");
-    assert!(machine.run_checked(&["ls", "/var/lib/dynflare/"]).contains("memory.json"));
+    machine.wait_until("the state is saved", |machine| {
+        machine.run_checked(&["ls", "/var/lib/dynflare/"]).contains("memory.json")
+    });
 
     // The watchdog restarts a process that hangs.
     machine.run_checked(&["kill", "-STOP", &first]);
-    machine
-        .wait_until("it was started again", |machine| machine.property(UNIT, "NRestarts") == "1");
-    machine.wait_until("it runs again", |machine| {
-        is_active(machine) && machine.property(UNIT, "MainPID") != first
-    });
+    machine.wait_for_property(UNIT, "NRestarts", "1");
+    wait_until_running(&machine);
+    assert_ne!(machine.property(UNIT, "MainPID"), first);
     says(&machine, "1 of 1 name up to date");
 
     // A reload applies a changed configuration. An invalid one is reported and changes nothing.
@@ -88,7 +88,7 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
     machine.write("etc/dynflare/dynflare.toml", "version = 1\nrecordz = []\n");
     machine.run_checked(&["systemctl", "reload", UNIT]);
     says(&machine, "the new configuration is invalid");
-    assert!(is_active(&machine), "{}", machine.journal());
+    wait_until_running(&machine);
 
     // The service survives a network failure during which the address changes.
     world.lab.block(LabHost::HOME, "ip daddr 198.51.100.0/24", PacketAction::Drop);
@@ -121,7 +121,7 @@ async fn the_service_starts_reloads_recovers_from_failures_and_stops() {
     machine.run_checked(&["systemctl", "start", "dynflare.socket"]);
     let health = page(&world, "/healthz");
     assert!(health.starts_with("HTTP/1.1 "), "{health}");
-    assert!(is_active(&machine), "the request started the service: {}", machine.journal());
+    wait_until_running(&machine);
     says(&machine, "1 of 1 name up to date");
     let metrics = page(&world, "/metrics");
     assert!(metrics.contains("# TYPE"), "{metrics}");
@@ -151,11 +151,11 @@ async fn a_normal_start_reload_and_stop_log_no_warnings() {
         let priority = format!("--priority={priority}");
         let filter =
             ["journalctl", "--no-pager", "--output=cat", "--identifier=dynflare", &priority];
-        machine.run(&filter).stdout
+        String::from_utf8_lossy(&machine.run(&filter).stdout).into_owned()
     };
-    let all = String::from_utf8_lossy(&entries("notice")).into_owned();
     for text in ["started, managing 1 name", "the configuration was reloaded", "stopping"] {
-        assert!(all.contains(text), "{text} is missing: {all}");
+        machine
+            .wait_until(&format!("the journal has {text:?}"), |_| entries("notice").contains(text));
     }
-    assert_eq!(String::from_utf8_lossy(&entries("warning")), "");
+    assert_eq!(entries("warning"), "");
 }

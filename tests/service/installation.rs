@@ -80,13 +80,14 @@ async fn one_command_installs_a_service_that_survives_a_restart_and_another_remo
         machine.property("second.service", "MainPID") != "0"
     });
     let process = machine.property("second.service", "MainPID");
-    let shown = machine.run_checked(&["sh", "-c", &format!("{INSTALLED} doctor 2>&1 || true")]);
-    for part in [
+    let parts = [
         "the crontab of ada also updates records",
         &format!("another daemon (process {process}) also updates records"),
-    ] {
-        assert!(shown.contains(part), "{part}: {shown}");
-    }
+    ];
+    machine.wait_until(&format!("the doctor reports {parts:?}"), |machine| {
+        let (_, shown) = shell(machine, &format!("{INSTALLED} doctor"));
+        parts.iter().all(|part| shown.contains(part))
+    });
     machine.run_checked(&["systemctl", "stop", "second.service"]);
     machine.run_checked(&["rm", "-r", "/root/home.toml", "/root/cloudflare-token", "/root/state"]);
 
@@ -244,7 +245,7 @@ async fn a_service_with_the_page_is_not_restarted_without_its_passed_secret() {
 
     let (has_succeeded, shown) = shell(&machine, "rm /root/token; dynflare service install");
     assert!(!has_succeeded && shown.contains("the secret /root/token is missing"), "{shown}");
-    assert_eq!(machine.property("dynflare.service", "ActiveState"), "active");
+    machine.wait_for_property("dynflare.service", "ActiveState", "active");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -19,6 +19,9 @@ async fn a_round_works_without_privileges_and_with_a_read_only_file_system() {
     let Some(machine) = world.machine(&World::config(&["home"], ""), once) else { return };
     machine.run_checked(&["systemctl", "start", "dynflare"]);
     assert_eq!(world.contents("home"), ["203.0.113.5"], "{}", machine.journal());
+    machine.wait_until("the journal has the last line", |machine| {
+        machine.journal().contains("'/var/lib/x': ")
+    });
     let journal = machine.journal();
     for line in
         ["CapEff: 0000000000000000", "CapBnd: 0000000000000000", "NoNewPrivs: 1", "Seccomp: 2"]

@@ -31,8 +31,9 @@ fn answers(lab: &Lab, vps: &Vps) {
     });
 }
 
-fn is_running(machine: &SystemdMachine) -> bool {
-    machine.property(SERVICE, "SubState") == "running"
+#[track_caller]
+fn wait_until_running(machine: &SystemdMachine) {
+    machine.wait_for_property(SERVICE, "SubState", "running");
 }
 
 /// Sends requests to the web server and the name server while something happens. Each request must
@@ -142,11 +143,11 @@ fn the_service_of_serve_init_runs_without_root_and_survives_reload_restart_and_a
     });
     let second = process();
     assert_ne!(second, first);
-    assert!(is_running(machine), "{}", machine.journal());
+    wait_until_running(machine);
     machine.run_checked(&["systemctl", "kill", "--signal=KILL", SERVICE]);
-    machine.wait_until("it was started again", |machine| {
-        machine.property(SERVICE, "NRestarts") == "1" && is_running(machine) && process() != second
-    });
+    machine.wait_for_property(SERVICE, "NRestarts", "1");
+    wait_until_running(machine);
+    assert_ne!(process(), second);
     assert_eq!(
         combined_output(&curl(&lab, &vps.roots, &["-u", &credentials, url])).trim(),
         "nochg 203.0.113.5"
@@ -155,14 +156,14 @@ fn the_service_of_serve_init_runs_without_root_and_survives_reload_restart_and_a
     // A request to any of the ports starts a stopped service.
     machine.run_checked(&["systemctl", "stop", SERVICE]);
     assert_eq!(machine.property(SERVICE, "Result"), "success", "{}", machine.journal());
-    assert_eq!(machine.property(SOCKET, "ActiveState"), "active");
+    machine.wait_for_property(SOCKET, "ActiveState", "active");
     let text = lab.dig(
         LabHost::INTERNET,
         ADDRESSES[1],
         &["+tries=5", "+timeout=12", "home.dyn.example.org", "A"],
     );
     assert!(text.contains("203.0.113.5"), "{text}\n{}", machine.journal());
-    machine.wait_until("asking has started it", is_running);
+    wait_until_running(machine);
 
     // An invalid configuration is reported and changes nothing.
     let before = process();

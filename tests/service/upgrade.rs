@@ -44,6 +44,11 @@ fn released(world: &World, version: &str, settings: &str) -> Option<SystemdMachi
     Some(machine)
 }
 
+#[track_caller]
+fn wait_for_upgrade(machine: &SystemdMachine) {
+    machine.wait_for_property("dynflare-secrets.path", "LoadState", "not-found");
+}
+
 fn wait_for_failed_upgrade(machine: &SystemdMachine) {
     machine.wait_until("the upgrade has failed", |machine| {
         succeed(machine, "systemctl --failed").contains("dynflare-upgrade")
@@ -52,11 +57,12 @@ fn wait_for_failed_upgrade(machine: &SystemdMachine) {
 
 #[track_caller]
 fn assert_upgraded(world: &World, machine: &SystemdMachine) {
-    assert_eq!(
-        ["DynamicUser", "User", "Nice"].map(|name| machine.property(UNIT, name)),
-        ["no", "dynflare", "5"]
-    );
-    assert_eq!(machine.property("dynflare-secrets.path", "ActiveState"), "inactive");
+    for (name, value) in
+        [("DynamicUser", "no"), ("User", "dynflare"), ("Nice", "5"), ("SubState", "running")]
+    {
+        machine.wait_for_property(UNIT, name, value);
+    }
+    machine.wait_for_property("dynflare-secrets.path", "ActiveState", "inactive");
     assert_eq!(succeed(machine, "find /etc/systemd -name 'dynflare-secrets*'"), "");
     assert!(succeed(machine, "dynflare history").contains("203.0.113.10"), "the history stays");
     world.follow_new_address(machine, &HOME);
@@ -120,9 +126,7 @@ async fn the_first_change_after_the_program_was_replaced_upgrades_the_service() 
         let Some(world) = World::new() else { return };
         let Some(machine) = released(&world, version, "") else { return };
         succeed(&machine, change);
-        machine.wait_until("the upgrade has ended", |machine| {
-            machine.property("dynflare-secrets.path", "LoadState") == "not-found"
-        });
+        wait_for_upgrade(&machine);
         assert_upgraded(&world, &machine);
     }
 }
@@ -148,11 +152,11 @@ async fn an_upgrade_does_not_stop_the_service_and_is_repeated_once_the_configura
     }
 
     succeed(&machine, "sleep 1; mv /root/cloudflare-token /etc/dynflare");
-    machine.wait_until("the upgrade has ended", |machine| {
-        machine.property("dynflare-secrets.path", "LoadState") == "not-found"
-    });
+    wait_for_upgrade(&machine);
     assert_upgraded(&world, &machine);
-    assert!(!succeed(&machine, "systemctl --failed").contains("dynflare"));
+    machine.wait_until("no unit is listed as failed", |machine| {
+        !succeed(machine, "systemctl --failed").contains("dynflare")
+    });
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -167,7 +171,5 @@ async fn a_waiting_change_of_the_earlier_page_is_refused_before_the_restart() {
          do sleep 0.1; done",
     );
     assert_eq!(machine.property(UNIT, "MainPID"), process);
-    machine.wait_until("the upgrade has ended", |machine| {
-        machine.property("dynflare-secrets.path", "LoadState") == "not-found"
-    });
+    wait_for_upgrade(&machine);
 }

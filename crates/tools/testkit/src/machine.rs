@@ -252,6 +252,14 @@ impl SystemdMachine {
         }
     }
 
+    /// Waits until a property of a unit has this value. A command can return while the unit is
+    /// still starting or reloading.
+    #[track_caller]
+    pub fn wait_for_property(&self, unit: &str, name: &str, value: &str) {
+        let description = format!("{unit} has {name}={value}");
+        self.wait_until(&description, |machine| machine.property(unit, name) == value);
+    }
+
     /// The last lines of the journal.
     pub fn journal(&self) -> String {
         text(&self.run(&["journalctl", "--no-pager", "--output=short-monotonic", "--lines=80"]))
