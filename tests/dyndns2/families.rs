@@ -102,7 +102,7 @@ async fn update(kind: Kind, settings: &str) -> (String, String) {
         .expect("the test owns the file");
     let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
     command.arg("--config").arg(file).env("STATE_DIRECTORY", folder.path().join("state"));
-    let output = run(command).await;
+    let output = run(command).await.unwrap_or_else(std::convert::identity);
     (records.text(), output)
 }
 

@@ -155,39 +155,39 @@ impl Stage {
     }
 }
 
-/// Runs a program to its end while the server continues. Returns its output.
-async fn run(mut command: Command) -> String {
+/// Runs a program to its end while the server continues. Returns its output, as an error if the
+/// exit code is not 0.
+async fn run(mut command: Command) -> Result<String, String> {
     let done = tokio::task::spawn_blocking(move || command.stdin(Stdio::null()).output());
     let output = done.await.expect("the task does not panic").expect("the program is there");
-    String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    if output.status.success() { Ok(text) } else { Err(text) }
 }
 
 /// Tests a client that sets the address of a name with a password. Each call uses a client without
-/// saved state.
-async fn walk(stage: &Stage, set: impl AsyncFn(&str, &str) -> String) {
-    let first = set("home.example.org", "right").await;
+/// saved state. It must not log its traffic, so that its output shows what it has understood.
+async fn walk(stage: &Stage, set: impl AsyncFn(&str, &str) -> Result<String, String>) {
+    let first = set("home.example.org", "right").await.expect("the client accepts `good`");
     assert_eq!(stage.held("home.example.org").as_deref(), Some(ADDRESS), "{first}");
     assert_eq!((stage.count("good"), stage.count("nochg")), (1, 0), "{first}");
-    let second = set("home.example.org", "right").await;
+
+    let second = set("home.example.org", "right").await.expect("the client accepts `nochg`");
     assert_eq!((stage.count("good"), stage.count("nochg")), (1, 1), "{second}");
+
     let before = stage.count("badauth");
-    let wrong = set("home.example.org", "wrong").await;
+    let wrong = set("home.example.org", "wrong").await.expect_err("the client fails");
     assert!(stage.count("badauth") > before, "{wrong}");
-    let foreign = set("other.example.org", "right").await;
+    assert!(wrong.contains("badauth"), "the client reports the reason: {wrong}");
+
+    let foreign = set("other.example.org", "right").await.expect_err("the client fails");
     assert_eq!((stage.count("nohost"), stage.held("other.example.org")), (1, None), "{foreign}");
+    assert!(foreign.contains("nohost"), "the client reports the reason: {foreign}");
+
     assert_eq!(
         (stage.count("good"), stage.count("nochg")),
         (1, 1),
         "there was no other update: {foreign}"
     );
-    for (output, word) in [(&wrong, "badauth"), (&foreign, "nohost")] {
-        let text = output.to_lowercase();
-        let understood = [word, "401", "auth", "fail", "error", "not exist", "invalid"];
-        assert!(
-            understood.iter().any(|word| text.contains(word)),
-            "the client reports the failure: {output}"
-        );
-    }
 }
 
 #[tokio::test]
@@ -212,11 +212,7 @@ async fn ddclient_updates_a_name_and_reports_errors() {
         let cache = stage.folder.path().join("ddclient.cache");
         std::fs::remove_file(&cache).ok();
         let mut command = Command::new("/usr/bin/ddclient");
-        command
-            .args(["-daemon=0", "-noquiet", "-verbose", "-file"])
-            .arg(file)
-            .arg("-cache")
-            .arg(cache);
+        command.args(["-daemon=0", "-noquiet", "-file"]).arg(file).arg("-cache").arg(cache);
         run(command).await
     })
     .await;
@@ -248,7 +244,7 @@ async fn inadyn_updates_a_name_and_reports_errors() {
         std::fs::remove_dir_all(&cache).ok();
         std::fs::create_dir_all(&cache).expect("a folder");
         let mut command = Command::new("/usr/sbin/inadyn");
-        command.args(["-1", "-n", "--no-pidfile", "-l", "debug", "-f"]).arg(file);
+        command.args(["-1", "-n", "--no-pidfile", "-f"]).arg(file);
         command.arg(format!("--cache-dir={}", cache.display()));
         run(command).await
     })
@@ -270,7 +266,7 @@ async fn the_pypi_client_ddns_updates_a_name_and_reports_errors() {
             "--index4",
             &format!("shell:echo {ADDRESS}"),
         ]);
-        command.args(["--ipv4", name, "--debug"]);
+        command.args(["--ipv4", name]);
         run(command).await
     })
     .await;
@@ -312,16 +308,16 @@ async fn dynflare_updates_a_name_with_a_password_or_a_token() {
                 .env("STATE_DIRECTORY", stage.folder.path().join(run_of));
             run(command).await
         };
-        let first = run_with(right, name, "first").await;
+        let first = run_with(right, name, "first").await.expect(provider);
         let whole = format!("{name}.example.org");
         assert_eq!(stage.held(&whole).as_deref(), Some(ADDRESS), "{provider}: {first}");
         let (good, nochg) = (stage.count("good"), stage.count("nochg"));
         assert!(good >= 1 && nochg == 0, "{provider}: {first}");
-        let second = run_with(right, name, "second").await;
+        let second = run_with(right, name, "second").await.expect(provider);
         assert!(stage.count("good") == good && stage.count("nochg") >= 1, "{provider}: {second}");
-        let wrong = run_with("wrong", name, "wrong").await;
+        let wrong = run_with("wrong", name, "wrong").await.expect_err(provider);
         assert!(wrong.contains("the credentials were rejected (HTTP 401"), "{provider}: {wrong}");
-        let foreign = run_with(right, "other", "foreign").await;
+        let foreign = run_with(right, "other", "foreign").await.expect_err(provider);
         assert!(foreign.contains("does not exist in this account"), "{provider}: {foreign}");
         assert_eq!(stage.held("other.example.org"), None);
     }

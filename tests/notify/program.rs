@@ -111,7 +111,11 @@ async fn kills_a_program_and_its_child_processes_after_a_timeout_and_does_not_re
 #[tokio::test]
 async fn a_background_process_does_not_delay_the_result() {
     let folder = Folder::new();
-    deliver(shell_script(&folder, "sleep 3 & exit 0"), &network(), &changed())
+    // The background process keeps the pipes open until the end of the test deletes the folder.
+    let settings = shell_script(&folder, "while test -d HERE; do sleep 0.1; done & exit 0");
+
+    tokio::time::timeout(Duration::from_secs(60), deliver(settings, &network(), &changed()))
         .await
+        .expect("the result does not wait for the background process")
         .expect("the program succeeds");
 }

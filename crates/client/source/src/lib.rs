@@ -26,6 +26,8 @@ pub mod interface;
 mod pattern;
 mod priority;
 pub mod privacy;
+#[cfg(test)]
+mod random_input;
 mod refusal;
 mod retry_timer;
 pub mod router;

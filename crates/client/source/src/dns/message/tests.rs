@@ -2,10 +2,13 @@
 
 use super::*;
 use crate::dns::query::parse_spec;
+use crate::random_input::{damage, noise};
 use domain::base::iana::Class as DnsClass;
 use domain::base::name::Name;
 use domain::base::{MessageBuilder, Record, Ttl};
+use dynflare_core::random::Random;
 use dynflare_net::dns::query::HEADER;
+use std::collections::BTreeSet;
 
 fn query(text: &str) -> WhoamiQuestion {
     parse_spec(&format!("udp://192.0.2.53/{text}")).expect("a question").1
@@ -73,14 +76,21 @@ fn good() -> (WhoamiQuery, Vec<u8>) {
 
 #[test]
 fn a_query_has_random_id_and_letter_case() {
-    let query = query(NAME);
-    let (one, other) = (
-        WhoamiQuery::new(&query, Family::V4, CaseMatching::Exact),
-        WhoamiQuery::new(&query, Family::V4, CaseMatching::Exact),
-    );
-    assert!(one.octets().eq_ignore_ascii_case(one.octets()));
-    // Two random queries are equal once in a billion runs: 14 letters and a 16-bit ID.
-    assert_ne!(one.octets(), other.octets());
+    let question = query(NAME);
+    let name = b"\x04myip\x07example\x03net\x00";
+
+    let mut ids = BTreeSet::new();
+    let mut spellings = BTreeSet::new();
+    for _ in 0..8 {
+        let query = WhoamiQuery::new(&question, Family::V4, CaseMatching::Exact);
+        let spelling = &query.octets()[HEADER..][..name.len()];
+        assert!(spelling.eq_ignore_ascii_case(name), "{}", spelling.escape_ascii());
+        ids.insert(query.octets()[..2].to_vec());
+        spellings.insert(spelling.to_vec());
+    }
+
+    assert!(ids.len() > 1, "{ids:?}");
+    assert!(spellings.len() > 1, "{spellings:?}");
     assert_eq!(&asked(NAME, Family::V4).octets()[13..17], b"MYIP");
 }
 
@@ -227,29 +237,9 @@ fn a_cut_off_answer_yields_no_address() {
     }
 }
 
-/// xorshift64* (Marsaglia 2003, Vigna 2016). The inputs are the same in every run.
-struct Generator(u64);
-
-impl Generator {
-    fn next(&mut self) -> u64 {
-        self.0 ^= self.0 >> 12;
-        self.0 ^= self.0 << 25;
-        self.0 ^= self.0 >> 27;
-        self.0.wrapping_mul(0x2545_f491_4f6c_dd1d)
-    }
-
-    fn below(&mut self, bound: usize) -> usize {
-        usize::try_from(self.next() >> 33).unwrap_or(0) % bound
-    }
-
-    fn octet(&mut self) -> u8 {
-        self.next().to_be_bytes()[0]
-    }
-}
-
 #[test]
 fn random_input_never_panics_or_yields_an_unrelated_address() {
-    let mut random = Generator(0x0053);
+    let mut random = Random::new(53);
     let (query, octets) = good();
     let text = self::asked("o-o.example.net/TXT", Family::V4);
     let texts = answer(&text, &[("o-o.example.net", DnsClass::IN, txt("203.0.113.7"))]);
@@ -260,18 +250,10 @@ fn random_input_never_panics_or_yields_an_unrelated_address() {
             // Random data, in half of the cases after a valid header and question.
             let start = if round % 2 == 0 { 0 } else { query.octets().len() };
             input.truncate(start);
-            input.extend((0..random.below(150)).map(|_| random.octet()));
+            input.extend(noise(&mut random, 150));
         }
         for _ in 0..random.below(5) {
-            match random.below(4) {
-                0 => input.truncate(random.below(input.len() + 1)),
-                1 => input.push(random.octet()),
-                _ if !input.is_empty() => {
-                    let index = random.below(input.len());
-                    input[index] = random.octet();
-                }
-                _ => {}
-            }
+            damage(&mut random, &mut input);
         }
         if let ServerResponseMatch::Answer(Ok(address)) = query.match_response(&input) {
             assert!(address.is_ipv4());
