@@ -10,6 +10,7 @@
 //! numbers.
 
 use crate::support::lab::{Lab, TOKEN};
+use dynflare_core::random::Random;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeResponse, FakeZone};
 use dynflare_testkit::http_server::{TestHttpServer, handler};
 use dynflare_testkit::length::length;
@@ -19,8 +20,8 @@ use std::fs;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::Stdio;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::net::UdpSocket;
@@ -33,15 +34,12 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// The value of another client.
 const FOREIGN: &str = "198.51.100.200";
 
-/// Random numbers that are the same in every run: splitmix64 (Steele, Lea, Flood 2014).
-struct Dice(AtomicU64);
+/// Random numbers that the test shares with its servers.
+struct Dice(Mutex<Random>);
 
 impl Dice {
     fn below(&self, bound: u64) -> u64 {
-        let mut word = self.0.fetch_add(0x9e37_79b9_7f4a_7c15, Ordering::Relaxed);
-        word = (word ^ (word >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        word = (word ^ (word >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (word ^ (word >> 31)) % bound
+        self.0.lock().expect("the mutex is not poisoned").below(bound)
     }
 
     /// Up to 12 ms, usually less.
@@ -131,7 +129,7 @@ impl World {
         let lab = Lab::new().await;
         lab.cloudflare.add_zone(FakeZone::new("example.org"));
         let (dice, under_way) =
-            (Arc::new(Dice(AtomicU64::new(seed))), Arc::new(AtomicUsize::new(0)));
+            (Arc::new(Dice(Mutex::new(Random::new(seed)))), Arc::new(AtomicUsize::new(0)));
         let (fake, dice_of_fake, count) =
             (lab.cloudflare.clone(), Arc::clone(&dice), Arc::clone(&under_way));
         let api = TestHttpServer::http(handler(move |request| {

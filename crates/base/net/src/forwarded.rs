@@ -108,6 +108,7 @@ fn is_token(c: char) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::random::Random;
 
     fn ip(text: &str) -> Option<IpAddr> {
         text.parse().ok()
@@ -188,7 +189,7 @@ mod tests {
 
     #[test]
     fn random_text_never_panics_or_yields_an_invented_address() {
-        let mut seed = 7_u64;
+        let mut random = Random::new(7);
         let pieces = [
             "for",
             "=",
@@ -209,10 +210,8 @@ mod tests {
         for _ in 0..40_000 {
             let mut text = String::new();
             for _ in 0..12 {
-                seed = seed
-                    .wrapping_mul(6_364_136_223_846_793_005)
-                    .wrapping_add(1_442_695_040_888_963_407);
-                text.push_str(pieces[usize::try_from(seed >> 33).unwrap_or(0) % pieces.len()]);
+                let index = random.below(pieces.len() as u64);
+                text.push_str(pieces[usize::try_from(index).expect("an index")]);
             }
             for hop in forwarded([text.as_str()].into_iter())
                 .into_iter()

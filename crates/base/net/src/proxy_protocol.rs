@@ -151,6 +151,7 @@ pub async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<ProxyHead
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::random::Random;
 
     fn v2(command: u8, family: u8, block: &[u8]) -> Vec<u8> {
         let length = u16::try_from(block.len()).expect("short").to_be_bytes();
@@ -225,13 +226,8 @@ mod tests {
 
     #[test]
     fn mutated_headers_never_panic_or_parse_incompletely() {
-        let mut seed = 42_u64;
-        let mut next = || {
-            seed = seed
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1_442_695_040_888_963_407);
-            seed.to_be_bytes()[1]
-        };
+        let mut random = Random::new(42);
+        let mut next = || random.next_u64().to_be_bytes()[0];
         let seeds = [
             v2(1, 0x11, &[9; 12]),
             v2(1, 0x21, &[9; 40]),

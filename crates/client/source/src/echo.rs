@@ -182,6 +182,8 @@ fn read(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::random_input::below;
+    use dynflare_core::random::Random;
     use dynflare_net::echo_signature::{EchoKeyPair, EchoSigner, generate_key};
 
     const NOW: u64 = 1_700_000_000;
@@ -274,21 +276,16 @@ mod tests {
 
     #[test]
     fn mutated_answers_never_yield_another_address() {
-        let mut seed = 3_u64;
-        let mut next = || {
-            seed = seed
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1_442_695_040_888_963_407);
-            usize::try_from(seed >> 33).unwrap_or(0)
-        };
+        let mut random = Random::new(3);
+        let characters = b"0123456789abcdef\"{}:,. ";
         let nonce = Nonce::fresh().expect("randomness");
         let pair = pairs().remove(0);
         let good = pair.answer(&nonce, "203.0.113.7", NOW);
         for _ in 0..30_000 {
             let mut body = good.clone().into_bytes();
-            for _ in 0..=next() % 3 {
-                let index = next() % body.len();
-                body[index] = b"0123456789abcdef\"{}:,. "[next() % 23];
+            for _ in 0..=random.below(3) {
+                let index = below(&mut random, body.len());
+                body[index] = characters[below(&mut random, characters.len())];
             }
             if let Ok(address) = read(&body, Family::V4, &nonce, Some(&pair.verifier), NOW) {
                 assert_eq!(

@@ -369,36 +369,21 @@ pub enum RouterSpecError {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::random_input::{below, damage, noise};
+    use dynflare_core::random::Random;
 
     /// Calls a parser with tens of thousands of inputs: truncated, extended and modified samples,
     /// and noise. The inputs are the same in every run.
     pub(super) fn each_garbled(samples: &[&[u8]], mut read: impl FnMut(&[u8])) {
-        let mut state = 0x9e37_79b9_7f4a_7c15_u64;
-        let mut random = move |below: usize| {
-            // xorshift64 (Marsaglia 2003).
-            state ^= state << 13;
-            state ^= state >> 7;
-            state ^= state << 17;
-            usize::try_from(state >> 33).unwrap_or_default() % below.max(1)
-        };
-        let byte = |number: usize| u8::try_from(number & 0xff).unwrap_or_default();
+        let mut random = Random::new(1);
         for _ in 0..20_000 {
-            let mut bytes = samples[random(samples.len())].to_vec();
-            for _ in 0..=random(4) {
-                let index = random(bytes.len());
-                match random(5) {
-                    0 => bytes.truncate(index),
-                    1 => bytes.insert(index.min(bytes.len()), byte(random(256))),
-                    2 => bytes.extend_from_within(index..),
-                    _ if bytes.is_empty() => {}
-                    3 => bytes[index] ^= 1 << random(8),
-                    _ => bytes[index] = byte(random(256)),
-                }
+            let mut bytes = samples[below(&mut random, samples.len())].to_vec();
+            for _ in 0..=random.below(4) {
+                damage(&mut random, &mut bytes);
             }
             bytes.truncate(8192);
             read(&bytes);
-            let noise: Vec<u8> = (0..random(80)).map(|_| byte(random(256))).collect();
-            read(&noise);
+            read(&noise(&mut random, 80));
         }
     }
 

@@ -8,6 +8,7 @@ use domain::base::iana::{Class, Opcode};
 use domain::base::{MessageBuilder, Name, Question, Rtype, Ttl, UnknownRecordData};
 use domain::rdata::tsig::Time48;
 use domain::tsig::{self, ClientTransaction};
+use dynflare_core::random::Random;
 use dynflare_testkit::nameserver::{KEYS, ZONE};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -108,16 +109,12 @@ pub(crate) fn fill(servers: &Servers) {
     }
 }
 
-/// xorshift64* (Marsaglia 2003, Vigna 2016): produces the same updates in every run.
-struct Random(u64);
+/// Produces the same updates in every run.
+struct UpdateGenerator(Random);
 
-impl Random {
+impl UpdateGenerator {
     fn below(&mut self, end: usize) -> usize {
-        self.0 ^= self.0 >> 12;
-        self.0 ^= self.0 << 25;
-        self.0 ^= self.0 >> 27;
-        let number = self.0.wrapping_mul(0x2545_f491_4f6c_dd1d) >> 33;
-        usize::try_from(number).unwrap_or_default() % end
+        usize::try_from(self.0.below(end as u64)).expect("less than a usize")
     }
 
     fn choose<'c, T>(&mut self, choices: &'c [T]) -> &'c T {
@@ -200,7 +197,7 @@ fn contents(client: &crate::DnsServerClient) -> BTreeSet<String> {
 /// Sends random updates to both servers, and compares the response codes and the zones. Returns
 /// false if the zones differ.
 pub(crate) fn compare(servers: &Servers, report: &mut Report) -> bool {
-    let mut random = Random(7);
+    let mut random = UpdateGenerator(Random::new(7));
     for number in 0..UPDATES {
         let prerequisites: Vec<Line> =
             (0..random.below(6).saturating_sub(3)).map(|_| random.prerequisite()).collect();

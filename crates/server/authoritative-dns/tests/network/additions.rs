@@ -1,7 +1,7 @@
 //! Checks that real secondaries accept every record that a key can add. A single unreadable record
 //! would make them reject the whole zone.
 
-use crate::bad::Noise;
+use crate::bad::spoil;
 use crate::secondaries::until;
 use crate::{SECRET, ZONE, serve};
 use domain::base::iana::{Class, Opcode};
@@ -9,6 +9,7 @@ use domain::base::{MessageBuilder, Name, Question, Rtype, Ttl, UnknownRecordData
 use domain::rdata::tsig::Time48;
 use domain::tsig::{self, ClientTransaction};
 use dynflare_authoritative_dns::{DnsRequestOutcome, DnsTransport, NameServer as Engine};
+use dynflare_core::random::Random;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, PrimaryZone, TestNameServer};
 use std::str::FromStr;
 use std::sync::Arc;
@@ -89,10 +90,10 @@ async fn add_all(server: &Engine) {
     for (rtype, data) in GOOD {
         assert_eq!(add(server, &next(), *rtype, data).await, 0, "type {rtype}");
     }
-    let mut noise = Noise(7);
+    let mut random = Random::new(7);
     for _ in 0..100 {
         for (rtype, data) in GOOD {
-            add(server, &next(), *rtype, &noise.spoil(data)).await;
+            add(server, &next(), *rtype, &spoil(data, &mut random)).await;
         }
     }
     for rtype in (1..300).chain(32_760..32_780).chain(65_270..=65_535) {

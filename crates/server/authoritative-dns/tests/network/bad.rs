@@ -3,31 +3,21 @@
 
 use crate::{ZONE, question, serve, serve_with};
 use dynflare_authoritative_dns::net::TcpLimits;
+use dynflare_core::random::Random;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream, UdpSocket};
 use std::time::Duration;
 
-/// xorshift64* (Marsaglia 2003, Vigna 2016): produces the same values in every run.
-pub(crate) struct Noise(pub(crate) u64);
+/// Returns the message with a few random octets changed, and possibly truncated.
+pub(crate) fn spoil(good: &[u8], random: &mut Random) -> Vec<u8> {
+    let mut below = |bound: usize| usize::try_from(random.below(bound as u64)).expect("a usize");
 
-impl Noise {
-    fn next(&mut self) -> u64 {
-        self.0 ^= self.0 >> 12;
-        self.0 ^= self.0 << 25;
-        self.0 ^= self.0 >> 27;
-        self.0.wrapping_mul(0x2545_f491_4f6c_dd1d)
+    let mut bad = good.to_vec();
+    for _ in 0..=below(4) {
+        bad[below(good.len())] = u8::try_from(below(256)).expect("an octet");
     }
-
-    /// Returns the message with a few random octets changed, and possibly truncated.
-    pub(crate) fn spoil(&mut self, good: &[u8]) -> Vec<u8> {
-        let mut bad = good.to_vec();
-        for _ in 0..=self.next() % 4 {
-            let index = usize::try_from(self.next()).unwrap_or_default() % bad.len();
-            bad[index] = self.next().to_be_bytes()[0];
-        }
-        bad.truncate(usize::try_from(self.next()).unwrap_or_default() % (bad.len() + 1));
-        bad
-    }
+    bad.truncate(below(good.len() + 1));
+    bad
 }
 
 fn is_answered(server: SocketAddr) -> bool {
@@ -48,7 +38,7 @@ fn is_answered(server: SocketAddr) -> bool {
 #[test]
 fn keeps_answering_during_a_flood_of_malformed_messages() {
     let served = serve(None, Vec::new());
-    let mut noise = Noise(7);
+    let mut random = Random::new(7);
     let socket = UdpSocket::bind("127.0.0.1:0").expect("loopback has free ports");
     let update = {
         let mut octets = question(ZONE, 6);
@@ -61,12 +51,12 @@ fn keeps_answering_during_a_flood_of_malformed_messages() {
     for round in 0..50_000 {
         let good =
             if round % 2 == 0 { question("home.dyn.example.org", 1) } else { update.clone() };
-        socket.send_to(&noise.spoil(&good), served.v4).expect("sending on loopback works");
+        socket.send_to(&spoil(&good, &mut random), served.v4).expect("sending on loopback works");
     }
     assert!(is_answered(served.v4));
     for _ in 0..200 {
         let mut stream = TcpStream::connect(served.v4).expect("it listens");
-        let bad = noise.spoil(&update);
+        let bad = spoil(&update, &mut random);
         let length = u16::try_from(bad.len()).expect("the length fits").to_be_bytes();
         // The server may close the connection in between.
         let _sent = stream.write_all(&length).and_then(|()| stream.write_all(&bad));

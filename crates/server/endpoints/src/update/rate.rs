@@ -92,6 +92,7 @@ impl<K: Hash + Eq> ClientRateLimiter<K> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_core::random::Random;
 
     const RATE: ClientRateLimit = ClientRateLimit { burst: 5, interval: Duration::from_secs(2) };
 
@@ -142,11 +143,10 @@ mod tests {
     #[test]
     fn the_accepted_rate_never_exceeds_the_limit() {
         let mut limiter = ClientRateLimiter::new(RATE);
-        let mut seed = 1_u64;
+        let mut random = Random::new(1);
         let (mut now, mut passed) = (Duration::from_secs(5), 0_u32);
         for _ in 0..20_000 {
-            seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-            now += Duration::from_millis(seed >> 54);
+            now += Duration::from_millis(random.below(1_000));
             passed += u32::from(limiter.check(1, now) == RateDecision::Accepted);
         }
         let limit =

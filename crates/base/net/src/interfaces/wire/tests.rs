@@ -1,6 +1,7 @@
 //! Tests the parser with handmade messages and tens of thousands of invalid ones.
 
 use super::*;
+use dynflare_core::random::Random;
 
 /// A message with its header, padded.
 fn message(kind: u16, flags: u16, sequence: u32, body: &[u8]) -> Vec<u8> {
@@ -239,29 +240,11 @@ fn wrong_lengths_are_errors_or_ignored() {
     assert_eq!(taken(&[message(NEW_ADDRESS, 2, 7, &address_body(2, 33, &long))]).0.addresses, []);
 }
 
-/// xorshift64* (Vigna 2016). The inputs are the same in every run.
-struct Seeded(u64);
-
-impl Seeded {
-    fn next(&mut self) -> u64 {
-        self.0 ^= self.0 >> 12;
-        self.0 ^= self.0 << 25;
-        self.0 ^= self.0 >> 27;
-        self.0.wrapping_mul(0x2545_f491_4f6c_dd1d)
-    }
-
-    fn below(&mut self, limit: usize) -> usize {
-        usize::try_from(self.next() >> 33).expect("31 bits") % limit.max(1)
-    }
-
-    fn byte(&mut self) -> u8 {
-        self.next().to_le_bytes()[4]
-    }
-}
-
 #[test]
 fn invalid_answers_never_panic_or_yield_an_impossible_address() {
-    let mut seeded = Seeded(0x6479_6e66_6c61_7265);
+    let mut random = Random::new(1);
+    let mut below = |bound: usize| usize::try_from(random.below(bound as u64)).expect("a usize");
+    let byte = |number: usize| u8::try_from(number).expect("a byte");
     let good = [
         message(NEW_LINK, 2, 7, &link_body(2, 0x1043, "lan0")),
         message(
@@ -281,15 +264,15 @@ fn invalid_answers_never_panic_or_yield_an_impossible_address() {
     .concat();
     for round in 0..50_000 {
         let bytes: Vec<u8> = if round % 2 == 0 {
-            let length = seeded.below(160);
-            (0..length).map(|_| seeded.byte()).collect()
+            let length = below(160);
+            (0..length).map(|_| byte(below(256))).collect()
         } else {
             let mut bytes = good.clone();
-            for _ in 0..=seeded.below(6) {
-                let index = seeded.below(bytes.len());
-                bytes[index] = seeded.byte();
+            for _ in 0..=below(6) {
+                let index = below(bytes.len());
+                bytes[index] = byte(below(256));
             }
-            bytes.truncate(bytes.len() - seeded.below(3) * seeded.below(40));
+            bytes.truncate(bytes.len() - below(3) * below(40));
             bytes
         };
         let mut snapshot = NetworkSnapshot::default();

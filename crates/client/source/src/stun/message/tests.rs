@@ -1,6 +1,8 @@
 //! Tests the vectors of RFC 5769 and the rejection of other messages.
 
 use super::*;
+use crate::random_input::{damage, noise};
+use dynflare_core::random::Random;
 use dynflare_net::stun::{FINGERPRINT_XOR, crc32};
 
 /// The transaction ID of the examples in RFC 5769.
@@ -204,49 +206,17 @@ fn an_error_response_is_reported_with_its_code() {
     assert_eq!(interpret(&message(ERROR, &[])), "answered with an error without a code");
 }
 
-/// xorshift64* (Marsaglia 2003, Vigna 2016). The inputs are the same in every run.
-struct Generator(u64);
-
-impl Generator {
-    fn next(&mut self) -> u64 {
-        self.0 ^= self.0 >> 12;
-        self.0 ^= self.0 << 25;
-        self.0 ^= self.0 >> 27;
-        self.0.wrapping_mul(0x2545_f491_4f6c_dd1d)
-    }
-
-    fn below(&mut self, bound: usize) -> usize {
-        usize::try_from(self.next() >> 33).unwrap_or(0) % bound
-    }
-
-    fn octet(&mut self) -> u8 {
-        self.next().to_be_bytes()[0]
-    }
-}
-
 #[test]
 fn random_input_never_panics_and_damaged_messages_are_rejected() {
-    let mut random = Generator(0x5354_554e);
+    let mut random = Random::new(3478);
     let (good, original) = (octets(V4), "192.0.2.1".parse::<IpAddr>().expect("an address"));
     for round in 0..60_000 {
-        let mut input = if round % 3 == 0 {
-            (0..random.below(200)).map(|_| random.octet()).collect()
-        } else {
-            good.clone()
-        };
+        let mut input = if round % 3 == 0 { noise(&mut random, 200) } else { good.clone() };
         let mut changes = 0;
         if round % 3 != 0 {
             changes = 1 + random.below(4);
             for _ in 0..changes {
-                match random.below(4) {
-                    0 => input.truncate(random.below(input.len() + 1)),
-                    1 => input.push(random.octet()),
-                    _ if !input.is_empty() => {
-                        let index = random.below(input.len());
-                        input[index] = random.octet();
-                    }
-                    _ => {}
-                }
+                damage(&mut random, &mut input);
             }
         }
         if let ServerResponseMatch::Answer(Ok(address)) = binding(Family::V4).match_response(&input)
