@@ -24,10 +24,10 @@ async fn hello(key_exchange: KeyExchange) -> (usize, Vec<NamedGroup>) {
     let (client, mut server) = tokio::io::duplex(4096);
 
     let mut bytes = vec![0; 4096];
+    let trust_store = network.trust_store();
+    let handshake = trust_store.handshake(Box::new(client), "api.example.com", HTTP);
     let size = tokio::select! {
-        _ = network.trust_store().handshake(
-            Box::new(client), "api.example.com", HTTP
-        ) => panic!("no server answers"),
+        _ = handshake => panic!("no server answers"),
         size = server.read(&mut bytes) => size.expect("the client writes"),
     };
 

@@ -90,19 +90,20 @@ async fn connect_first(
             attempts.spawn(connect(address, route));
         }
         let next = Instant::now() + STAGGER;
-        tokio::select! {
-            result = attempts.join_next() => match result {
-                Some(Ok(Ok(stream))) => return Ok(stream),
-                Some(Ok(Err(error))) => last_error = Some(more_specific(last_error, error)),
-                Some(Err(join_error)) => last_error = Some(
-                    more_specific(last_error, io::Error::other(join_error))
-                ),
-                None => return Err(
-                    last_error.unwrap_or_else(|| io::Error::other("no address was tried"))
-                ),
-            },
-            () = tokio::time::sleep_until(next), if !waiting.is_empty() => {}
-        }
+        let ended = tokio::select! {
+            ended = attempts.join_next() => ended,
+            () = tokio::time::sleep_until(next), if !waiting.is_empty() => continue,
+        };
+
+        let error = match ended {
+            Some(Ok(Ok(stream))) => return Ok(stream),
+            Some(Ok(Err(error))) => error,
+            Some(Err(join_error)) => io::Error::other(join_error),
+            None => {
+                return Err(last_error.unwrap_or_else(|| io::Error::other("no address was tried")));
+            }
+        };
+        last_error = Some(more_specific(last_error, error));
     }
 }
 

@@ -26,7 +26,7 @@ use std::collections::VecDeque;
 use std::net::IpAddr;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
-use tokio::task::{AbortHandle, JoinError, JoinSet};
+use tokio::task::{self, AbortHandle, JoinError, JoinSet};
 use tokio::time::Instant;
 
 /// Extra time that [`DetectionContext::ask_all`] waits after the timeout of a source, so that the
@@ -213,7 +213,7 @@ struct DetectionRun<'a> {
     /// Index among all sources, for each candidate.
     source_indexes: Vec<usize>,
     start: Instant,
-    tasks: JoinSet<(Result<Opinion, SourceError>, AnswerDetails)>,
+    tasks: JoinSet<TaskOutcome>,
     running: Vec<PendingQuestion>,
     /// The failures of candidates that were not asked, until the vote has received them.
     skipped: VecDeque<QuorumEvent>,
@@ -222,6 +222,8 @@ struct DetectionRun<'a> {
     dropped: Vec<(usize, SourceAnswer)>,
     answers: Vec<SourceAnswer>,
 }
+
+type TaskOutcome = (Result<Opinion, SourceError>, AnswerDetails);
 
 struct PendingQuestion {
     candidate: usize,
@@ -325,32 +327,33 @@ impl<'a> DetectionRun<'a> {
 
         let wake = self.start + wake;
         loop {
-            tokio::select! {
+            let ended = tokio::select! {
                 // Handle an answer that has arrived even if the time is up as well.
                 biased;
-                Some(ended) = self.tasks.join_next_with_id() => {
-                    let (id, (result, details)) = match ended {
-                        Ok((id, answer)) => (id, answer),
-                        Err(error) => (
-                            error.id(), (Err(panic_fault(error).into()), AnswerDetails::default())
-                        ),
-                    };
-                    // Tasks of dropped candidates end here too. Their results are ignored.
-                    if let Some(index) = self.running.iter().position(
-                        |running| running.task.id() == id
-                    ) {
-                        let PendingQuestion {
-                            candidate, since, log, ..
-                        } = self.running.swap_remove(index);
-                        let details = AnswerDetails {
-                            server: log.server(), local_address: log.local_address(), ..details
-                        };
-                        return self.note_answer((candidate, since), result, details);
-                    }
-                }
+                Some(ended) = self.tasks.join_next_with_id() => ended,
                 () = tokio::time::sleep_until(wake) => return QuorumEvent::Tick,
+            };
+            if let Some(event) = self.note_ended_task(ended) {
+                return event;
             }
         }
+    }
+
+    /// Stores the answer of a task. Returns `None` if its candidate was dropped.
+    fn note_ended_task(
+        &mut self,
+        ended: Result<(task::Id, TaskOutcome), JoinError>,
+    ) -> Option<QuorumEvent> {
+        let (id, (result, mut details)) = ended.unwrap_or_else(|error| {
+            (error.id(), (Err(panic_fault(error).into()), AnswerDetails::default()))
+        });
+
+        let index = self.running.iter().position(|running| running.task.id() == id)?;
+        let PendingQuestion { candidate, since, log, .. } = self.running.swap_remove(index);
+
+        details.server = log.server();
+        details.local_address = log.local_address();
+        Some(self.note_answer((candidate, since), result, details))
     }
 
     /// Explains why an address is rejected, in the words of the source if it has a specific

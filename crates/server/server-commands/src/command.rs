@@ -47,12 +47,12 @@ pub struct Args {
     pub trusted_proxy: Vec<String>,
     /// How proxies report it: x-forwarded-for, forwarded, cf-connecting-ip or proxy-protocol
     /// [default: x-forwarded-for]
-    #[
-        arg(
-            long, value_name = "METHOD", requires_all = ["echo", "trusted_proxy"],
-            value_parser = parse_forwarding_method
-        )
-    ]
+    #[arg(
+        long,
+        value_name = "METHOD",
+        requires_all = ["echo", "trusted_proxy"],
+        value_parser = parse_forwarding_method
+    )]
     pub client_from: Option<ForwardingMethod>,
     /// Key for signing answers, as a reference: file:PATH, env:NAME, credential:NAME or cmd:PROGRAM
     #[arg(long, requires = "echo", value_name = "REFERENCE", conflicts_with = "new_key")]
@@ -62,12 +62,13 @@ pub struct Args {
     #[arg(long, requires_all = ["echo", "key"])]
     pub connect_back: bool,
     /// Create a signing key and print it with its settings: ed25519 or hmac-sha256
-    #[
-        arg(
-            long, value_name = "KIND", num_args = 0..=1, default_missing_value = "ed25519",
-            value_parser = parse_key_kind
-        )
-    ]
+    #[arg(
+        long,
+        value_name = "KIND",
+        num_args = 0..=1,
+        default_missing_value = "ed25519",
+        value_parser = parse_key_kind
+    )]
     pub new_key: Option<SigningKeyKind>,
 }
 

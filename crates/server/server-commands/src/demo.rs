@@ -315,11 +315,14 @@ async fn run_interactively(
     let mut exit = earlier;
     loop {
         let input = tokio::select! {
-            line = lines.next_line(), if listening => if let Some(line) = line? { line } else {
-                // Without a terminal, the address can only be changed with the other command.
-                listening = false;
-                continue;
-            },
+            line = lines.next_line(), if listening => {
+                let Some(line) = line? else {
+                    // Without a terminal, the address can only be changed with the other command.
+                    listening = false;
+                    continue;
+                };
+                line
+            }
             moved = receive_address(&listener) => match moved {
                 Ok(text) => text,
                 Err(_) => continue,

@@ -38,13 +38,11 @@ pub struct ImportArgs {
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Client the files come from, if it cannot be detected
-    #[
-        arg(
-            long, value_name = "CLIENT", value_parser = PossibleValuesParser::new(
-                Tool::ALL.iter().map(|tool| tool.word())
-            )
-        )
-    ]
+    #[arg(
+        long,
+        value_name = "CLIENT",
+        value_parser = PossibleValuesParser::new(Tool::ALL.iter().map(|tool| tool.word()))
+    )]
     from: Option<String>,
     /// Write the configuration to this file, and its secrets to files next to it
     #[arg(long, value_name = "FILE")]

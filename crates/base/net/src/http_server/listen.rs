@@ -237,13 +237,16 @@ impl ConnectionHandler {
             .keep_alive(self.limits.requests > 1)
             .serve_connection(stream, service);
         let mut connection = std::pin::pin!(connection);
+
+        // An accepted client still gets one response, because its request may already be on the
+        // way.
+        let closing = async {
+            wait_until_closed(self.closed.clone()).await;
+            first_request.notified().await;
+        };
         let result = tokio::select! {
             result = &mut connection => result,
-            // An accepted client still gets one response, because its request may already be on the
-            // way.
-            () = async {
-                wait_until_closed(self.closed.clone()).await; first_request.notified().await;
-            } => {
+            () = closing => {
                 connection.as_mut().graceful_shutdown();
                 connection.await
             }

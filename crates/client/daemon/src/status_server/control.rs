@@ -55,12 +55,11 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 #[derive(Debug, Error)]
 pub enum ControlSocketError {
     /// Another daemon uses this state directory. Both would write the same records.
-    #[
-        error(
-            "already running{} with the state directory {}",
-            pid.map(|pid| format!(" (pid {pid})")).unwrap_or_default(), folder.display()
-        )
-    ]
+    #[error(
+        "already running{} with the state directory {}",
+        pid.map(|pid| format!(" (pid {pid})")).unwrap_or_default(),
+        folder.display()
+    )]
     Running {
         /// Its process ID, if the system reports it.
         pid: Option<i32>,

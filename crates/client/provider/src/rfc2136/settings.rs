@@ -62,12 +62,11 @@ pub struct TsigKey {
 
 /// The transport protocol for messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::EnumString)]
-#[
-    strum(
-        ascii_case_insensitive, parse_err_ty = Rfc2136SettingsError,
-        parse_err_fn = unknown_transport
-    )
-]
+#[strum(
+    ascii_case_insensitive,
+    parse_err_ty = Rfc2136SettingsError,
+    parse_err_fn = unknown_transport
+)]
 pub enum Rfc2136Transport {
     /// UDP first. TCP for large or truncated messages, and if there is no response over UDP.
     #[default]

@@ -57,8 +57,9 @@ pub(super) async fn start_and_find_url(
     let mut last = String::new();
     while !(out_ended && err_ended) {
         let (read, bytes, ended) = tokio::select! {
-            read = out.read_until(b'\n', &mut line),
-            if !out_ended => (read, &mut line, &mut out_ended),
+            read = out.read_until(b'\n', &mut line), if !out_ended => {
+                (read, &mut line, &mut out_ended)
+            }
             read = err.read_until(b'\n', &mut error_line), if !err_ended => {
                 (read, &mut error_line, &mut err_ended)
             }

@@ -138,10 +138,9 @@ pub(super) async fn accept_connections(
             (free, accepted) = accepted => match (free, accepted) {
                 (Ok(free), Ok((stream, peer))) => {
                     let Some(slot) = slots.take(free, peer.ip()) else { continue };
+                    let connection = TcpConnection::new(stream, peer, slot, Arc::clone(&handler));
                     // An error only concerns this client, so the result is ignored.
-                    connections.spawn(
-                        TcpConnection::new(stream, peer, slot, Arc::clone(&handler)).run()
-                    );
+                    connections.spawn(connection.run());
                 }
                 (_, _) => tokio::time::sleep(ACCEPT_PAUSE).await,
             },

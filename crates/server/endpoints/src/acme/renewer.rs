@@ -136,10 +136,9 @@ impl CertificateRenewer {
                 continue;
             }
             let until = |time: SystemTime| time.duration_since(now).unwrap_or(CHECK_INTERVAL);
+            let pause = until(due).min(until(self.next_suggestion)).min(CHECK_INTERVAL);
             tokio::select! {
-                () = tokio::time::sleep(
-                    until(due).min(until(self.next_suggestion)).min(CHECK_INTERVAL)
-                ) => {}
+                () = tokio::time::sleep(pause) => {}
                 () = retry.notified() => {
                     let now = (self.dependencies.now)();
                     self.earliest = self.failures.earliest_attempt(now);

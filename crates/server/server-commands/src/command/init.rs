@@ -34,12 +34,12 @@ pub struct Args {
     #[arg(long, value_name = "ADDRESS")]
     pub address: Vec<IpAddr>,
     /// Name of the first account, which is the user name for your router
-    #[
-        arg(
-            long, value_name = "NAME", default_value = "router",
-            value_parser = account::parse_account_name
-        )
-    ]
+    #[arg(
+        long,
+        value_name = "NAME",
+        default_value = "router",
+        value_parser = account::parse_account_name
+    )]
     pub account: String,
     /// First name in the zone, which that account may update
     #[arg(long, value_name = "NAME", default_value = "home")]

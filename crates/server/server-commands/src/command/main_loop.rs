@@ -81,32 +81,35 @@ pub(super) async fn run_server(
     report_addresses(&server, output);
     manager.ready();
     loop {
-        tokio::select! {
+        let cause = tokio::select! {
             trigger = triggers.recv() => match trigger {
-                Some(Trigger::Reload(cause)) => {
-                    manager.reloading();
-                    let log = |event| reporter.event(&event, &cleaner);
-                    match reload(
-                        (invocation, environment), (&mut server, &dispatcher), cause, log
-                    ).await {
-                        Ok(new) => {
-                            watchers.set_files(new.files());
-                            cleaner = Cleaner::new(new.secrets());
-                        }
-                        Err(reason) => log(LogEvent::Notice(format!(
-                            "the changed configuration is invalid; the previous one stays active: \
-                             {reason}"
-                        ))),
-                    }
-                    manager.ready();
-                }
+                Some(Trigger::Reload(cause)) => cause,
                 Some(Trigger::Stop) | None => break,
                 // The other triggers only concern detected addresses.
-                Some(_) => {}
+                Some(_) => continue,
             },
-            Some(event) = events.recv() => reporter.event(&event, &cleaner),
-            () = manager.wait_for_watchdog() => manager.alive(),
+            Some(event) = events.recv() => {
+                reporter.event(&event, &cleaner);
+                continue;
+            }
+            () = manager.wait_for_watchdog() => {
+                manager.alive();
+                continue;
+            }
+        };
+
+        manager.reloading();
+        let log = |event| reporter.event(&event, &cleaner);
+        match reload((invocation, environment), (&mut server, &dispatcher), cause, log).await {
+            Ok(new) => {
+                watchers.set_files(new.files());
+                cleaner = Cleaner::new(new.secrets());
+            }
+            Err(reason) => log(LogEvent::Notice(format!(
+                "the changed configuration is invalid; the previous one stays active: {reason}"
+            ))),
         }
+        manager.ready();
     }
     manager.stopping();
     server.stop().await;

@@ -15,12 +15,10 @@ pub(super) enum InstallStep {
     Replaced(PathBuf),
     #[display("corrected the group of {}", _0.display())]
     CorrectedGroup(PathBuf),
-    #[
-        display(
-            "{} the service, which also starts with the system",
-            if *was_running { "restarted" } else { "started" }
-        )
-    ]
+    #[display(
+        "{} the service, which also starts with the system",
+        if *was_running { "restarted" } else { "started" }
+    )]
     Enabled { was_running: bool },
     #[display("restarted the service")]
     Restarted,

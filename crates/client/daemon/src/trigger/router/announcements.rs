@@ -43,17 +43,13 @@ pub(super) async fn watch_announcements(
     let [mut buffer_v4, mut buffer_v6] = [[0; LARGEST + 1]; 2];
     loop {
         let over_v6 = v6.as_ref().map(|socket| socket.recv_from(&mut buffer_v6));
-        let received = tokio::select! {
-            received = v4.recv_from(&mut buffer_v4) => received.map(
-                |(length, from)| (&buffer_v4[..length], from)
-            ),
-            Some(received) = OptionFuture::from(over_v6) => received.map(
-                |(length, from)| (&buffer_v6[..length], from)
-            ),
+        let (received, buffer) = tokio::select! {
+            received = v4.recv_from(&mut buffer_v4) => (received, &buffer_v4),
+            Some(received) = OptionFuture::from(over_v6) => (received, &buffer_v6),
         };
-        let (message, from) = received?;
+        let (length, from) = received?;
         let from = from.ip().to_canonical();
-        let Some(announcement) = announce::read(message) else { continue };
+        let Some(announcement) = announce::read(&buffer[..length]) else { continue };
         if !gateways.contains(from).await {
             continue;
         }

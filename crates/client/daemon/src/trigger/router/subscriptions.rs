@@ -158,9 +158,9 @@ impl<'a> Subscriptions<'a> {
             let due = due.unwrap_or_else(Instant::now);
             tokio::select! {
                 event = self.listener.events.recv() => {
-                    let event = event.ok_or(
-                        SubscriptionEnd::Router("the listener ended".to_owned())
-                    )?;
+                    let Some(event) = event else {
+                        return Err(SubscriptionEnd::Router("the listener ended".to_owned()));
+                    };
                     first_event_due = None;
                     reporter.report_watching();
                     self.handle_event(reporter, last_address, &event).await?;
