@@ -1,6 +1,7 @@
 //! The hints that differ in a container. Its user has no `sudo` and no service there, and changes
 //! variables, mounts and user IDs instead.
 
+use dynflare_core::address::Family;
 use std::fmt;
 use std::path::Path;
 use std::sync::OnceLock;
@@ -17,10 +18,6 @@ pub const FIRST_STEP: &str = "set the variable DYNFLARE_PAGE_PASSWORD, and add y
 /// How to create a configuration while the container cannot start.
 pub const NEW_CONFIG: &str =
     "restore the configuration, or create a new one with `docker compose run --rm dynflare init`";
-
-/// Why this machine may seem to have no IPv6.
-pub const HOST_NETWORK: &str =
-    "a container usually only has IPv6 in the network of its host: set `network_mode: host`";
 
 /// Why a directory is in the place of a mounted file.
 pub const MISSING_FILE: &str = "Docker has created this directory for a missing file; delete it on \
@@ -55,6 +52,17 @@ pub fn detect<'e>(variable: impl Fn(&str) -> Option<&'e str>) {
 /// The container of this process.
 pub fn current() -> Option<ContainerUser> {
     CONTAINER.get().copied().flatten()
+}
+
+/// What messages call the system on which this process runs.
+pub fn machine() -> &'static str {
+    if current().is_some() { "this container" } else { "this machine" }
+}
+
+/// What to do about a missing address family, if the container is the likely reason.
+pub fn family_hint(family: Family) -> Option<&'static str> {
+    (current().is_some() && family == Family::V6)
+        .then_some("give the container the network of its host: `network_mode: host`")
 }
 
 /// The ID of this container. Docker and Podman mount its `/etc/hostname` from a directory with that

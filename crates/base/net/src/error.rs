@@ -12,9 +12,14 @@ mod proxy;
 
 pub use proxy::ProxyError;
 
-/// The beginning of the hint if a name cannot be resolved. The name servers follow.
-pub const NAME_SERVER_HINT: &str =
-    "check the name, and this machine's name servers (/etc/resolv.conf)";
+/// The end of the hint if a name cannot be resolved. Their addresses follow.
+pub const OWN_NAME_SERVERS: &str = "the name servers in /etc/resolv.conf";
+
+/// Its beginning if they have not answered.
+const CHECK_CONNECTION: &str = "check the Internet connection, and ";
+
+/// The reason of a lookup that no name server has answered.
+pub(crate) const NO_ANSWER: &str = "temporary failure";
 
 /// Why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -160,23 +165,20 @@ pub enum ServerCertificateError {
     #[error("was issued by an authority that this machine does not trust")]
     UnknownIssuer,
     /// The certificate is for other names.
-    #[
-        error(
-            "is for {}",
-            if presented.is_empty() { "another name".to_owned() } else { presented.join(", ") }
-        )
-    ]
+    #[error(
+        "is for {}",
+        if presented.is_empty() { "another name".to_owned() } else { presented.join(", ") }
+    )]
     WrongName {
         /// The names in the certificate, at most four.
         presented: Vec<String>,
     },
     /// The certificate has expired.
-    #[
-        error(
-            "expired on {}; this machine's clock says {}", http_date::format_utc_minutes(*end),
-            http_date::format_utc_minutes(*now)
-        )
-    ]
+    #[error(
+        "expired on {}; this machine's clock says {}",
+        http_date::format_utc_minutes(*end),
+        http_date::format_utc_minutes(*now)
+    )]
     Expired {
         /// The end of its validity, in seconds since 1970.
         end: u64,
@@ -184,12 +186,11 @@ pub enum ServerCertificateError {
         now: u64,
     },
     /// The certificate is not valid yet. In most cases, this machine's clock is wrong.
-    #[
-        error(
-            "is not valid before {}; this machine's clock says {}",
-            http_date::format_utc_minutes(*begin), http_date::format_utc_minutes(*now)
-        )
-    ]
+    #[error(
+        "is not valid before {}; this machine's clock says {}",
+        http_date::format_utc_minutes(*begin),
+        http_date::format_utc_minutes(*now)
+    )]
     NotYetValid {
         /// The start of its validity, in seconds since 1970.
         begin: u64,
@@ -287,18 +288,16 @@ impl NetError {
             self.class()
         };
         let fault = Fault::new(class, self.to_string());
-        if matches!(
-            self,
-            Self::Resolve { .. } | Self::TimedOut { phase: RequestPhase::Resolve, .. }
-        ) {
-            let servers = resolv_conf::name_servers();
-            let separator = if servers.is_empty() { "" } else { ": " };
-            return fault.with_hint(format!("{NAME_SERVER_HINT}{separator}{}", servers.join(", ")));
-        }
-        match self.hint() {
-            Some(hint) => fault.with_hint(hint),
-            None => fault,
-        }
+        let hint = match &self {
+            Self::Resolve { reason, .. } if reason != NO_ANSWER => {
+                Some(format!("check the name, and {}", own_name_servers()))
+            }
+            Self::Resolve { .. } | Self::TimedOut { phase: RequestPhase::Resolve, .. } => {
+                Some(format!("{CHECK_CONNECTION}{}", own_name_servers()))
+            }
+            _ => self.hint().map(str::to_owned),
+        };
+        Fault { hint, ..fault }
     }
 
     fn class(&self) -> FaultClass {
@@ -345,13 +344,30 @@ impl NetError {
                 ServerCertificateError::Other(_) => None,
             },
             Self::TimedOut { phase: RequestPhase::PostQuantumHandshake, .. } => Some(
-                "if this continues, your network may drop large handshakes: set `post_quantum = \
-                 false` (DYNFLARE_POST_QUANTUM=false)",
+                "look for a proxy or a firewall in your network; if there is none, set \
+                 `post_quantum = false` (DYNFLARE_POST_QUANTUM=false)",
             ),
+            Self::TimedOut { phase: RequestPhase::TlsHandshake, .. } | Self::Tls { .. } => {
+                Some("look for a proxy or a firewall in your network")
+            }
             Self::Proxy { reason, .. } => Some(reason.hint()),
             _ => None,
         }
     }
+}
+
+/// This machine's name servers with their addresses, as a part of a hint.
+pub fn own_name_servers() -> String {
+    let servers = resolv_conf::name_servers();
+    let separator = if servers.is_empty() { "" } else { ": " };
+    format!("{OWN_NAME_SERVERS}{separator}{}", servers.join(", "))
+}
+
+/// Whether no name server has said if the server's name exists. A [`Fault`] has no field for this,
+/// so its hint tells.
+pub fn is_unanswered_lookup(fault: &Fault) -> bool {
+    let hint = fault.hint.as_deref().and_then(|hint| hint.strip_prefix(CHECK_CONNECTION));
+    hint.is_some_and(|rest| rest.starts_with(OWN_NAME_SERVERS))
 }
 
 /// A server as messages and URLs name it: `example.org:443`, or `[2001:db8::1]:443`.

@@ -57,7 +57,9 @@ pub mod xml;
 pub use base_url::BaseUrl;
 pub use connection_log::ConnectionLog;
 pub use endpoint::{Endpoint, EndpointError, TransportSecurity};
-pub use error::{NAME_SERVER_HINT, NetError, RequestEffect, RequestPhase};
+pub use error::{
+    NetError, OWN_NAME_SERVERS, RequestEffect, RequestPhase, is_unanswered_lookup, own_name_servers,
+};
 pub use proxy::ProxyRules;
 pub use request_counter::RequestCounter;
 pub use socket_binding::{InterfaceName, SocketBinding};

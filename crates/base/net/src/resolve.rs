@@ -1,7 +1,7 @@
 //! Resolves names with the system's resolver, which respects the current `/etc/hosts`,
 //! `resolv.conf` and all other system settings. There is no cache and no built-in name server.
 
-use crate::NetError;
+use crate::error::{NO_ANSWER, NetError};
 use dynflare_core::address::Family;
 use itertools::Itertools;
 use std::net::SocketAddr;
@@ -30,6 +30,10 @@ pub async fn resolve(
 
 /// The resolver's message without the prefix that the standard library adds.
 fn reason(error: &std::io::Error) -> String {
-    let text = error.to_string();
-    text.strip_prefix("failed to lookup address information: ").unwrap_or(&text).to_lowercase()
+    let text = error.to_string().to_lowercase();
+    match text.strip_prefix("failed to lookup address information: ").unwrap_or(&text) {
+        // The standard library only has the text of EAI_AGAIN. These are those of glibc and musl.
+        "temporary failure in name resolution" | "try again" => NO_ANSWER.to_owned(),
+        reason => reason.to_owned(),
+    }
 }

@@ -23,6 +23,7 @@ use dynflare_core::service_names::ServiceNeed;
 use dynflare_core::waits::{FailureKind, Wait};
 use dynflare_engine::round::ManagedRecord;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::hint::Hint;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::cause::explain;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
@@ -50,7 +51,6 @@ impl SavedWrite {
 
 /// The status of one record.
 #[derive(Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts about the last attempts")]
 pub(super) struct RecordTracker {
     pub(super) status: RecordStatus,
     pub(super) details: RecordDetails,
@@ -71,8 +71,9 @@ pub(super) struct RecordTracker {
     /// Whether the last attempt has failed, because the address could not be found or published.
     pub(super) delays_address: bool,
     dns: DnsState,
-    /// Whether the last attempt has failed for a reason that does not end by itself.
-    pub(super) needs_user: bool,
+    /// What the user can do about the last failure, without the details. `None` if it ends by
+    /// itself.
+    pub(super) advice: Option<String>,
     /// The problem that was logged last, so that it is not logged after each attempt: the outcome,
     /// its fault class, and whether the record waits. The message is not compared, because it may
     /// name a different server each time.
@@ -211,12 +212,13 @@ impl RecordTracker {
         // A pending change is no problem, because another replica makes it.
         let is_pending = matches!(event.outcome, RecordOutcome::Pending(..));
         let reason = if is_pending { None } else { explain(event, cleaner) };
-        status.short_hint = reason.as_ref().and_then(|reason| reason.hint.as_ref()?.short_text());
+        let hint = reason.as_ref().and_then(|reason| reason.hint.as_ref());
+        status.short_hint = hint.and_then(Hint::short_text);
+        self.advice = hint.map(|hint| hint.steps().to_owned());
         (status.cause, status.hint) = match reason {
             Some(reason) => (Some(reason.cause), reason.hint.map(String::from)),
             None => (None, None),
         };
-        self.needs_user = event.outcome.severity() == OutcomeSeverity::Failed;
         let is_firm = |wait: &Wait| event.is_write_only || !wait.can_be_lifted();
         self.not_before = event.wait.filter(is_firm).and_then(Wait::until);
         status.waits_for_user = event.wait == Some(Wait::ForUser);
@@ -267,8 +269,7 @@ impl RecordTracker {
         details.source.clone_from(&event.named_source);
         details.skipped = matches!(event.outcome, RecordOutcome::Absent(_));
         let explanation = explain(event, cleaner);
-        details.hint =
-            explanation.as_ref().and_then(|explanation| explanation.hint.clone()).map(String::from);
+        details.hint.clone_from(&self.advice);
         details.values = match (event.outcome.severity(), &event.existing) {
             (OutcomeSeverity::UpToDate | OutcomeSeverity::Updated, _) => None,
             (_, Some(existing)) => {

@@ -21,11 +21,13 @@ use dynflare_engine::round::{DnsSightings, ManagedRecord, UnsavedFailures};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::detection::{DetectionReport, SourceOutcome};
 use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::fault_text::waiting_hint;
 use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::{
     AddressStatus, Confirmation, DaemonStatus, NextRound, RecordState, RecordStatus, TriggerStatus,
 };
+use dynflare_report::time_format::format_until;
 use dynflare_round_setup::RoundSetup;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -62,6 +64,7 @@ pub(super) struct Recorder {
     pub(super) triggers: BTreeMap<TriggerKind, TriggerStatus>,
     /// The parts of the status that do not follow from the other fields.
     pub(super) daemon: DaemonStatus,
+    is_single_run: bool,
 }
 
 impl Recorder {
@@ -87,9 +90,15 @@ impl Recorder {
             failures: UnsavedFailures::default(),
             triggers: BTreeMap::new(),
             daemon: DaemonStatus { version, pid, started: now.wall, ..DaemonStatus::default() },
+            is_single_run: false,
         };
         recorder.configure(settings, setup, state, now.wall);
         recorder
+    }
+
+    /// The same for a process that ends after one round.
+    pub(super) fn for_single_run(self) -> Self {
+        Self { scheduler: self.scheduler.for_single_run(), is_single_run: true, ..self }
     }
 
     /// Applies new settings, and keeps the status of the records that remain. The caller informs
@@ -161,23 +170,25 @@ impl Recorder {
     pub(super) fn incident_events(
         &self,
         actions: &[SchedulerAction],
-        at: u64,
+        now: CurrentTime,
     ) -> Vec<HistoryEvent> {
+        let at = now.wall;
         let event = |action: &SchedulerAction| {
             let SchedulerAction::Tell(notification) = action else { return None };
             Some(match *notification {
-                IncidentNotification::Failing { record, times, since } => {
-                    let tracker = &self.records[record];
-                    let hint = || tracker.status.hint.clone().filter(|_| tracker.needs_user);
-                    tracker.incident_event(at, |cause| HistoryEventDetails::Failing {
+                IncidentNotification::Failing { record, times, since } => self.records[record]
+                    .incident_event(at, |cause| HistoryEventDetails::Failing {
                         times,
                         since,
                         cause,
-                        hint: hint(),
+                        hint: Some(self.advice(record, now)),
+                    }),
+                IncidentNotification::Refused { record } => {
+                    self.records[record].incident_event(at, |cause| HistoryEventDetails::Refused {
+                        cause,
+                        hint: Some(self.advice(record, now)),
                     })
                 }
-                IncidentNotification::Refused { record } => self.records[record]
-                    .incident_event(at, |cause| HistoryEventDetails::Refused { cause }),
                 IncidentNotification::Recovered { record, since } => {
                     self.records[record].recovery_event(at, since)
                 }
@@ -192,6 +203,15 @@ impl Recorder {
             })
         };
         actions.iter().filter_map(event).collect()
+    }
+
+    /// What the user can do about a failing record.
+    fn advice(&self, index: usize, now: CurrentTime) -> String {
+        self.records[index].advice.clone().unwrap_or_else(|| {
+            // A single run does not know when the next one starts.
+            let next_try = self.next_try(index, now).filter(|_| !self.is_single_run);
+            waiting_hint(next_try.and_then(|at| format_until(at, now.wall)).as_deref()).into()
+        })
     }
 
     /// Updates the saved incidents, so that a later process knows which records have failed.

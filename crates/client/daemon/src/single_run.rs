@@ -39,8 +39,8 @@ pub fn evaluate_single_run(
     cleaner: &Cleaner,
 ) -> SingleRunOutcome {
     let now = CurrentTime { at: MonotonicTime::START, wall: now };
-    let mut recorder = Recorder::new(settings, setup, state, now, dynflare_engine::seed());
-    recorder.scheduler = recorder.scheduler.for_single_run();
+    let mut recorder =
+        Recorder::new(settings, setup, state, now, dynflare_engine::seed()).for_single_run();
     // The scheduler first requests a round for all records, which is the run that has just ended.
     recorder.scheduler.handle_event(now, DaemonEvent::Tick);
     let mut report = RoundReport::default();
@@ -53,7 +53,7 @@ pub fn evaluate_single_run(
         dns_events.extend(news.dns);
     }
     let actions = recorder.scheduler.handle_event(now, DaemonEvent::RoundEnded(report));
-    events.extend(recorder.incident_events(&actions, now.wall));
+    events.extend(recorder.incident_events(&actions, now));
     recorder.update_saved_incidents(&mut state.troubles, now.wall);
 
     let status = recorder.status(now);

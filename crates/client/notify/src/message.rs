@@ -87,8 +87,8 @@ impl NotificationMessage {
                 hint.as_deref().or(Some("run `dynflare status` to see whether it still fails")),
                 true,
             ),
-            HistoryEventDetails::Refused { .. } => {
-                (Some("run `dynflare plan` to see the pending changes"), true)
+            HistoryEventDetails::Refused { hint, .. } => {
+                (hint.as_deref().or(Some("run `dynflare plan` to see the pending changes")), true)
             }
             HistoryEventDetails::Config { .. } => {
                 (Some("run `dynflare check` to see the errors"), true)
@@ -196,11 +196,11 @@ fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
         HistoryEventDetails::Changed { from, to } => from.iter_mut().flatten().chain(to).collect(),
         HistoryEventDetails::Options { change, to } => to.iter_mut().chain([change]).collect(),
         HistoryEventDetails::Warning { cause, hint }
+        | HistoryEventDetails::Refused { cause, hint }
         | HistoryEventDetails::Failing { cause, hint, .. } => {
             hint.iter_mut().chain([cause]).collect()
         }
         HistoryEventDetails::Task { summary: cause, .. }
-        | HistoryEventDetails::Refused { cause }
         | HistoryEventDetails::Config { cause } => vec![cause],
         HistoryEventDetails::Recovered { .. } | HistoryEventDetails::ConfigRight => Vec::new(),
     };

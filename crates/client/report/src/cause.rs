@@ -2,22 +2,21 @@
 
 use crate::detection::{DetectionReport, TemporaryAddress};
 use crate::event::{RecordEvent, RecordOutcome};
+use crate::fault_text::explain_fault;
+use crate::network_state::NetworkState;
 use crate::words::{
     format_wait, join_and, join_some, note, pluralize, refusal_cause, refusal_hint, values,
 };
 use dynflare_core::address::Family;
 use dynflare_core::detour::{Detour, DetourDecision};
-use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::quorum::{AddressRefusal, QuorumOutcome};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety::SafetyRefusal;
-use dynflare_core::waits::Wait;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::container;
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_messages::shell::quote;
-use dynflare_provider::credential_source::CredentialSource;
 use itertools::Itertools;
 
 /// Explains why a record is not up to date, for the status report and notifications. `None` if it
@@ -50,89 +49,11 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
             refusal_hint(refusal, event.desired.as_ref()),
         ),
         RecordOutcome::Guarded(refusal) => guard_cause(refusal, event),
-        RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => Explanation {
-            cause: fault_cause(fault, cleaner),
-            short_cause: Some(fault.what.clone()),
-            hint: fault_hint(event, fault).or_else(|| lasting_remedy(fault)),
-        },
+        RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
+            explain_fault(event, fault, cleaner)
+        }
     };
     Some(explanation.cleaned(cleaner))
-}
-
-/// Without a hint from the provider, an error that does not go away still needs one.
-fn lasting_remedy(fault: &Fault) -> Option<Hint> {
-    (!fault.class.policy().is_temporary()).then(|| fault.class.remedy().into())
-}
-
-/// The hint of a record's fault, with the commands that end it.
-pub(crate) fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
-    if event.is_ipv6_refused && event.record_text.is_some() {
-        return Some(ipv6_hint(event, fault));
-    }
-
-    // At a provider that can be read, each run by hand tries again.
-    let is_held = event.is_write_only && event.wait.is_some_and(Wait::can_be_lifted);
-    let needs_retry = event.is_suspended || (is_held && event.record_text.is_some());
-    if fault.hint.is_none() && !needs_retry && event.rejected_credentials.is_none() {
-        return None;
-    }
-
-    let advice = Hint::from(fault.hint.as_deref().unwrap_or(fault.class.remedy()));
-    let retry = "run `dynflare update --retry-stopped` or reload the daemon";
-
-    let Some(source) = &event.rejected_credentials else {
-        return Some(if event.is_suspended {
-            advice.and_command(format!("then {retry}"), HintAction::TryAgain)
-        } else if needs_retry {
-            advice.and_command(format!("to try again now, {retry}"), HintAction::TryAgain)
-        } else {
-            advice
-        });
-    };
-
-    let mut hint = credential_hint(advice, &event.account, source);
-    if needs_retry {
-        // New credentials end the pause by themselves.
-        hint = hint.with_detail(format!("if you fixed the cause at the provider, {retry}"));
-    }
-    Some(hint)
-}
-
-/// The hint for a new AAAA record that the provider refuses.
-fn ipv6_hint(event: &RecordEvent, fault: &Fault) -> Hint {
-    let name = event.key.name.as_str();
-    let command = format!("run `dynflare set {} type=A` if you need no IPv6", quote(name));
-
-    let mut advice =
-        "otherwise, check the credentials, and that the provider has an AAAA record for this name \
-         that you may update"
-            .to_owned();
-    if event.is_suspended {
-        advice.push_str("; then run `dynflare update --retry-stopped`");
-    } else if let Some(hint) = &fault.hint {
-        advice = format!("otherwise, {hint}");
-    }
-    Hint::command(command, HintAction::set(name, "type", "A")).with_detail(advice)
-}
-
-/// The provider's `advice` about rejected credentials, with how to replace them and where they are
-/// set.
-pub fn credential_hint(advice: Hint, account: &str, source: &CredentialSource) -> Hint {
-    let origin = format!("Dynflare reads {}", source.description);
-    let is_general = *advice == source.general_advice || *advice == *FaultClass::Denied.remedy();
-    let login = format!("run `dynflare login {}`", quote(account));
-    let action = HintAction::LogIn(account.to_owned());
-
-    match (source.can_log_in, is_general) {
-        (true, true) => Hint::command(format!("{login} to enter new credentials"), action)
-            .with_detail(advice)
-            .with_detail(origin),
-        (true, false) => advice
-            .and_command(format!("to enter new credentials, {login}"), action)
-            .with_detail(origin),
-        (false, true) => Hint::from("replace the credentials").and(origin).with_detail(advice),
-        (false, false) => advice.and(origin),
-    }
 }
 
 /// Explains why a safety check prevents an update, with a suggestion.
@@ -210,7 +131,7 @@ pub fn absence_reason(record: &RecordEvent, family: Family) -> String {
 /// machine.
 pub fn no_address(named_source: Option<&str>, family: Family) -> String {
     let subject = named_source
-        .map_or_else(|| "this machine".to_owned(), |source| format!("the source `{source}`"));
+        .map_or_else(|| container::machine().to_owned(), |source| format!("the source `{source}`"));
     format!("{subject} has no {family} address")
 }
 
@@ -222,10 +143,14 @@ pub fn left_over_reason(
     left_over: &[String],
     cleaner: &Cleaner,
 ) -> Explanation {
-    let hint = format!("if {family} does not come back, delete the record at the provider");
     let cause =
         format!("{} is outdated: {}", values(left_over, cleaner), absence_reason(record, family));
-    Explanation::new(cause, hint)
+    let deletion = format!("if {family} does not come back, delete the record at the provider");
+
+    match container::family_hint(family).filter(|_| record.named_source.is_none()) {
+        Some(hint) => Explanation::new(cause, Hint::from(hint).with_detail(deletion)),
+        None => Explanation::new(cause, deletion),
+    }
 }
 
 /// Explains why a record has no agreed address, with a suggestion.
@@ -253,6 +178,14 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
     if let Some(reason) = of_family().find_map(|detection| several_networks(detection)) {
         return reason;
     }
+    if let Ok(detection) = of_family().exactly_one()
+        && let Some(mut reason) = network_reason(detection)
+    {
+        if let Some(uplink) = &detection.uplink {
+            reason.cause = format!("{uplink}: {}", reason.cause);
+        }
+        return reason;
+    }
     let causes: Vec<String> =
         of_family().map(|detection| disagreement(detection, cleaner)).collect();
     let cause = if causes.is_empty() {
@@ -266,6 +199,16 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
 
     let short_cause = of_family().next().map(|detection| short_disagreement(detection));
     Explanation { cause, short_cause, hint: Some(hint) }
+}
+
+/// What is wrong with the network, if that is why too few services have answered.
+fn network_reason(detection: &DetectionReport) -> Option<Explanation> {
+    let has_too_few =
+        matches!(detection.verdict().outcome, QuorumOutcome::TooFew | QuorumOutcome::Unknown);
+    if !has_too_few {
+        return None;
+    }
+    NetworkState::of(detection).explain(detection.family())
 }
 
 /// Why a detection has no result, without the answers.
@@ -298,11 +241,12 @@ pub fn hold_reason(report: &DetectionReport) -> Option<Explanation> {
             ),
         ));
     }
-    let subject = report.address().map_or_else(
-        || format!("the {family} network"),
-        |address| format!("the address {address}"),
-    );
-    let hint = format!("{remedy}; to publish this address, set `allow_vpn = true`");
+    let subject = report
+        .address()
+        .map_or_else(|| format!("the {family} network"), |address| address.to_string());
+    let hint = Hint::from(remedy)
+        .and("to publish this address, set `allow_vpn = true`")
+        .with_detail(uplink_advice(detour));
     Some(Explanation::new(detour_cause(&subject, detour), hint))
 }
 
@@ -318,6 +262,7 @@ pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
         let remedy = detour_remedy(&finding.detour);
         let hint =
             format!("if you want to publish it, set `allow_vpn = true`; otherwise, {remedy}");
+        let hint = Hint::from(hint).with_detail(uplink_advice(&finding.detour));
         return Some(Explanation::new(detour_cause(&subject, &finding.detour), hint));
     }
     if let Some(reason) = several_networks(report) {
@@ -357,12 +302,11 @@ fn several_networks(report: &DetectionReport) -> Option<Explanation> {
 
 fn detour_cause(subject: &str, detour: &Detour) -> String {
     match detour {
-        Detour::Vpn(interface) => format!(
-            "{subject} is probably that of your VPN, because the connection goes through the \
-             interface `{interface}`"
-        ),
+        Detour::Vpn(interface) => {
+            format!("{subject} probably belongs to your VPN on the interface `{interface}`")
+        }
         Detour::TransparentProxy(block) => format!(
-            "{subject} is probably that of a transparent proxy, because services are reached at \
+            "{subject} probably belongs to a transparent proxy, because services are reached at \
              addresses in {block}"
         ),
     }
@@ -370,16 +314,23 @@ fn detour_cause(subject: &str, detour: &Detour) -> String {
 
 fn detour_remedy(detour: &Detour) -> &'static str {
     match detour {
-        Detour::Vpn(_) => "turn off the VPN, or define an uplink for the normal interface",
+        Detour::Vpn(_) => "turn off the VPN",
         Detour::TransparentProxy(_) => {
             "exclude this machine from the proxy and from its name server"
         }
     }
 }
 
+fn uplink_advice(detour: &Detour) -> &'static str {
+    match detour {
+        Detour::Vpn(_) => "to keep the VPN, define an uplink for the normal interface",
+        Detour::TransparentProxy(_) => "",
+    }
+}
+
 /// Suggests what to do if a detection has no result because of a detour or of failed services.
 pub fn detection_hint(detection: &DetectionReport) -> Option<Hint> {
-    if let Some(reason) = hold_reason(detection) {
+    if let Some(reason) = hold_reason(detection).or_else(|| network_reason(detection)) {
         return reason.hint;
     }
     // The hint of the first failed service only counts if no service has answered.
@@ -406,14 +357,6 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<Hint> {
     }
     let names =
         join_some(&failures.iter().map(|(source, _)| source.id.as_str()).collect::<Vec<_>>());
-    if detection.detection.has_no_route() {
-        let family = detection.family();
-        let hint = format!(
-            "check this machine's {family} connection to the Internet, or do not use {family} for \
-             this name"
-        );
-        return Some(hint.into());
-    }
     if detection.is_silent() {
         let detail = format!("if your network blocks {names}, add other services to `pool`");
         return Some(Hint::from("check the Internet connection").with_detail(detail));

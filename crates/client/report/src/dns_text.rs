@@ -60,16 +60,18 @@ fn explain_error(
         format!("if public DNS should not show this record, {}", stop_comparing(record.name));
     if !error.is_sent_again {
         let cause = format!("the name servers return {found}, but the provider has {expected}");
-        return Explanation::new(cause, format!("{CHECK_DOMAIN}; {way_out}"));
+        return Explanation::new(cause, Hint::from(CHECK_DOMAIN).with_detail(way_out));
     }
 
-    let advice = if error.values.is_empty() {
-        "check that the name exists at the provider and accepts this type of record"
+    let other_cause = if error.values.is_empty() {
+        "that the provider accepts this type of record"
     } else {
-        "check the name at the provider, and stop other clients that update it"
+        "that no other client updates it"
     };
-    let cause = format!("the name servers return {found}, but the last update was {expected}");
-    Explanation::new(cause, format!("{advice}; {}; {way_out}", force_advice(record)))
+    let cause = format!("the name servers return {found}, but the provider accepted {expected}");
+    let hint =
+        Hint::from(format!("check that the domain or name has not expired, and {other_cause}"));
+    Explanation::new(cause, hint.and(force_advice(record)).with_detail(way_out))
 }
 
 fn explain_warning(

@@ -133,7 +133,7 @@ pub enum HistoryEventDetails {
         since: u64,
         /// The reason in one line.
         cause: String,
-        /// What the user must do, if the problem does not end by itself.
+        /// What the user can do.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         hint: Option<String>,
     },
@@ -141,6 +141,9 @@ pub enum HistoryEventDetails {
     Refused {
         /// The reason in one line.
         cause: String,
+        /// What the user can do. It is not stored.
+        #[serde(skip)]
+        hint: Option<String>,
     },
     /// The record is up to date again after an incident.
     Recovered {
@@ -193,7 +196,7 @@ impl HistoryEventDetails {
                 let times = words::pluralize(*times as usize, "time");
                 format!("failing for {} ({times} in a row): {cause}", duration(since))
             }
-            Self::Refused { cause } => format!("not updated: {cause}"),
+            Self::Refused { cause, .. } => format!("not updated: {cause}"),
             Self::Recovered { since } => format!("up to date again after {}", duration(since)),
             Self::Config { cause } => {
                 format!("the new configuration is invalid; the previous one stays active: {cause}")
@@ -207,7 +210,7 @@ impl HistoryEventDetails {
         match self {
             Self::Warning { cause, .. }
             | Self::Failing { cause, .. }
-            | Self::Refused { cause }
+            | Self::Refused { cause, .. }
             | Self::Config { cause } => Some(cause),
             Self::Changed { .. }
             | Self::Options { .. }

@@ -3,6 +3,7 @@
 use crate::detection::{DetectionReport, SourceOutcome, SourceReport};
 use crate::dns_text::repeat_obstacle_text;
 use crate::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome, Steps};
+use crate::fault_text::explain_fault;
 use crate::nat::NatReport;
 use crate::status::RecordState;
 use crate::warning::{dns_problem, warnings};
@@ -101,7 +102,7 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
 }
 
 fn record_fault(event: &RecordEvent, failure: &Fault, cleaner: &Cleaner) -> Value {
-    let hint = cause::fault_hint(event, failure).map(String::from);
+    let hint = explain_fault(event, failure, cleaner).hint.map(String::from);
     fault(&Fault { hint, ..failure.clone() }, cleaner)
 }
 

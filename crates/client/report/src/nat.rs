@@ -210,9 +210,8 @@ impl NatReport {
                  use a tunnel",
             ),
             Reachability::NoPublicAddress => Some(
-                "if you have a second router, switch it to bridge mode; otherwise ask your \
-                 Internet provider for a public IPv4 address, publish AAAA records, or use a \
-                 tunnel",
+                "ask your Internet provider for a public IPv4 address, publish AAAA records, or \
+                 use a tunnel; if you have a second router, switch it to bridge mode instead",
             ),
             Reachability::VpnOrProxy => Some(
                 "exclude Dynflare from the VPN or proxy (for example with an uplink for the \
@@ -249,8 +248,8 @@ impl NatReport {
             ),
             Reachability::NoPublicAddress => {
                 format!(
-                    "the router has no public {family} address (carrier-grade NAT, DS-Lite or a \
-                     second router)"
+                    "the router has no public {family} address, probably because your Internet \
+                     provider uses carrier-grade NAT or DS-Lite"
                 )
             }
             Reachability::VpnOrProxy => {

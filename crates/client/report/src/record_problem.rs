@@ -31,6 +31,8 @@ pub struct RecordProblem {
 enum FailureEffect {
     Unchanged,
     PartlyUpdated,
+    /// The cause is the reply to an earlier request.
+    NothingSent,
     /// The next check reads the record before it writes.
     Unknown,
     /// A later check writes again, because this provider does not return records.
@@ -63,8 +65,15 @@ impl RecordProblem {
             | RecordOutcome::LeftOver(..)
             | RecordOutcome::Grace(..) => return None,
         };
-        let next_attempt = next_attempt(event);
-        Some(Self { action, explanation: explain_outcome(event, cleaner)?, state, next_attempt })
+        let state = if event.was_held { FailureEffect::NothingSent } else { state };
+
+        let mut explanation = explain_outcome(event, cleaner)?;
+        if explanation.hint.is_none() && event.outcome.fault().is_some() {
+            // Only the daemon tries again by itself.
+            let advice = if event.next_try.is_some() { "wait" } else { "try again later" };
+            explanation.hint = Some(advice.into());
+        }
+        Some(Self { action, explanation, state, next_attempt: next_attempt(event) })
     }
 
     /// The error for these records.
@@ -72,6 +81,7 @@ impl RecordProblem {
         let state = match (self.state, records.len()) {
             (FailureEffect::Unchanged, 1) => "the record was not changed".to_owned(),
             (FailureEffect::Unchanged, _) => "the records were not changed".to_owned(),
+            (FailureEffect::NothingSent, _) => "no update has been sent since".to_owned(),
             (FailureEffect::PartlyUpdated, _) => {
                 "some changes were made; the next check makes the others".to_owned()
             }

@@ -13,6 +13,7 @@ use dynflare_core::dns_state::DnsState;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
+use dynflare_messages::hint::Hint;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::file_versions::FileVersions;
 use serde::{Deserialize, Serialize};
@@ -505,6 +506,7 @@ impl RecordStatus {
         let values = self.values.as_deref().unwrap_or_default();
         let record = DifferingRecord { name: &self.record.name, values, repeat_obstacle: None };
         if let Some(explanation) = explain_difference(state, record, &Cleaner::default()) {
+            self.short_hint = explanation.hint.as_ref().and_then(Hint::short_text);
             self.warnings.insert(0, explanation.clone().stored(state.error().is_some()));
             self.explanations.push(explanation);
         }

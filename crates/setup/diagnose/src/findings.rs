@@ -113,11 +113,16 @@ impl Finding {
     #[must_use]
     pub fn caused_by(self, fault: &Fault, cleaner: &Cleaner) -> Self {
         let hint = fault.hint.as_deref().unwrap_or(fault.class.remedy());
-        let explanation = Explanation {
+        self.explained_by(Explanation {
             cause: fault_cause(fault, cleaner),
             short_cause: Some(cleaner.clean(&fault.what)),
             hint: Some(cleaner.clean(hint).into()),
-        };
+        })
+    }
+
+    /// Sets the cause and the hint.
+    #[must_use]
+    pub fn explained_by(self, explanation: Explanation) -> Self {
         Self { problem: self.problem.with_explanation(explanation), ..self }
     }
 

@@ -75,7 +75,7 @@ fn take_news(
             let problem = dns_problem(event, cleaner)?;
             Some(HistoryEventDetails::Warning {
                 cause: problem.cause,
-                hint: problem.hint.map(String::from),
+                hint: problem.hint.map(|hint| hint.steps().to_owned()),
             })
         }
         Some(DnsNews::Recovered { since }) => Some(HistoryEventDetails::Recovered { since }),

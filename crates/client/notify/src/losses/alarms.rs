@@ -5,6 +5,7 @@ use crate::losses::MessageLosses;
 use crate::retry::MAX_DELAY;
 use dynflare_core::incident::FORGOTTEN_AFTER;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_report::fault_text::waiting_hint;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::{DaemonStatus, RecordCondition, RecordStatus};
 use serde::{Deserialize, Serialize};
@@ -53,8 +54,10 @@ impl MissingAlarm {
         record: Option<&RecordStatus>,
     ) -> Option<HistoryEvent> {
         let condition = record.map(RecordStatus::condition);
-        let problem = record.and_then(|record| record.problems().next());
-        let problem = problem.map(|(cause, hint)| (cause.to_owned(), hint.map(str::to_owned)));
+        let problem = record.and_then(|record| record.explain_problems().next()).map(|problem| {
+            let hint = problem.hint.unwrap_or_else(|| waiting_hint(None));
+            (problem.cause, Some(hint.steps().to_owned()))
+        });
 
         let mut event = self.event.clone();
         match (&mut event.details, condition) {
@@ -62,12 +65,13 @@ impl MissingAlarm {
             (HistoryEventDetails::Failing { cause, .. }, None) => {
                 *cause = status.failure()?.sentence();
             }
-            (HistoryEventDetails::Failing { cause, hint, .. }, Some(RecordCondition::Failing))
+            (
+                HistoryEventDetails::Failing { cause, hint, .. }
+                | HistoryEventDetails::Refused { cause, hint },
+                Some(RecordCondition::Failing),
+            )
             | (HistoryEventDetails::Warning { cause, hint }, Some(RecordCondition::WrongInDns)) => {
                 (*cause, *hint) = problem?;
-            }
-            (HistoryEventDetails::Refused { cause }, Some(RecordCondition::Failing)) => {
-                *cause = problem?.0;
             }
             (HistoryEventDetails::Warning { cause, .. }, _) => {
                 record?.problems().find(|(current, _)| current == cause)?;

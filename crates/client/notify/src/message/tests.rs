@@ -92,6 +92,7 @@ fn a_failure_contains_count_start_and_cause() {
 fn a_refusal_asks_the_user_to_check_it() {
     let refused = HistoryEventDetails::Refused {
         cause: "it would remove 3 values, and the limit is 1".to_owned(),
+        hint: None,
     };
     assert_eq!(
         title_and_text(&event(refused)),
@@ -231,7 +232,7 @@ fn records_that_recover_or_are_refused_together_share_a_message() {
     assert!(
         of_two(recovered(THEN), recovered(THEN + 7200))[0][1].ends_with(" after up to 3 hours")
     );
-    let refused = || HistoryEventDetails::Refused { cause: "the limit is 1".into() };
+    let refused = || HistoryEventDetails::Refused { cause: "the limit is 1".into(), hint: None };
     assert_eq!(
         of_two(refused(), refused()),
         [[

@@ -63,13 +63,13 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
         HistoryEventDetails::Warning { cause, .. } => (attention, format!("{full}: {cause}")),
         HistoryEventDetails::Failing { cause, .. } => {
             let text = format!(
-                "{full} {} failed{}: {cause}",
+                "{full} {} failed since {}: {cause}",
                 subject.verb("has", "have"),
-                failures(&events)
+                first_failure(&events)
             );
             (format!("{short} {is} failing"), text)
         }
-        HistoryEventDetails::Refused { cause } => {
+        HistoryEventDetails::Refused { cause, .. } => {
             (attention, format!("{full} {was} not updated and {needs} your attention: {cause}"))
         }
         HistoryEventDetails::Recovered { .. } => {
@@ -122,19 +122,13 @@ fn change((from, to): &(Option<Vec<String>>, Vec<String>), events: &[&HistoryEve
     }
 }
 
-/// How often and since when the records have failed, as a part of a sentence.
-fn failures(events: &[&HistoryEvent]) -> String {
-    let failures = events.iter().filter_map(|event| match &event.details {
-        HistoryEventDetails::Failing { times, since, .. } => Some((*times, *since)),
+/// When the first of the records began to fail.
+fn first_failure(events: &[&HistoryEvent]) -> String {
+    let starts = events.iter().filter_map(|event| match &event.details {
+        HistoryEventDetails::Failing { since, .. } => Some(*since),
         _ => None,
     });
-    let failures: Vec<(u32, u64)> = failures.collect();
-    let times = failures.first().map_or(0, |(times, _)| *times);
-    let is_same = failures.iter().all(|(other, _)| *other == times);
-    let repetition =
-        if is_same && times > 1 { format!(" {times} times in a row") } else { String::new() };
-    let since = failures.iter().map(|(_, since)| *since).min().unwrap_or_default();
-    format!("{repetition} since {}", http_date::format_utc_minutes(since))
+    http_date::format_utc_minutes(starts.min().unwrap_or_default())
 }
 
 /// How long the records have failed: `3 hours`, or `up to 3 hours` if the durations differ by more

@@ -196,7 +196,7 @@ impl CloudflareClient {
         let noun = self.credential.noun();
         let (cause, wait) = match error {
             BudgetError::CoolingDown(wait) | BudgetError::Outage(wait) => {
-                (format!("the API has paused requests with this {noun}"), wait)
+                (format!("Cloudflare has paused requests with this {noun}"), wait)
             }
             BudgetError::Exhausted(wait) => {
                 ("the limit of 1,200 requests in five minutes is reached".to_owned(), wait)

@@ -5,6 +5,7 @@
 //! pages of the DNS API, compared with reports of users. Each known code has a message by Dynflare.
 //! The fault also quotes the API's own message, without any part of the credential.
 
+use crate::cloudflare::INFO;
 use crate::cloudflare::json::EnvelopeError;
 use crate::cloudflare::settings::CloudflareCredential;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -49,10 +50,11 @@ const fn row(
     Row { code, message, class, description, hint }
 }
 
+// The API has the same reply for each of these causes.
+const REJECTED: &str = "your Cloudflare {who} has expired or is invalid";
+const REJECTED_OR_LIMITED: &str = "your {who} is expired, revoked or lacks access";
+
 const GIVE_EDIT: &str = "{give} Zone.DNS:Edit on {zone} ({page})";
-const REPLACE: &str = "create a new {who} ({page})";
-const REPLACE_OR_GIVE_EDIT: &str =
-    "{give} Zone.DNS:Edit on {zone}, or create a new one if it is expired or revoked ({page})";
 const USE_ONE_KIND: &str =
     "set either a token alone, or a global API key and the e-mail address of its user";
 
@@ -62,14 +64,14 @@ const CODES: &[Row] = &[
     row(0, "zone.list", FaultClass::Denied, "the {who} has no permission to list zones",
         "set `zone_id` for {zone}, or {give} Zone.Zone:Read on all zones"),
     row(0, "requires permission", FaultClass::Denied, "the {who} lacks a permission", GIVE_EDIT),
-    row(971, "", FaultClass::RateLimited, "the API received too many requests",
+    row(971, "", FaultClass::RateLimited, "Cloudflare received too many requests",
         "check what else uses this account; Cloudflare allows 1,200 requests in five minutes"),
-    row(1000, "", FaultClass::Denied, "the {who} is unknown to Cloudflare", REPLACE),
+    row(1000, "", FaultClass::Denied, REJECTED, ""),
     row(
         1004, "", FaultClass::Invalid, "the record was rejected as invalid",
         "check the settings of {record}"
     ),
-    row(1038, "", FaultClass::Invalid, "the API cannot change records in zones under .cf, .ga, \
+    row(1038, "", FaultClass::Invalid, "Cloudflare cannot change records in zones under .cf, .ga, \
                                         .gq, .ml and .tk",
         "move {zone} to another provider, or change {record} in the dashboard"),
     row(1043, "", FaultClass::Invalid, "{record} belongs to a Cloudflare product, such as a \
@@ -84,8 +86,8 @@ const CODES: &[Row] = &[
     row(6111, "", FaultClass::Denied, "the {who} has an invalid format",
         "copy the {who} again: it is incomplete, contains a line break or quotes, or is the name \
          of a file"),
-    row(7000, "", FaultClass::Unexpected, "the API does not know this path", "check `base_url`"),
-    row(7001, "", FaultClass::Unexpected, "the API does not allow this method here",
+    row(7000, "", FaultClass::Unexpected, "Cloudflare does not know this path", "check `base_url`"),
+    row(7001, "", FaultClass::Unexpected, "Cloudflare does not allow this method here",
         "check `base_url`"),
     row(7003, "", FaultClass::NoSuchZone, "Cloudflare does not know this zone ID",
         "set `zone_id` to the ID of 32 characters on the overview page of {zone}"),
@@ -115,8 +117,8 @@ const CODES: &[Row] = &[
          changes ({page})"),
     row(9109, "Unauthorized", FaultClass::Denied, "the {who} has no access to {zone}",
         "check `zone_id` if it is set, or {give} Zone.DNS:Edit on {zone} ({page})"),
-    row(9109, "", FaultClass::Denied, "the {who} was rejected", REPLACE),
-    row(9207, "", FaultClass::Invalid, "the API could not read the request",
+    row(9109, "", FaultClass::Denied, REJECTED, ""),
+    row(9207, "", FaultClass::Invalid, "Cloudflare could not read the request",
         "check the settings of {record}; if they are correct, please report this as a bug"),
     row(
         9300, "", FaultClass::Invalid, "the plan of {zone} does not allow this many tags",
@@ -124,10 +126,7 @@ const CODES: &[Row] = &[
     ),
     row(9313, "", FaultClass::Invalid, "the comment is longer than the plan of {zone} allows",
         "shorten the comment to 100 characters"),
-    row(
-        10000, "", FaultClass::Denied, "the {who} is invalid or lacks a permission",
-        REPLACE_OR_GIVE_EDIT
-    ),
+    row(10000, "", FaultClass::Denied, REJECTED_OR_LIMITED, ""),
     row(81044, "", FaultClass::Unconfirmed, "the record no longer exists", ""),
     row(81045, "", FaultClass::Invalid, "{zone} has reached the record limit of its plan",
         "delete records that are not needed"),
@@ -253,6 +252,8 @@ fn by_row(
     let mut fault = Fault::new(row.class, fill(row.description, context));
     if !row.hint.is_empty() {
         fault = fault.with_hint(fill(row.hint, context));
+    } else if row.class == FaultClass::Denied {
+        fault = fault.with_hint(INFO.credentials_hint());
     }
     CloudflareError::new(fault, kind)
 }
@@ -291,7 +292,7 @@ pub(super) fn malformed(
     reason: &str,
     effect: RequestEffect,
 ) -> CloudflareError {
-    let description = format!("unexpected response from the API: {reason}");
+    let description = format!("unexpected response from Cloudflare: {reason}");
     Fault::new(effect.unclear_class(), description)
         .with_status(format!("HTTP {}", response.status))
         .into()
@@ -306,21 +307,21 @@ fn by_status(
         |description| Fault::new(FaultClass::Unexpected, description).with_hint("check `base_url`");
     match status {
         200..=299 => {
-            Fault::new(effect.unclear_class(), "the API reported neither success nor an error")
+            Fault::new(effect.unclear_class(), "Cloudflare reported neither success nor an error")
                 .into()
         }
-        300..=399 => wrong_url("the API returned a redirect, which is not followed").into(),
+        300..=399 => wrong_url("Cloudflare returned a redirect, which is not followed").into(),
         401 | 403 => {
-            let fault = Fault::new(FaultClass::Denied, fill("the API rejected the {who}", context));
-            fault.with_hint(fill(REPLACE_OR_GIVE_EDIT, context)).into()
+            let fault = Fault::new(FaultClass::Denied, fill(REJECTED_OR_LIMITED, context));
+            fault.with_hint(INFO.credentials_hint()).into()
         }
         404 | 405 => {
-            let fault = wrong_url("the API does not support this request");
+            let fault = wrong_url("Cloudflare does not support this request");
             CloudflareError::new(fault, CloudflareErrorKind::Unsupported)
         }
         408 => outage_fault(effect).into(),
         _ => {
-            let fault = Fault::new(FaultClass::Invalid, "the API rejected the request");
+            let fault = Fault::new(FaultClass::Invalid, "Cloudflare rejected the request");
             CloudflareError::new(fault, CloudflareErrorKind::Refused)
         }
     }
@@ -329,16 +330,17 @@ fn by_status(
 fn outage_fault(effect: RequestEffect) -> Fault {
     match effect {
         RequestEffect::Read => {
-            Fault::new(FaultClass::Unavailable, "the API is temporarily unavailable")
+            Fault::new(FaultClass::Unavailable, "Cloudflare is temporarily unavailable")
         }
-        RequestEffect::Write => {
-            Fault::new(FaultClass::Unconfirmed, "the API reported a server error during the update")
-        }
+        RequestEffect::Write => Fault::new(
+            FaultClass::Unconfirmed,
+            "Cloudflare reported a server error during the update",
+        ),
     }
 }
 
 fn rate_limit_fault(response: &HttpResponse) -> Fault {
-    Fault::new(FaultClass::RateLimited, "the API received too many requests")
+    Fault::new(FaultClass::RateLimited, "Cloudflare received too many requests")
         .with_hint(
             "check what else uses this account; Cloudflare allows 1,200 requests in five minutes",
         )

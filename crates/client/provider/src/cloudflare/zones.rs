@@ -248,22 +248,21 @@ fn missing_zone_fault(
     let credential = api.credential.noun();
     let page = api.credential.token_page();
     let prefix = api.credential.permission_hint_prefix();
-    let give = format!("{prefix} Zone.Zone:Read and Zone.DNS:Edit on the zone ({page})");
 
     let fault = |description: String| Fault::new(FaultClass::NoSuchZone, description);
     if total == 0 {
-        return fault(format!("the {credential} has no access to any zone"))
-            .with_hint(format!("{give}, or set `zone_id`"));
+        return fault(format!("the {credential} has no access to any zone")).with_hint(format!(
+            "{prefix} Zone.Zone:Read and Zone.DNS:Edit on the zone ({page}), or set `zone_id`"
+        ));
     }
 
-    let fault = fault(format!("the {credential} has no access to the zone of {name}"));
-    if zones.is_empty() {
-        return fault.with_hint(format!("check the spelling, or {give}"));
-    }
-    fault.with_hint(format!(
-        "it has access to {}; check the spelling, or {give}",
-        list_names(zones, total)
-    ))
+    // The user must compare the spelling with those that exist.
+    let known = match zones {
+        [] => String::new(),
+        zones => format!(", only to {}", list_names(zones, total)),
+    };
+    fault(format!("the {credential} has no access to the zone of {name}{known}"))
+        .with_hint(format!("correct the name, or {prefix} access to its zone"))
 }
 
 /// Lists names, for example `a`, `a and b`, or `a, b and 3 more`.

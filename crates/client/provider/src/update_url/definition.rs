@@ -435,6 +435,7 @@ impl UpdateUrlDefinition {
         }
 
         let replies = ReplyRules {
+            provider: name_in_messages(&stored.name, &fields),
             rules: stored.reply,
             is_dyndns2,
             echo: stored.echo,
@@ -589,6 +590,14 @@ fn supported_families(listed: Option<&[StoredDefinitionFamily]>) -> Vec<Family> 
         families.push(Family::V6);
     }
     families
+}
+
+/// The name without its remark in brackets. A server of the user's choice has none.
+fn name_in_messages(name: &str, fields: &[UpdateUrlField]) -> String {
+    if fields.iter().any(|field| field.key == "server") {
+        return "the server".to_owned();
+    }
+    name.split(" (").next().unwrap_or(name).to_owned()
 }
 
 /// The granularity of a provider whose definition does not specify it. If a request can contain

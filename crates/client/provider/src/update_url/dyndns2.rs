@@ -40,23 +40,38 @@ const CODES: &[Code] = &[
         ReplyScope::Name,
         "the name belongs to another account",
     ),
-    Code("911", ReplyMeaning::RetryLater, ReplyScope::Account, "the server has a problem"),
-    Code("abuse", ReplyMeaning::Abuse, ReplyScope::Name, "the name is blocked for abuse"),
+    Code(
+        "911",
+        ReplyMeaning::RetryLater,
+        ReplyScope::Account,
+        "{provider} is temporarily unavailable",
+    ),
+    Code(
+        "abuse",
+        ReplyMeaning::Abuse,
+        ReplyScope::Name,
+        "{provider} has blocked the name for abuse",
+    ),
     Code(
         "badagent",
         ReplyMeaning::Rejected,
         ReplyScope::Account,
-        "the server does not accept this client or its request",
+        "{provider} does not accept this client or its request",
     ),
-    Code("badauth", ReplyMeaning::Denied, ReplyScope::Account, "the credentials were rejected"),
-    Code("dnserr", ReplyMeaning::RetryLater, ReplyScope::Account, "the server has a DNS problem"),
+    Code(
+        "badauth",
+        ReplyMeaning::Denied,
+        ReplyScope::Account,
+        "{provider} rejected the credentials",
+    ),
+    Code("dnserr", ReplyMeaning::RetryLater, ReplyScope::Account, "{provider} has a DNS problem"),
     Code("good", ReplyMeaning::Updated, ReplyScope::Name, ""),
     Code("nochg", ReplyMeaning::Unchanged, ReplyScope::Name, ""),
     Code(
         "nohost",
         ReplyMeaning::NoSuchName,
         ReplyScope::Name,
-        "the name does not exist in this account",
+        "{provider} does not have this name in your account",
     ),
     Code(
         "notfqdn",
@@ -140,7 +155,7 @@ pub(super) fn read(body: &str, names: usize, sent: &[IpAddr]) -> Option<Vec<Pars
     // It is unclear which names the lines are about, so the result of every name is unknown.
     let count =
         if lines.len() == 1 { "1 line".to_owned() } else { format!("{} lines", lines.len()) };
-    let description = format!("the server answered with {count} for {names} names");
+    let description = format!("{{provider}} answered with {count} for {names} names");
     Some(vec![ParsedReply::new(None, ReplyScope::Name, &description, body); names])
 }
 
@@ -153,7 +168,7 @@ fn parse_line(line: &str, sent: &[IpAddr]) -> Option<ParsedReply> {
         let scope = ReplyScope::Account;
         return Some(ParsedReply {
             wait: Some(wait),
-            ..ParsedReply::new(meaning, scope, "the server asks to wait", line)
+            ..ParsedReply::new(meaning, scope, "{provider} asks to wait", line)
         });
     }
 
@@ -178,10 +193,12 @@ fn check_echo(parsed: ParsedReply, rest: &str, sent: &[IpAddr]) -> ParsedReply {
         Some(address) if address.is_loopback() => ParsedReply {
             meaning: Some(ReplyMeaning::RetryLater),
             wait: Some(SERVER_ERROR_WAIT),
-            description: "the server ignored the request".to_owned(),
+            description: "{provider} ignored the request".to_owned(),
             ..parsed
         },
-        Some(address) => parsed.doubted(format!("the server reports that it published {address}")),
+        Some(address) => {
+            parsed.doubted(format!("{{provider}} reports that it published {address}"))
+        }
         None => parsed,
     }
 }

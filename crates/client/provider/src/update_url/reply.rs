@@ -21,6 +21,8 @@ const MAX_EXAMINED: usize = 64 * 1024;
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about a provider")]
 pub(super) struct ReplyRules {
+    /// What messages call the provider.
+    pub(super) provider: String,
     pub(super) rules: Vec<ReplyRule>,
     pub(super) is_dyndns2: bool,
     pub(super) echo: Option<EchoRule>,
@@ -92,7 +94,7 @@ pub(super) struct ParsedReply {
     pub(super) meaning: Option<ReplyMeaning>,
     pub(super) scope: ReplyScope,
     pub(super) wait: Option<Duration>,
-    /// Dynflare's description.
+    /// Dynflare's description. `{provider}` stands for the provider's name.
     pub(super) description: String,
     /// The provider's text.
     pub(super) message: String,
@@ -146,6 +148,19 @@ impl ReplyRules {
 
     /// The meaning of a reply for each name of a call that sent these addresses.
     pub(super) fn read(
+        &self,
+        reply: &ProviderReply<'_>,
+        names: usize,
+        sent: &[IpAddr],
+    ) -> Vec<ParsedReply> {
+        let mut replies = self.interpret(reply, names, sent);
+        for parsed in &mut replies {
+            parsed.description = parsed.description.replace("{provider}", &self.provider);
+        }
+        replies
+    }
+
+    fn interpret(
         &self,
         reply: &ProviderReply<'_>,
         names: usize,
@@ -345,13 +360,13 @@ fn describe(meaning: ReplyMeaning, scope: ReplyScope) -> &'static str {
     match meaning {
         ReplyMeaning::Updated | ReplyMeaning::Unchanged => "",
         ReplyMeaning::Denied if scope == ReplyScope::Name => {
-            "the credentials were rejected, or the account does not have this name"
+            "{provider} rejected the credentials or the name"
         }
-        ReplyMeaning::Denied => "the credentials were rejected",
-        ReplyMeaning::NoSuchName => "the name does not exist in this account",
-        ReplyMeaning::Abuse => "the provider has blocked the account or the name for abuse",
-        ReplyMeaning::RetryLater => "the provider asks to wait",
-        ReplyMeaning::Rejected => "the request was rejected",
+        ReplyMeaning::Denied => "{provider} rejected the credentials",
+        ReplyMeaning::NoSuchName => "{provider} does not have this name in your account",
+        ReplyMeaning::Abuse => "{provider} has blocked the account or the name for abuse",
+        ReplyMeaning::RetryLater => "{provider} asks to wait",
+        ReplyMeaning::Rejected => "{provider} rejected the request",
     }
 }
 
@@ -359,13 +374,13 @@ fn describe(meaning: ReplyMeaning, scope: ReplyScope) -> &'static str {
 fn by_status(reply: &ProviderReply<'_>) -> ParsedReply {
     let body = reply.body.trim();
     let (meaning, description) = match reply.status {
-        401 => (Some(ReplyMeaning::Denied), "the credentials were rejected"),
-        429 => (Some(ReplyMeaning::RetryLater), "too many requests"),
-        500..=599 => (Some(ReplyMeaning::RetryLater), "the server has a problem"),
+        401 => (Some(ReplyMeaning::Denied), "{provider} rejected the credentials"),
+        429 => (Some(ReplyMeaning::RetryLater), "{provider} received too many requests"),
+        500..=599 => (Some(ReplyMeaning::RetryLater), "{provider} is temporarily unavailable"),
         // A 403 may come from a firewall, so it must not block updates until the user changes
         // something.
-        _ if body.is_empty() => (None, "the response is empty"),
-        _ => (None, "the response is not recognized"),
+        _ if body.is_empty() => (None, "{provider} returned an empty response"),
+        _ => (None, "{provider} returned an unknown response"),
     };
     let scope = meaning.map_or(ReplyScope::Name, default_scope);
     ParsedReply { wait: reply.retry_after, ..ParsedReply::new(meaning, scope, description, body) }
@@ -396,11 +411,7 @@ impl ParsedReply {
     /// Makes this a refusal without a reason. It may be about one name, so it does not stop the
     /// others.
     fn unexplained(self) -> Self {
-        // A longer reply may contain a message whose meaning is not documented.
-        let limitation =
-            if self.message.chars().all(char::is_alphabetic) { "" } else { " that Dynflare knows" };
-        let description =
-            format!("the update was rejected, and the provider gives no reason{limitation}");
+        let description = describe(ReplyMeaning::Denied, ReplyScope::Name).to_owned();
         Self { scope: ReplyScope::Name, description, ..self }
     }
 

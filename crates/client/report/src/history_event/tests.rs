@@ -71,7 +71,7 @@ fn events_can_be_serialized_and_parsed() {
         HistoryEventDetails::Changed { from: Some(Vec::new()), to: vec!["2001:db8::1".into()] },
         HistoryEventDetails::Changed { from: None, to: vec!["2001:db8::1".into()] },
         HistoryEventDetails::Failing { times: 3, since: 5, cause: "why".into(), hint: None },
-        HistoryEventDetails::Refused { cause: "why".into() },
+        HistoryEventDetails::Refused { cause: "why".into(), hint: None },
         HistoryEventDetails::Recovered { since: 5 },
         HistoryEventDetails::Config { cause: "why".into() },
         HistoryEventDetails::ConfigRight,

@@ -2,12 +2,13 @@
 
 use crate::block::Block;
 use crate::dns_text::{difference_error, remark};
+use crate::fault_text::waiting_hint;
 use crate::human::DetailLevel;
 use crate::record_problem::{ListLength, WAITS_FOR_USER, describe_records};
 use crate::status::name_rows::name_rows;
 use crate::status::{
-    AddressStatus, AddressVerdict, ConfirmationState, ConfirmationWording, DaemonStatus,
-    RecordCondition, RecordStatus, ServiceStatus, TriggerStatus, confirmation_text,
+    AddressStatus, AddressVerdict, ConfirmationState, ConfirmationWording, DaemonProblem,
+    DaemonStatus, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus, confirmation_text,
 };
 use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
@@ -17,6 +18,7 @@ use dynflare_core::dns_finding::DnsObstacle;
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::scheduler::RoundCause;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;
@@ -27,15 +29,12 @@ use std::collections::BTreeMap;
 /// 1970-01-01 UTC.
 pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<Block> {
     let mut blocks = vec![Block::Text(headline(status, now))];
-    for problem in status.all_problems(now) {
-        blocks.push(Block::Text(problem.text(&Cleaner::default())));
-    }
     if let Some(lease) = &status.lease
         && lease.cause.is_none()
     {
         blocks.push(Block::Text(clean(lease.description())));
     }
-    blocks.extend(record_problems(status, now, detail).into_iter().map(Block::Text));
+    blocks.extend(problem_block(status, status.all_problems(now), now, detail));
 
     if detail >= DetailLevel::Verbose {
         blocks.extend(record_table(status, now));
@@ -71,10 +70,7 @@ pub fn last_run_blocks(
         status.round.as_ref().map(|round| format!(" · last run {}", format_ago(round.at, now)));
     let headline = summary(status, now) + &last.unwrap_or_default();
     let mut blocks = vec![Block::Text(headline)];
-    blocks.extend(
-        status.problems.iter().map(|problem| Block::Text(problem.text(&Cleaner::default()))),
-    );
-    blocks.extend(record_problems(status, now, detail).into_iter().map(Block::Text));
+    blocks.extend(problem_block(status, status.problems.clone(), now, detail));
     blocks.extend(record_list(status, now));
     blocks.extend(proxy_footnote(status).map(|text| Block::Text(text.to_owned())));
 
@@ -90,6 +86,32 @@ pub fn last_run_blocks(
 
     blocks.push(Block::Text(reason.to_owned()));
     blocks
+}
+
+/// All problems. `general` are those that concern no single record. Their warnings come last,
+/// because they can follow from the errors: without Internet, no notification arrives.
+fn problem_block(
+    status: &DaemonStatus,
+    general: Vec<DaemonProblem>,
+    now: u64,
+    detail: DetailLevel,
+) -> Option<Block> {
+    let (warnings, errors): (Vec<_>, Vec<_>) =
+        general.into_iter().partition(|problem| problem.is_warning);
+    let text = |problem: &DaemonProblem| problem.text(&Cleaner::default());
+
+    let mut lines: Vec<String> = errors.iter().map(text).collect();
+    lines.extend(record_problems(status, now, detail));
+    lines.extend(warnings.iter().map(text));
+    if lines.is_empty() {
+        return None;
+    }
+
+    // The list of names is indented like the lines of a problem.
+    if detail.is_brief() {
+        lines.push(String::new());
+    }
+    Some(Block::Text(lines.join("\n")))
 }
 
 fn is_failing(record: &RecordStatus) -> bool {
@@ -204,7 +226,7 @@ pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> 
             };
 
             let mut hint = hint;
-            if kind == ProblemKind::FailedUpdate && position == 0 && detail.is_brief() {
+            if position == 0 && detail.is_brief() {
                 hint = record.short_hint.as_deref().or(hint);
             }
             if record.in_dns.is_some() && position == 0 && kind != ProblemKind::FailedUpdate {
@@ -252,26 +274,37 @@ impl SharedProblem {
             ProblemKind::FailedUpdate => {}
         }
 
-        let since = records.iter().map(|record| record.since).min().unwrap_or(now);
-        let next = next_attempt(records, now).map(|next| format!(", {next}")).unwrap_or_default();
-        let end =
-            format!("  failing for {}{next}", format_rounded_duration(now.saturating_sub(since)));
-        Problem::error(format!("cannot update {names}"))
+        let (hint, next) = next_step(records, self.hint.as_deref().map(Hint::from), now);
+        let problem = Problem::error(format!("cannot update {names}"))
             .with_cause(&self.cause)
-            .with_optional_hint(self.hint.as_deref())
-            .with_line(end)
-            .to_string()
+            .with_optional_hint(hint);
+        match next {
+            Some(next) => problem.with_line(format!("  {next}")).to_string(),
+            None => problem.to_string(),
+        }
     }
 }
 
-/// When the first of these failing records is tried again, as a clause. `None` if any check may do
-/// that.
-pub fn next_attempt(records: &[&RecordStatus], now: u64) -> Option<String> {
+/// The hint for these records, and a clause about the next attempt if the hint does not include it.
+/// A failure without a hint ends by itself.
+pub fn next_step(
+    records: &[&RecordStatus],
+    hint: Option<Hint>,
+    now: u64,
+) -> (Option<Hint>, Option<String>) {
     let Some(at) = records.iter().filter_map(|record| record.next_try).min() else {
-        let waits_for_user = records.iter().any(|record| record.waits_for_user);
-        return waits_for_user.then(|| WAITS_FOR_USER.to_owned());
+        if records.iter().any(|record| record.waits_for_user) {
+            return (hint, Some(WAITS_FOR_USER.to_owned()));
+        }
+        let is_failing = records.iter().any(|record| is_failing(record));
+        return (hint.or_else(|| is_failing.then(|| waiting_hint(None))), None);
     };
-    Some(format!("next attempt {}", format_until(at, now).unwrap_or_else(|| "is due".to_owned())))
+
+    let time = format_until(at, now);
+    match hint {
+        None => (Some(waiting_hint(time.as_deref())), None),
+        hint => (hint, Some(format!("next attempt {}", time.as_deref().unwrap_or("is due")))),
+    }
 }
 
 /// The records as a short list without headings. It only contains accounts if there are several.

@@ -2,7 +2,7 @@
 
 use crate::findings::{Finding, FindingSubject, worst};
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_net::NAME_SERVER_HINT;
+use dynflare_net::OWN_NAME_SERVERS;
 use dynflare_report::detection::DetectionReport;
 
 /// Whether the detections failed because this machine is offline: no source answered, and there is
@@ -21,7 +21,7 @@ fn is_disconnected(report: &DetectionReport) -> bool {
 
 /// The name servers in the hint of a failure, if names cannot be resolved.
 fn name_server_hint(hint: Option<&str>) -> Option<&str> {
-    hint?.strip_prefix(NAME_SERVER_HINT)
+    Some(hint?.split_once(OWN_NAME_SERVERS)?.1)
 }
 
 /// Replaces the problems that follow from the missing connection by a single finding.
@@ -88,8 +88,8 @@ mod tests {
             (ProblemLevel::Error, FindingSubject::Connection)
         );
         assert!(connection.message().contains("cannot reach the Internet"), "{connection:?}");
-        let unresolved =
-            consequences.map(|finding| finding.hint(format!("{NAME_SERVER_HINT}: 192.0.2.53")));
+        let unresolved = consequences
+            .map(|finding| finding.hint(format!("check {OWN_NAME_SERVERS}: 192.0.2.53")));
         let [connection] = &summarize(unresolved.to_vec())[..] else { panic!("one finding") };
         assert_eq!(
             connection.message(),

@@ -1,16 +1,15 @@
 //! Judges the quorum: whether enough operators agree, and how many more may fail.
 
 use crate::findings::{Finding, FindingSubject};
-use dynflare_config::Installation;
-use dynflare_core::address::Family;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_report::cause::{detection_hint, why_not_agreed};
+use dynflare_report::cause::{detection_hint, no_address, why_not_agreed};
 use dynflare_report::detection::DetectionReport;
+use dynflare_report::network_state::missing_family_hint;
 use dynflare_report::words::pluralize;
 
 /// The finding about the agreement on one address family over one uplink. `need` is `None` if no
@@ -47,26 +46,21 @@ fn judge_absent_family(
     let message = if report.detection.has_no_route() {
         format!("no {} route", report.family())
     } else {
-        format!("this machine has no {} address", report.family())
+        no_address(None, report.family())
     };
 
     match need {
         FamilyRequirement::IfPresent => {
-            let remedy = match Installation::current().container() {
-                Some(_) if report.family() == Family::V6 => container::HOST_NETWORK,
-                _ => "check the router and the connection",
-            };
+            let remedy = container::family_hint(report.family())
+                .unwrap_or("check the router and the connection");
             finding(report, ProblemLevel::Note, &format!("{message}, so its records are skipped"))
                 .hint(format!("no action needed if this is correct; otherwise, {remedy}"))
         }
         FamilyRequirement::Required => {
             let hint =
                 match report.failures().into_iter().find_map(|(_, fault)| fault.hint.as_deref()) {
-                    Some(hint) => cleaner.clean(hint),
-                    None => format!(
-                        "remove {} from the record, or enable it on this machine",
-                        report.family()
-                    ),
+                    Some(hint) => cleaner.clean(hint).into(),
+                    None => missing_family_hint(report.family()),
                 };
             finding(report, ProblemLevel::Error, &format!("{message}, but a record requires it"))
                 .hint(hint)

@@ -14,6 +14,7 @@ use dynflare_messages::problem::ProblemLevel;
 use dynflare_report::cause::{guard_cause, left_over_reason};
 use dynflare_report::dns_text::remark;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::fault_text::explain_fault;
 use dynflare_report::outcome_text::{outcome_text, step_lines};
 use dynflare_report::record_problem::RecordProblem;
 use dynflare_report::warning::{dns_problem, explain_warnings, has_difference, is_difference};
@@ -40,7 +41,9 @@ fn failure_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
         if let Some(problem) = RecordProblem::of(event, cleaner).filter(|_| event.was_held) {
             waiting.push(((&event.account, problem.explanation), &event.key));
         } else {
-            failed.push(((&event.account, fault), &event.key));
+            let mut explanation = explain_fault(event, fault, cleaner).cleaned(cleaner);
+            explanation.hint.get_or_insert_with(|| fault.class.remedy().into());
+            failed.push(((&event.account, fault.class, explanation), &event.key));
         }
     }
 
@@ -50,14 +53,14 @@ fn failure_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
         let message = format!("the update of {names} at {account} waits: {}", explanation.cause);
         findings.push(Finding::error(Record, message).optional_hint(explanation.hint));
     }
-    for ((account, fault), keys) in group(failed) {
+    for ((account, class, explanation), keys) in group(failed) {
         let message = format!("cannot read {} at {account}", join_some(&keys));
         // Even a temporary failure is an error here, because the records cannot be read now.
-        findings.push(if fault.class == FaultClass::Denied {
-            Finding::error(Record, format!("{message}: {}", cleaner.clean(&fault.what)))
-                .hint("see `credential`")
-        } else {
-            Finding::error(Record, message).caused_by(fault, cleaner)
+        findings.push(match &explanation.short_cause {
+            Some(cause) if class == FaultClass::Denied => {
+                Finding::error(Record, format!("{message}: {cause}")).hint("see `credential`")
+            }
+            _ => Finding::error(Record, message).explained_by(explanation),
         });
     }
     findings

@@ -4,8 +4,9 @@
 use crate::findings::{Finding, FindingSubject};
 use dynflare_core::name::DomainName;
 
-/// The finding about the names for which a working resolver returns SERVFAIL.
-pub fn judge(failing_names: &[DomainName]) -> Option<Finding> {
+/// The finding about the names for which a working resolver returns SERVFAIL. `zone_owner` is the
+/// provider whose own domain has all these names.
+pub fn judge(failing_names: &[DomainName], zone_owner: Option<&str>) -> Option<Finding> {
     let names = match failing_names {
         [] => return None,
         [name] => name.to_string(),
@@ -13,7 +14,14 @@ pub fn judge(failing_names: &[DomainName]) -> Option<Finding> {
     };
 
     let message = format!("the resolver returns SERVFAIL for {names}, but works for other domains");
-    let hint = "check the domain's DNSSEC signatures at your DNS provider, and its DS and NS \
-                records at your registrar; visitors probably get no address either";
+    let hint = match zone_owner {
+        Some(provider) => format!("wait until {provider} has repaired its name servers"),
+        None => {
+            "if your DNS provider reports no outage, check the domain's DNSSEC signatures there, \
+                 and its DS and NS records at your registrar"
+                .to_owned()
+        }
+    };
+    let hint = format!("{hint}; visitors probably get no address either");
     Some(Finding::warning(FindingSubject::Record, message).hint(hint))
 }

@@ -43,7 +43,7 @@ fn complete() -> Vec<HistoryEvent> {
             3,
             HistoryEventDetails::Failing { times: u32::MAX, since: 1, cause: cause(), hint: None },
         ),
-        record_event(4, HistoryEventDetails::Refused { cause: cause() }),
+        record_event(4, HistoryEventDetails::Refused { cause: cause(), hint: None }),
         record_event(5, HistoryEventDetails::Recovered { since: 0 }),
         program_event(6, HistoryEventDetails::Config { cause: cause() }),
         program_event(u64::MAX, HistoryEventDetails::ConfigRight),

@@ -14,13 +14,14 @@ use dynflare_edit::name_answer::read_from_dns;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::container;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_messages::shell;
 use dynflare_net::Network;
 use dynflare_provider::credential_source::CredentialSource;
 use dynflare_provider::{Adapter, CredentialPermissions, RequestBudgets};
-use dynflare_report::cause::credential_hint;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::fault_text::credential_hint;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use std::collections::{BTreeMap, BTreeSet};
@@ -76,6 +77,10 @@ pub(super) async fn check_skipped_families(
                  --keep-records`",
                 shell::quote(key.key.name.as_str())
             );
+            let hint = match key.key.rtype.family().and_then(container::family_hint) {
+                Some(remedy) => format!("{remedy}; otherwise, {hint}"),
+                None => hint,
+            };
             findings
                 .push(Finding::warning(FindingSubject::Record, cleaner.clean(&message)).hint(hint));
         }

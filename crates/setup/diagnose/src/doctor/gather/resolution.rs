@@ -3,6 +3,7 @@
 use crate::findings::{Finding, resolution};
 use dynflare_config::{AccountSettings, RecordSettings, Settings};
 use dynflare_core::dns_finding::{DnsFinding, DnsObstacle};
+use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_net::Network;
@@ -27,7 +28,20 @@ pub(super) async fn check_resolution(
     let keys: Vec<RrSetKey> = keys.unique_by(|key| key.name.clone()).collect();
 
     let confirmer = Confirmer::new(network.clone(), ConfirmationSettings::default());
-    resolution::judge(&confirmer.find_failing_names(&keys).await)
+    let failing_names = confirmer.find_failing_names(&keys).await;
+    resolution::judge(&failing_names, zone_owner(settings, &failing_names))
+}
+
+/// The provider whose own domain has all these names. Their user has no registrar.
+fn zone_owner(settings: &Settings, names: &[DomainName]) -> Option<&'static str> {
+    settings.accounts.values().find_map(|account| {
+        let AccountSettings::Fields(account) = account else { return None };
+        let zones = account.provider.own_zones();
+        names
+            .iter()
+            .all(|name| name.longest_zone(&zones).is_some())
+            .then_some(account.provider.name)
+    })
 }
 
 /// Whether public DNS should show a record.

@@ -1,0 +1,128 @@
+//! Explains a failed request to a provider: who is at fault, and the one thing to do. A fault
+//! without a hint ends by itself, and the reports then advise to wait.
+
+use crate::event::RecordEvent;
+use crate::network_state::NetworkState;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::waits::Wait;
+use dynflare_messages::clean::Cleaner;
+use dynflare_messages::explanation::{Explanation, fault_cause};
+use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::shell::quote;
+use dynflare_net::is_unanswered_lookup;
+use dynflare_provider::credential_source::CredentialSource;
+
+const RETRY: &str = "run `dynflare update --retry-stopped`";
+
+/// Explains the fault of a record.
+pub fn explain_fault(event: &RecordEvent, fault: &Fault, cleaner: &Cleaner) -> Explanation {
+    let explanation = Explanation {
+        cause: fault_cause(fault, cleaner),
+        short_cause: Some(fault.what.clone()),
+        hint: fault_hint(event, fault),
+    };
+    let is_unanswered = fault.class == FaultClass::Unavailable && fault.status.is_none();
+    if !is_unanswered || event.was_held {
+        return explanation;
+    }
+
+    // The provider can be reached over the other family if one has no route.
+    let states = event.detections.iter().map(|report| (NetworkState::of(report), report.family()));
+    let states: Vec<_> = states.filter(|(state, _)| *state != NetworkState::NoRoute).collect();
+    if states.iter().any(|(state, _)| *state == NetworkState::Works) {
+        return blame_provider(fault, explanation);
+    }
+    states.iter().find_map(|(state, family)| state.explain(*family)).unwrap_or(explanation)
+}
+
+/// Corrects the explanation for a server that does not answer although this machine's network
+/// works.
+fn blame_provider(fault: &Fault, explanation: Explanation) -> Explanation {
+    let (culprit, hint) = if is_unanswered_lookup(fault) {
+        ("the provider's name servers are down", None)
+    } else if fault.hint.is_none() {
+        ("the provider's server is down or blocked", explanation.hint)
+    } else {
+        return explanation;
+    };
+
+    let cause = format!("{culprit} ({})", explanation.cause);
+    Explanation { cause, short_cause: Some(culprit.to_owned()), hint }
+}
+
+/// The hint of a record's fault, with the commands that end it. `None` if waiting is enough.
+fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
+    if event.is_ipv6_refused && event.record_text.is_some() {
+        return Some(ipv6_hint(event, fault));
+    }
+
+    // At a provider that can be read, each run by hand tries again.
+    let is_held = event.is_write_only && event.wait.is_some_and(Wait::can_be_lifted);
+    let needs_retry = event.is_suspended || (is_held && event.record_text.is_some());
+    let ends_by_itself = fault.class.policy().is_temporary() && !event.is_suspended;
+    if fault.hint.is_none() && ends_by_itself && !needs_retry {
+        return None;
+    }
+
+    let advice = Hint::from(fault.hint.as_deref().unwrap_or(fault.class.remedy()));
+    Some(match &event.rejected_credentials {
+        // New credentials end the pause by themselves.
+        Some(source) if needs_retry => credential_hint(advice, &event.account, source)
+            .with_detail(format!("if you fixed the cause at the provider, {RETRY}")),
+        Some(source) => credential_hint(advice, &event.account, source),
+        None if event.is_suspended => {
+            advice.and_command(format!("then {RETRY}"), HintAction::TryAgain)
+        }
+        None if needs_retry => {
+            let advice =
+                if fault.hint.is_none() && ends_by_itself { "wait".into() } else { advice };
+            advice.and_command(format!("to try again now, {RETRY}"), HintAction::TryAgain)
+        }
+        None => advice,
+    })
+}
+
+/// The hint for a new AAAA record that the provider refuses.
+fn ipv6_hint(event: &RecordEvent, fault: &Fault) -> Hint {
+    let name = event.key.name.as_str();
+    let command = format!("run `dynflare set {} type=A` if you need no IPv6", quote(name));
+
+    let mut advice =
+        "otherwise, check the credentials, and that the provider has an AAAA record for this name \
+         that you may update"
+            .to_owned();
+    if event.is_suspended {
+        advice = format!("{advice}; then {RETRY}");
+    } else if let Some(hint) = &fault.hint {
+        advice = format!("otherwise, {hint}");
+    }
+    Hint::command(command, HintAction::set(name, "type", "A")).with_detail(advice)
+}
+
+/// The provider's `advice` about rejected credentials, with how to replace them and where they are
+/// set.
+pub fn credential_hint(advice: Hint, account: &str, source: &CredentialSource) -> Hint {
+    let origin = format!("Dynflare reads {}", source.description);
+    let login = format!("run `dynflare login {}`", quote(account));
+    let action = HintAction::LogIn(account.to_owned());
+
+    // Credentials that have worked rarely lack a permission, so replacing them comes first.
+    let is_general = *advice == source.general_advice || *advice == *FaultClass::Denied.remedy();
+    match (source.can_log_in, is_general) {
+        (true, true) => Hint::command(format!("{login} to enter new credentials"), action)
+            .with_detail(&source.general_advice)
+            .with_detail(origin),
+        (true, false) => {
+            advice.and_command(format!("for new credentials, {login}"), action).with_detail(origin)
+        }
+        (false, true) => Hint::from(format!("replace {}", source.description))
+            .with_detail(&source.general_advice),
+        (false, false) => advice.and(origin),
+    }
+}
+
+/// The hint for a fault that ends by itself. `next` is the time of the next attempt, such as
+/// `in 2 minutes`.
+pub fn waiting_hint(next: Option<&str>) -> Hint {
+    format!("wait; Dynflare tries again {}", next.unwrap_or("in its next check")).into()
+}

@@ -1,0 +1,113 @@
+//! What the address services show about this machine's network. This tells a fault of the network
+//! from one of a provider, without a further request.
+
+use crate::detection::{DetectionReport, SourceOutcome, SourceReport};
+use dynflare_core::address::Family;
+use dynflare_messages::container;
+use dynflare_messages::explanation::Explanation;
+use dynflare_messages::hint::Hint;
+use dynflare_net::local_address::is_in_local_network;
+use dynflare_net::resource::Resource;
+use dynflare_net::{is_unanswered_lookup, own_name_servers};
+use std::net::IpAddr;
+
+/// With fewer silent services, the fault may as well be theirs.
+const MIN_SILENT_SERVICES: usize = 3;
+
+/// The state of the network during a detection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum NetworkState {
+    /// There is no route to any service.
+    NoRoute,
+    /// No service answers.
+    Offline,
+    /// The names of the services cannot be resolved.
+    NoNameServer,
+    /// A service on the Internet was reached by its name.
+    Works,
+    /// The answers prove none of these.
+    Unknown,
+}
+
+impl NetworkState {
+    pub(crate) fn of(report: &DetectionReport) -> Self {
+        if report.named_source.is_some() {
+            return Self::Unknown;
+        }
+        if report.detection.has_no_route() {
+            return Self::NoRoute;
+        }
+
+        let mut has_answer = false;
+        let mut unresolved = 0;
+        let mut unreachable = 0;
+        for SourceReport { source, outcome, .. } in report.source_outcomes() {
+            let details = report.answer_details(source);
+            let server = details.and_then(|details| details.server);
+            let is_on_internet = server.is_some_and(|server| !is_in_local_network(server));
+
+            match outcome {
+                _ if !source.is_remote() => {}
+                SourceOutcome::Answered(_) if is_on_internet && has_name(&source.resources()) => {
+                    return Self::Works;
+                }
+                SourceOutcome::Failed(fault) if is_unanswered_lookup(fault) => unresolved += 1,
+                SourceOutcome::Failed(fault)
+                    if fault.status.is_none()
+                        && fault.said.is_none()
+                        && !details.is_some_and(|details| details.is_refused) =>
+                {
+                    unreachable += 1;
+                }
+                SourceOutcome::Answered(_) | SourceOutcome::Failed(_) => has_answer = true,
+                SourceOutcome::NotNeeded => {}
+            }
+        }
+
+        if !has_answer && unreachable > 0 && unreachable + unresolved >= MIN_SILENT_SERVICES {
+            Self::Offline
+        } else if unresolved >= MIN_SILENT_SERVICES {
+            Self::NoNameServer
+        } else {
+            Self::Unknown
+        }
+    }
+
+    /// What is wrong with the network, and what the user can do. `None` unless it is at fault.
+    pub(crate) fn explain(self, family: Family) -> Option<Explanation> {
+        let machine = container::machine();
+        let (cause, hint) = match self {
+            Self::NoRoute => {
+                (format!("{machine} has no {family} route"), missing_family_hint(family))
+            }
+            Self::Offline => (
+                format!("{machine} cannot reach the Internet over {family}"),
+                Hint::from("check the router and the Internet connection").with_detail(
+                    "if a firewall blocks the address services, allow those that `dynflare check \
+                     -v` lists",
+                ),
+            ),
+            Self::NoNameServer => (
+                format!("the name servers that {machine} uses do not work"),
+                format!("restart or replace {}", own_name_servers()).into(),
+            ),
+            Self::Works | Self::Unknown => return None,
+        };
+        Some(Explanation::new(cause, hint))
+    }
+}
+
+/// What to do if a record needs a family that this machine lacks.
+pub fn missing_family_hint(family: Family) -> Hint {
+    let other_way = format!("or do not use {family} for this name");
+    match container::family_hint(family) {
+        Some(hint) => Hint::from(hint).with_detail(other_way),
+        None => format!("check the {family} connection of this machine, {other_way}").into(),
+    }
+}
+
+/// Whether all servers of a source are given by a name that must be resolved.
+fn has_name(resources: &[Resource]) -> bool {
+    let is_address = |host: &str| host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+    resources.iter().all(|resource| matches!(resource, Resource::Host(host) if !is_address(host)))
+}
