@@ -9,6 +9,7 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabProcess, LabUnbound, PublicServices};
 use dynflare_testkit::requirements::installed;
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
+use regex_lite::Regex;
 use serde_json::Value;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
@@ -48,6 +49,8 @@ pub(super) struct Home {
     pub(super) network: HomeNetwork,
     pub(super) operation: Operation,
     pub(super) cron_runs: Vec<CommandOutput>,
+    /// Further environment variables of the program, as `NAME=value`.
+    pub(super) variables: Vec<&'static str>,
     daemon: Option<LabProcess>,
     pub(super) provider: Provider,
     _servers: (PublicServices, LabUnbound, LabProcess, CertificateAuthority),
@@ -80,9 +83,12 @@ impl Home {
         let services =
             PublicServices::start(&lab, &authority.issue(&hosts, CertificateValidity::Current));
 
-        // Namecheap cannot look up the zone.
-        let is_namecheap = kind == ProviderKind::Namecheap;
-        let record = if is_namecheap { "namecheap-dynamic:example.org:A:home" } else { NAME };
+        let record = match kind {
+            // It cannot look up the zone.
+            ProviderKind::Namecheap => "namecheap-dynamic:example.org:A:home",
+            ProviderKind::DuckDns => "home.duckdns.org",
+            _ => NAME,
+        };
 
         // The further settings only connect the program with the test.
         let config = format!(
@@ -100,6 +106,7 @@ impl Home {
             network,
             operation,
             cron_runs,
+            variables: Vec::new(),
             daemon: None,
             provider,
             _servers: servers,
@@ -121,14 +128,22 @@ impl Home {
         self.provider.publish(&self.lab);
 
         if self.operation == Operation::Daemon {
-            let command = self.command(&["run"]);
-            self.daemon =
-                Some(self.lab.spawn_in(
-                    LabHost::HOME,
-                    &command.iter().map(String::as_str).collect::<Vec<_>>(),
-                ));
-            self.wait_for_daemon(1);
+            self.start_daemon();
         }
+    }
+
+    pub(super) fn start_daemon(&mut self) {
+        let command = self.command(&["run"]);
+        let command: Vec<&str> = command.iter().map(String::as_str).collect();
+        self.daemon = Some(self.lab.spawn_in(LabHost::HOME, &command));
+        self.wait_for_daemon(1);
+    }
+
+    /// Replaces the record in the configuration.
+    pub(super) fn set_record(&self, record: &str) {
+        let file = self.folder.path().join("dynflare.toml");
+        let config = fs::read_to_string(&file).expect("the file exists");
+        fs::write(file, config.replacen(NAME, record, 1)).expect("the file can be written");
     }
 
     /// Lets the time until the next check pass, and waits for the end of that check.
@@ -287,6 +302,21 @@ impl Home {
         self.run_program(&self.command(arguments).iter().map(String::as_str).collect::<Vec<_>>())
     }
 
+    /// What a command shows at a terminal with this many columns.
+    pub(super) fn run_at_terminal(&self, columns: usize, arguments: &[&str]) -> String {
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/at_terminal.py");
+        let columns = columns.to_string();
+        let mut command = vec!["/usr/bin/python3", script, &columns];
+
+        let program = self.command(arguments);
+        command.extend(program.iter().map(String::as_str));
+        let text = self.run_program(&command).text.replace("\r\n", "\n");
+
+        // Progress lines are overwritten.
+        let hidden = Regex::new(r"[^\n]*\r|\x1b\[[0-9;]*[a-zA-Z]").expect("a pattern");
+        hidden.replace_all(&text, "").into_owned()
+    }
+
     /// Requests a page of the daemon. The exit code is 0 for a successful status.
     pub(super) fn get(&self, path: &str) -> CommandOutput {
         self.run_program(&[
@@ -308,6 +338,7 @@ impl Home {
         let mut command = self.state.wrapper();
         command.extend(["env".to_owned(), "-i".to_owned()]);
         command.extend(self.clock.variables());
+        command.extend(self.variables.iter().map(ToString::to_string));
         command.extend([
             format!("DYNFLARE_CONFIG={folder}/dynflare.toml"),
             format!("STATE_DIRECTORY={}", self.state.path().display()),

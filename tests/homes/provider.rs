@@ -7,6 +7,7 @@ use dynflare_testkit::nameserver::{KEYS, ZONE};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use hyper::body::Bytes;
 use hyper::{Method, Response};
+use serde_json::Value;
 use std::future::ready;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -20,6 +21,7 @@ pub(super) const OTHER_ADDRESS: &str = "11.22.44.55";
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 pub(super) const API: &str = "api.example.org";
 pub(super) const API_V4: &str = "198.51.100.40";
+pub(super) const DUCK_DNS_API: &str = "www.duckdns.org";
 const API_V6: &str = "2001:db8:cafe::40";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +34,10 @@ pub(super) enum ProviderKind {
     WriteOnly,
     /// Another write-only provider, which may need an hour to publish.
     Namecheap,
+    /// A write-only provider that gives no reason for a refusal.
+    DuckDns,
+    /// A write-only provider that forbids retries after a refusal.
+    NoIp,
     /// BIND with RFC 2136.
     NameServer,
     /// Route 53, with the home's first address as the secondary of a failover. It accepts no
@@ -49,7 +55,8 @@ struct State {
     updates: usize,
     /// The addresses in all updates at the write-only provider.
     sent_addresses: Vec<String>,
-    alarms: usize,
+    /// The JSON of the notifications about problems.
+    alarms: Vec<Value>,
     recoveries: usize,
     /// Whether each ping has reported a success.
     pings: Vec<bool>,
@@ -90,7 +97,7 @@ impl Provider {
         cloudflare.add_zone(FakeZone::new(ZONE));
 
         let state = Arc::default();
-        let identity = authority.issue(&[API], CertificateValidity::Current);
+        let identity = authority.issue(&[API, DUCK_DNS_API], CertificateValidity::Current);
         let servers = [format!("{API_V4}:443"), format!("[{API_V6}]:443")].map(|address| {
             let services = services(cloudflare.clone(), Arc::clone(&state));
             TestHttpServer::https_on(lab.listen(LabHost::INTERNET, &address), &identity, services)
@@ -115,6 +122,13 @@ impl Provider {
             ProviderKind::Namecheap => format!(
                 "[providers.namecheap-dynamic]\n\
                  base_url = \"https://{API}\"\n\
+                 password = \"{TOKEN}\""
+            ),
+            ProviderKind::DuckDns => format!("[providers.duckdns]\ntoken = \"{TOKEN}\""),
+            ProviderKind::NoIp => format!(
+                "[providers.noip]\n\
+                 base_url = \"https://{API}\"\n\
+                 username = \"user\"\n\
                  password = \"{TOKEN}\""
             ),
             ProviderKind::Failover => format!(
@@ -241,7 +255,12 @@ impl Provider {
 
     /// The number of notifications about problems.
     pub(super) fn alarms(&self) -> usize {
-        self.state().alarms
+        self.state().alarms.len()
+    }
+
+    /// These notifications.
+    pub(super) fn alarm_messages(&self) -> Vec<Value> {
+        self.state().alarms.clone()
     }
 
     pub(super) fn pings(&self) -> Vec<bool> {
@@ -282,13 +301,27 @@ fn services(cloudflare: FakeCloudflare, state: Arc<Mutex<State>>) -> Handler {
                 response =
                     update(request.uri().query().unwrap_or_default(), &cloudflare, &mut state);
             }
+            "/nic/update" => {
+                let query = request.uri().query().unwrap_or_default().replace("myip=", "ipv4=");
+                let is_accepted = update(&query, &cloudflare, &mut state).status() == 200;
+                response = if is_accepted { reply(200, "good") } else { reply(401, "badauth") };
+            }
+            "/update" if request.uri().query().is_some_and(|query| query.contains("domains=")) => {
+                let query = request.uri().query().unwrap_or_default().replace("&ip=", "&ipv4=");
+                let is_accepted = update(&query, &cloudflare, &mut state).status() == 200;
+                let address = state.sent_addresses.last().expect("an address");
+                let success = format!("OK\n{address}\n\nUPDATED");
+                response = reply(200, if is_accepted { success } else { "KO".to_owned() });
+            }
             "/update" => {
                 let query = request.uri().query().unwrap_or_default().replace("&ip=", "&ipv4=");
                 update(&query, &cloudflare, &mut state);
                 let address = state.sent_addresses.last().expect("an address");
                 response = reply(200, format!("<IP>{address}</IP><ErrCount>0</ErrCount>"));
             }
-            "/alarm" => state.alarms += 1,
+            "/alarm" => {
+                state.alarms.push(serde_json::from_slice(request.body()).expect("JSON"));
+            }
             "/recovery" => state.recoveries += 1,
             "/ping" => state.pings.push(true),
             "/ping/fail" => state.pings.push(false),
