@@ -125,7 +125,7 @@ async fn lists_the_visible_zones_if_the_requested_one_is_missing() {
                   (https://dash.cloudflare.com/profile/api-tokens)";
     for asked in [Some(&zone), None] {
         let fault = setting.cloudflare.find_zone(asked, &zone).await.expect_err("no such zone");
-        assert_eq!(fault.what, "the token has no access to the zone of exmaple.com");
+        assert_eq!(fault.what, "the token has no access to the domain of exmaple.com");
         assert_eq!(fault.hint.as_deref(), Some(wanted));
     }
 }

@@ -9,6 +9,7 @@ use super::provider::{API, API_V4, DUCK_DNS_API};
 use dynflare_testkit::lab::{LabHost, Miniupnpd, PacketAction};
 use dynflare_testkit::requirements::installed;
 use regex_lite::Regex;
+use serde_json::Value;
 
 const BAD_DAYS: &str = include_str!("bad-days.txt");
 const GUIDE: &str = include_str!("../../docs/guide/troubleshooting.md");
@@ -16,6 +17,9 @@ const GUIDE: &str = include_str!("../../docs/guide/troubleshooting.md");
 /// The most that a problem may take of a terminal.
 const MAX_LINES: usize = 4;
 const COLUMNS: usize = 100;
+
+/// The seconds in which a test moves the clock or reads the status.
+const PAUSE: u64 = 5;
 
 /// Defines a test for each day. Its function returns the output, or `None` without a lab.
 macro_rules! bad_days {
@@ -40,7 +44,7 @@ bad_days! {
     provider_outage: "The provider is down",
     provider_name_servers: "The provider's name servers are down",
     no_internet: "The Internet connection is down",
-    own_name_server: "Your name server is down",
+    own_name_server: "Your DNS server is down",
     vpn: "A VPN has started",
     container_without_ipv6: "The container has no IPv6",
     carrier_grade_nat: "Your Internet provider uses carrier-grade NAT",
@@ -153,7 +157,7 @@ fn expired_domain() -> Option<String> {
     let mut home = working_home(OnlyIpv4, WriteOnly)?;
     home.check();
     home.provider.publish_other_address(&home.lab);
-    Some(after_alarm(home))
+    Some(after_alarms(home, 2))
 }
 
 fn new_home(network: HomeNetwork, provider: ProviderKind) -> Option<Home> {
@@ -174,15 +178,31 @@ fn after_new_address(mut home: Home) -> String {
     after_alarm(home)
 }
 
-/// Lets the daemon check until it notifies the user with a hint.
-fn after_alarm(mut home: Home) -> String {
+/// Lets the daemon check until it notifies the user.
+fn after_alarm(home: Home) -> String {
+    after_alarms(home, 1)
+}
+
+fn after_alarms(mut home: Home, count: usize) -> String {
     for _ in 0..8 {
-        if home.provider.alarm_messages().iter().any(|message| message["hint"].is_string()) {
+        // A jump of the clock would make a retry time out, which is another problem.
+        home.wait_until("the daemon pauses", || seconds_to_next_check(&home) >= Some(PAUSE));
+        if home.provider.alarms() >= count {
             return reports(&home);
         }
         home.check();
     }
-    panic!("there is no notification: {}\n{}", reports(&home), home.log());
+    panic!("a notification is missing: {}\n{}", reports(&home), home.log());
+}
+
+/// `None` during a check.
+fn seconds_to_next_check(home: &Home) -> Option<u64> {
+    let report: Value = serde_json::from_str(&home.get("/status").text).ok()?;
+    let status = report.get("status").unwrap_or(&report);
+    if status["in_round"] == true {
+        return None;
+    }
+    status["next"]["at"].as_u64()?.checked_sub(status["at"].as_u64()?)
 }
 
 /// The status, and the notifications as a phone shows them.

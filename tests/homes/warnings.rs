@@ -80,7 +80,7 @@ async fn an_error_needs_three_wrong_answers_from_all_servers_and_becomes_a_warni
 
     anycast.always(Reaction::OtherAddress);
     let run = home.expect_run(HOUR, 75);
-    assert!(run.text.contains("visitors do not get"), "{}", run.text);
+    assert!(run.text.contains("DNS is wrong for"), "{}", run.text);
     home.assert_no_report_is_green();
 
     anycast.always(Reaction::Forward);

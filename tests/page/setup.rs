@@ -147,7 +147,7 @@ async fn notifications_are_tested_before_the_configuration_is_saved() {
         Setup::start(&lab, &[&given[..], &["--type", "A", "--generate", "none"]].concat()).await;
     // Only the last page has questions without an answer.
     let form = setup.open().await;
-    form.shows(&["Check and save", "1 change pending", "name=\"ntfy.topic\""]);
+    form.shows(&["Check and save", "<dt>home.example.org</dt>", "name=\"ntfy.topic\""]);
     setup
         .visitor
         .submit(&form, "/save", "notify=ntfy")

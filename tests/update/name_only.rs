@@ -115,7 +115,7 @@ async fn a_name_outside_the_zones_of_the_account_is_an_error() {
     let lab = world().await;
     let ran = lab.run("", &["home.example.com"]).await.exits(1);
     assert!(
-        ran.stderr.contains("the token has no access to the zone of home.example.com"),
+        ran.stderr.contains("the token has no access to the domain of home.example.com"),
         "{ran:?}"
     );
     assert!(lab.cloudflare.writes().is_empty());

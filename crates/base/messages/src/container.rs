@@ -61,8 +61,9 @@ pub fn machine() -> &'static str {
 
 /// What to do about a missing address family, if the container is the likely reason.
 pub fn family_hint(family: Family) -> Option<&'static str> {
-    (current().is_some() && family == Family::V6)
-        .then_some("give the container the network of its host: `network_mode: host`")
+    (current().is_some() && family == Family::V6).then_some(
+        "add `network_mode: host` to its Compose file, or start it with `--network host`",
+    )
 }
 
 /// The ID of this container. Docker and Podman mount its `/etc/hostname` from a directory with that

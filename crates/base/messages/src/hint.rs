@@ -92,16 +92,16 @@ impl Hint {
         &self.steps
     }
 
-    /// The text for a terminal without `-v`. `None` if that is the complete sentence.
-    pub fn short_text(&self) -> Option<String> {
+    /// The steps alone. `None` if they are the complete sentence.
+    pub fn without_details(&self) -> Option<String> {
         let has_both_parts = !self.steps.is_empty() && !self.details.is_empty();
-        has_both_parts.then(|| format!("{} (`-v` shows more)", self.steps))
+        has_both_parts.then(|| self.steps.clone())
     }
 
     /// The same for a terminal without `-v`.
     #[must_use]
     pub fn shortened(self) -> Self {
-        self.short_text().map_or(self, Self::from)
+        self.without_details().map_or(self, |steps| format!("{steps} (`-v` shows more)").into())
     }
 
     /// Adds a [command](Self::command).

@@ -290,10 +290,10 @@ impl NetError {
         let fault = Fault::new(class, self.to_string());
         let hint = match &self {
             Self::Resolve { reason, .. } if reason != NO_ANSWER => {
-                Some(format!("check the name, and {}", own_name_servers()))
+                Some(format!("check the name, and {OWN_NAME_SERVERS}{}", name_server_list()))
             }
             Self::Resolve { .. } | Self::TimedOut { phase: RequestPhase::Resolve, .. } => {
-                Some(format!("{CHECK_CONNECTION}{}", own_name_servers()))
+                Some(format!("{CHECK_CONNECTION}{OWN_NAME_SERVERS}{}", name_server_list()))
             }
             _ => self.hint().map(str::to_owned),
         };
@@ -356,11 +356,10 @@ impl NetError {
     }
 }
 
-/// This machine's name servers with their addresses, as a part of a hint.
-pub fn own_name_servers() -> String {
+/// The addresses of this machine's name servers after a colon. Empty if they are unknown.
+pub fn name_server_list() -> String {
     let servers = resolv_conf::name_servers();
-    let separator = if servers.is_empty() { "" } else { ": " };
-    format!("{OWN_NAME_SERVERS}{separator}{}", servers.join(", "))
+    if servers.is_empty() { String::new() } else { format!(": {}", servers.join(", ")) }
 }
 
 /// Whether no name server has said if the server's name exists. A [`Fault`] has no field for this,

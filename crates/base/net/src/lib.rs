@@ -58,7 +58,7 @@ pub use base_url::BaseUrl;
 pub use connection_log::ConnectionLog;
 pub use endpoint::{Endpoint, EndpointError, TransportSecurity};
 pub use error::{
-    NetError, OWN_NAME_SERVERS, RequestEffect, RequestPhase, is_unanswered_lookup, own_name_servers,
+    NetError, OWN_NAME_SERVERS, RequestEffect, RequestPhase, is_unanswered_lookup, name_server_list,
 };
 pub use proxy::ProxyRules;
 pub use request_counter::RequestCounter;

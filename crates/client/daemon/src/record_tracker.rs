@@ -23,7 +23,6 @@ use dynflare_core::service_names::ServiceNeed;
 use dynflare_core::waits::{FailureKind, Wait};
 use dynflare_engine::round::ManagedRecord;
 use dynflare_messages::clean::Cleaner;
-use dynflare_messages::hint::Hint;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::cause::explain;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
@@ -71,9 +70,6 @@ pub(super) struct RecordTracker {
     /// Whether the last attempt has failed, because the address could not be found or published.
     pub(super) delays_address: bool,
     dns: DnsState,
-    /// What the user can do about the last failure, without the details. `None` if it ends by
-    /// itself.
-    pub(super) advice: Option<String>,
     /// The problem that was logged last, so that it is not logged after each attempt: the outcome,
     /// its fault class, and whether the record waits. The message is not compared, because it may
     /// name a different server each time.
@@ -212,9 +208,8 @@ impl RecordTracker {
         // A pending change is no problem, because another replica makes it.
         let is_pending = matches!(event.outcome, RecordOutcome::Pending(..));
         let reason = if is_pending { None } else { explain(event, cleaner) };
-        let hint = reason.as_ref().and_then(|reason| reason.hint.as_ref());
-        status.short_hint = hint.and_then(Hint::short_text);
-        self.advice = hint.map(|hint| hint.steps().to_owned());
+        status.short_hint =
+            reason.as_ref().and_then(|reason| reason.hint.as_ref()?.without_details());
         (status.cause, status.hint) = match reason {
             Some(reason) => (Some(reason.cause), reason.hint.map(String::from)),
             None => (None, None),
@@ -269,7 +264,7 @@ impl RecordTracker {
         details.source.clone_from(&event.named_source);
         details.skipped = matches!(event.outcome, RecordOutcome::Absent(_));
         let explanation = explain(event, cleaner);
-        details.hint.clone_from(&self.advice);
+        details.hint = self.advice();
         details.values = match (event.outcome.severity(), &event.existing) {
             (OutcomeSeverity::UpToDate | OutcomeSeverity::Updated, _) => None,
             (_, Some(existing)) => {
@@ -306,6 +301,12 @@ impl RecordTracker {
         news.into_iter()
             .map(|news| HistoryEvent::new(now, self.status.record.clone(), warning(news)))
             .collect()
+    }
+
+    /// What the user can do about the last failure, without the details. `None` if it ends by
+    /// itself.
+    pub(super) fn advice(&self) -> Option<String> {
+        self.status.short_hint.clone().or_else(|| self.status.hint.clone())
     }
 
     /// The status with its details, and with what the name servers have returned.

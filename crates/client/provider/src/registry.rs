@@ -125,6 +125,11 @@ impl ProviderInfo {
 const SINGLE_PROVIDERS: &[&ProviderInfo] =
     &[&cloudflare::INFO, &exec::INFO, &custom_api::INFO, &rfc2136::INFO];
 
+/// A provider's name as messages have it: `INWX` for `INWX (DynDNS)`.
+pub fn without_remark(name: &str) -> &str {
+    name.split(" (").next().unwrap_or(name)
+}
+
 /// Every built-in provider, sorted by id.
 pub fn all() -> Vec<&'static ProviderInfo> {
     with_update_urls(update_url::infos())

@@ -244,9 +244,8 @@ pub fn hold_reason(report: &DetectionReport) -> Option<Explanation> {
     let subject = report
         .address()
         .map_or_else(|| format!("the {family} network"), |address| address.to_string());
-    let hint = Hint::from(remedy)
-        .and("to publish this address, set `allow_vpn = true`")
-        .with_detail(uplink_advice(detour));
+    let hint = format!("{remedy}, or set `allow_vpn = true` if visitors should come through it");
+    let hint = Hint::from(hint).with_detail(uplink_advice(detour));
     Some(Explanation::new(detour_cause(&subject, detour), hint))
 }
 

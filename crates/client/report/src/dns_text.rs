@@ -64,14 +64,13 @@ fn explain_error(
     }
 
     let other_cause = if error.values.is_empty() {
-        "that the provider accepts this type of record"
+        "check that the provider has this name and type"
     } else {
-        "that no other client updates it"
+        "stop other devices that update it"
     };
     let cause = format!("the name servers return {found}, but the provider accepted {expected}");
-    let hint =
-        Hint::from(format!("check that the domain or name has not expired, and {other_cause}"));
-    Explanation::new(cause, hint.and(force_advice(record)).with_detail(way_out))
+    let hint = format!("renew the domain or name if it has expired; otherwise, {other_cause}");
+    Explanation::new(cause, Hint::from(hint).and(force_advice(record)).with_detail(way_out))
 }
 
 fn explain_warning(
@@ -177,11 +176,9 @@ pub fn repeat_obstacle_text(obstacle: RepeatObstacle) -> String {
     }
 }
 
-/// The error about records that visitors do not get.
+/// The error about records for which visitors get other values.
 pub fn difference_error(records: &str, cause: &str, hint: Option<&str>) -> Problem {
-    Problem::error(format!("visitors do not get {records}"))
-        .with_cause(cause)
-        .with_optional_hint(hint)
+    Problem::error(format!("DNS is wrong for {records}")).with_cause(cause).with_optional_hint(hint)
 }
 
 /// What a finding adds to "up to date", as a clause. `None` if DNS agrees or differs, or was not

@@ -11,6 +11,7 @@ use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::shell::quote;
 use dynflare_net::is_unanswered_lookup;
 use dynflare_provider::credential_source::CredentialSource;
+use dynflare_provider::registry::{self, without_remark};
 
 const RETRY: &str = "run `dynflare update --retry-stopped`";
 
@@ -30,24 +31,31 @@ pub fn explain_fault(event: &RecordEvent, fault: &Fault, cleaner: &Cleaner) -> E
     let states = event.detections.iter().map(|report| (NetworkState::of(report), report.family()));
     let states: Vec<_> = states.filter(|(state, _)| *state != NetworkState::NoRoute).collect();
     if states.iter().any(|(state, _)| *state == NetworkState::Works) {
-        return blame_provider(fault, explanation);
+        return blame_provider(&event.account, fault, explanation);
     }
     states.iter().find_map(|(state, family)| state.explain(*family)).unwrap_or(explanation)
 }
 
 /// Corrects the explanation for a server that does not answer although this machine's network
 /// works.
-fn blame_provider(fault: &Fault, explanation: Explanation) -> Explanation {
-    let (culprit, hint) = if is_unanswered_lookup(fault) {
-        ("the provider's name servers are down", None)
+fn blame_provider(account: &str, fault: &Fault, explanation: Explanation) -> Explanation {
+    // Most accounts have the ID of their provider. Only a hosted one has a page for credentials.
+    let provider = registry::find(account).filter(|info| info.credential_page().is_some());
+    let provider = provider.map_or_else(
+        || format!("the server of the account `{account}`"),
+        |info| without_remark(info.name).to_owned(),
+    );
+
+    let culprit = if is_unanswered_lookup(fault) {
+        format!("the name servers of {provider} are down")
     } else if fault.hint.is_none() {
-        ("the provider's server is down or blocked", explanation.hint)
+        format!("{provider} does not answer")
     } else {
         return explanation;
     };
-
     let cause = format!("{culprit} ({})", explanation.cause);
-    Explanation { cause, short_cause: Some(culprit.to_owned()), hint }
+    let hint = explanation.hint.filter(|_| fault.hint.is_none());
+    Explanation { cause, short_cause: Some(culprit), hint }
 }
 
 /// The hint of a record's fault, with the commands that end it. `None` if waiting is enough.

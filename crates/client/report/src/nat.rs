@@ -210,8 +210,8 @@ impl NatReport {
                  use a tunnel",
             ),
             Reachability::NoPublicAddress => Some(
-                "ask your Internet provider for a public IPv4 address, publish AAAA records, or \
-                 use a tunnel; if you have a second router, switch it to bridge mode instead",
+                "ask your Internet provider for a public IPv4 address; if you have a second \
+                 router, switch it to bridge mode instead",
             ),
             Reachability::VpnOrProxy => Some(
                 "exclude Dynflare from the VPN or proxy (for example with an uplink for the \

@@ -8,7 +8,7 @@ use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
 use dynflare_net::local_address::is_in_local_network;
 use dynflare_net::resource::Resource;
-use dynflare_net::{is_unanswered_lookup, own_name_servers};
+use dynflare_net::{is_unanswered_lookup, name_server_list};
 use std::net::IpAddr;
 
 /// With fewer silent services, the fault may as well be theirs.
@@ -78,7 +78,7 @@ impl NetworkState {
         let machine = container::machine();
         let (cause, hint) = match self {
             Self::NoRoute => {
-                (format!("{machine} has no {family} route"), missing_family_hint(family))
+                (format!("{machine} has no {family} connection"), missing_family_hint(family))
             }
             Self::Offline => (
                 format!("{machine} cannot reach the Internet over {family}"),
@@ -88,8 +88,9 @@ impl NetworkState {
                 ),
             ),
             Self::NoNameServer => (
-                format!("the name servers that {machine} uses do not work"),
-                format!("restart or replace {}", own_name_servers()).into(),
+                format!("the DNS server that {machine} uses does not work{}", name_server_list()),
+                "restart it if it is yours, such as your router, or choose another in /etc/resolv.conf"
+                    .into(),
             ),
             Self::Works | Self::Unknown => return None,
         };

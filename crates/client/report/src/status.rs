@@ -173,7 +173,7 @@ impl DaemonStatus {
         }
         if let Some(record) = self.records.iter().find(|record| record.is_wrong_in_dns()) {
             let (cause, _) = record.problems().next().unwrap_or_default();
-            return Err(format!("visitors do not get {}: {cause}", record.record));
+            return Err(format!("DNS is wrong for {}: {cause}", record.record));
         }
         if now <= self.healthy_until {
             return Ok(());
@@ -506,7 +506,7 @@ impl RecordStatus {
         let values = self.values.as_deref().unwrap_or_default();
         let record = DifferingRecord { name: &self.record.name, values, repeat_obstacle: None };
         if let Some(explanation) = explain_difference(state, record, &Cleaner::default()) {
-            self.short_hint = explanation.hint.as_ref().and_then(Hint::short_text);
+            self.short_hint = explanation.hint.as_ref().and_then(Hint::without_details);
             self.warnings.insert(0, explanation.clone().stored(state.error().is_some()));
             self.explanations.push(explanation);
         }

@@ -84,7 +84,8 @@ fn take_news(
             let correction =
                 event.notes.iter().find(|note| matches!(note, PlanNote::Overwritten { .. }))?;
             let cause = format!("{}; the update was sent again", words::note(correction, cleaner)?);
-            Some(HistoryEventDetails::Warning { cause, hint: None })
+            let hint = "no action needed unless this happens again".to_owned();
+            Some(HistoryEventDetails::Warning { cause, hint: Some(hint) })
         }
         None => None,
     }

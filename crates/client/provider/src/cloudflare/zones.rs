@@ -261,8 +261,8 @@ fn missing_zone_fault(
         [] => String::new(),
         zones => format!(", only to {}", list_names(zones, total)),
     };
-    fault(format!("the {credential} has no access to the zone of {name}{known}"))
-        .with_hint(format!("correct the name, or {prefix} access to its zone"))
+    fault(format!("the {credential} has no access to the domain of {name}{known}"))
+        .with_hint(format!("correct the name in your settings, or {prefix} access to that domain"))
 }
 
 /// Lists names, for example `a`, `a and b`, or `a, b and 3 more`.

@@ -234,8 +234,7 @@ impl Survey<'_> {
             sources.find_map(|source| Some((&source.id, source.connect_back_server(family)?)));
         let Some((id, server)) = first_server else {
             return Err(format!(
-                "only a server of your own can connect from outside, and none is set up for \
-                 {family}"
+                "this test needs a server of your own on the Internet, with {family}"
             ));
         };
 

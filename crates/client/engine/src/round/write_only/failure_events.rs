@@ -111,7 +111,7 @@ fn refusal_hint(pause: &Pause, has_worked: bool) -> Option<String> {
             "{}; until then, new records of this account wait",
             own_account_advice(name)
         )),
-        (PauseReach::Name, FaultClass::Denied) => Some("check the name".to_owned()),
+        (PauseReach::Name, FaultClass::Denied) => Some("check the name in your account".to_owned()),
         _ => None,
     }
 }

@@ -120,7 +120,7 @@ impl LastPage<'_> {
             h2 { "Changes to your records" }
             @match planned {
                 Ok(planned) => {
-                    (layout::changes(&planned.lines))
+                    (layout::preview(planned))
                     @for note in &edit.notes { (layout::note(note)) }
                     @for concern in &planned.concerns { (layout::concern(concern)) }
                 },
