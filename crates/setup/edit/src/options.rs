@@ -3,6 +3,7 @@
 mod notation;
 pub(crate) mod notes;
 mod receivers;
+mod ttl;
 mod types;
 
 use crate::EditError;
