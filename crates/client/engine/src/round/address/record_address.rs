@@ -48,8 +48,8 @@ impl DetectionReport {
     }
 
     /// On a router, services see the prefix of its own connection, and the devices have another
-    /// one. So if there are several, the record stays in the one that it has, and otherwise the
-    /// network is unknown.
+    /// one. So if this machine has several networks, the record stays in the one that it has. If it
+    /// has none of them, its network is unknown.
     fn with_published_network(&self, length: u8, published: &[IpAddr]) -> Option<Self> {
         let part = AddressPart::Network(length);
         let Opinion::Address(agreed) = self.verdict().outcome_for_part(part).agreed()? else {
@@ -57,22 +57,25 @@ impl DetectionReport {
         };
         let seen = Prefix::covering(agreed, length).ok()?;
 
-        let others = self.other_interfaces.iter().filter(|(_, address)| !seen.contains(*address));
-        let others: Vec<(String, Prefix)> = others
-            .filter_map(|(name, address)| {
-                Some((name.clone(), Prefix::covering(*address, length).ok()?))
-            })
-            .collect();
+        let mut others = Vec::new();
+        for (interface, address) in &self.other_interfaces {
+            if !seen.contains(*address)
+                && let Ok(network) = Prefix::covering(*address, length)
+            {
+                others.push((interface, network));
+            }
+        }
+
         let is_published =
             |network: &Prefix| published.iter().any(|address| network.contains(*address));
-        let (interface, other) =
-            others.iter().find(|(_, network)| is_published(network)).or(others.first())?.clone();
+        let published_other = others.iter().find(|(_, network)| is_published(network));
+        let &(interface, other) = published_other.or(others.first())?;
 
-        let kept = [seen, other].into_iter().find(is_published);
-        let outcome = kept.map_or(QuorumOutcome::Split, |kept| {
-            QuorumOutcome::Agreed(Opinion::Address(kept.address()))
-        });
-        let mut report = Self { other_network: Some(interface), ..self.clone() };
+        let outcome = match [seen, other].into_iter().find(is_published) {
+            Some(kept) => QuorumOutcome::Agreed(Opinion::Address(kept.address())),
+            None => QuorumOutcome::Split,
+        };
+        let mut report = Self { other_network: Some(interface.clone()), ..self.clone() };
         report.detection.verdict.networks = vec![(length, outcome)];
         Some(report)
     }

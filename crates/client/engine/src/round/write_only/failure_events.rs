@@ -60,7 +60,7 @@ fn paused_event(target: &PushTarget) -> RecordEvent {
     let state = account.context.state();
     let pause = find_pause(target, &state).unwrap_or_else(|| {
         let failure = state.failed_update(key).expect("invariant: a held record has a failure");
-        SavedFailure { target, state: &state, key, failure }.to_pause()
+        SavedFailure { target, state: &state, owner: key, failure }.to_pause()
     });
     let may_have_succeeded = state.has_unclear_push(key) && !pause.is_known_refusal();
     drop(state);

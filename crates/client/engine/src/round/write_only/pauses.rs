@@ -53,14 +53,14 @@ pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Paus
 
     let mut pauses = Vec::new();
     if let Some(failure) = state.failed_update(key) {
-        let own = SavedFailure { target, state, key, failure };
+        let own = SavedFailure { target, state, owner: key, failure };
         if !own.was_sent_with_removed_record() {
             pauses.push(own.to_pause());
         }
     }
-    for (key, failure) in state.failed_updates() {
-        let other = SavedFailure { target, state, key, failure };
-        if key.account == account.name && *key != target.key && other.also_pauses_target() {
+    for (owner, failure) in state.failed_updates() {
+        let other = SavedFailure { target, state, owner, failure };
+        if owner.account == account.name && owner != key && other.also_pauses_target() {
             // It counts as if the values of the target had failed.
             let mut pause = other.to_pause();
             pause.attempt.values.clone_from(values);
@@ -73,6 +73,7 @@ pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Paus
         pauses.retain(|pause| pause.attempt.kind == FailureKind::Final);
     }
 
+    // Of those that have not ended, the longest counts. With equal ends, the own one comes first.
     let facts = WaitFacts { values, now: account.now(), ..WaitFacts::default() };
     let wait = |pause: &Pause| decide_wait(&WaitFacts { failure: Some(&pause.attempt), ..facts });
     pauses.retain(|pause| wait(pause).is_some());
@@ -80,26 +81,28 @@ pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Paus
     pauses.into_iter().next()
 }
 
-/// The failed update of the record `key`, as the record `target` sees it. They can be the same.
+/// The failed update of the record `owner`, as the record `target` sees it. They can be the same.
 pub(super) struct SavedFailure<'a> {
     pub(super) target: &'a PushTarget<'a>,
     pub(super) state: &'a SavedState,
-    pub(super) key: &'a AccountRrSetKey,
+    pub(super) owner: &'a AccountRrSetKey,
     pub(super) failure: &'a FailedUpdate,
 }
 
 impl SavedFailure<'_> {
     /// The pause that it has started, which may have ended.
     pub(super) fn to_pause(&self) -> Pause {
-        let Self { target, state, key, failure } = self;
+        let Self { target, state, owner, failure } = self;
         let reach = match failure.subject {
-            _ if failure.refusal.holds_new_records => PauseReach::NewRecords(key.key.name.clone()),
+            _ if failure.refusal.holds_new_records => {
+                PauseReach::NewRecords(owner.key.name.clone())
+            }
             FailureSubject::Account => PauseReach::Account,
             FailureSubject::Name | FailureSubject::Record => PauseReach::Name,
         };
 
-        // A refusal is saved without its request if it was final, or by an earlier version. If it
-        // is not final now, its retry is due at once.
+        // Final refusals and those of earlier versions are saved without their request. One that
+        // is not final now is released, so that its retry is due at once.
         let attempt = failure.attempt.clone().unwrap_or_else(|| {
             let refusal = &failure.refusal.suspension;
             let is_final = target.account.is_final(refusal, state);
@@ -114,27 +117,29 @@ impl SavedFailure<'_> {
 
     /// Whether it also pauses the target, which is another record of the account.
     fn also_pauses_target(&self) -> bool {
-        let Self { target, state, key, failure } = self;
+        let Self { target, state, owner, failure } = self;
         if failure.refusal.holds_new_records {
             return self.pauses_new_target();
         }
 
         let is_included = match failure.subject {
             FailureSubject::Account => true,
-            FailureSubject::Name => key.key.name == target.key.key.name,
+            FailureSubject::Name => owner.key.name == *target.record.name(),
             FailureSubject::Record => false,
         };
+        if !is_included {
+            return false;
+        }
+
+        // A record that was refused itself has its own wait, and a new address has none.
         let has_own_wait = state.failed_update(&target.key).is_some_and(|own| !own.is_outage());
-        let has_new_address = || {
-            let accepted = target.account.accepted_values(&target.key, state);
-            accepted.is_some_and(|accepted| accepted != target.values)
-        };
-        is_included && !has_own_wait && !has_new_address()
+        let accepted = target.account.accepted_values(&target.key, state);
+        !has_own_wait && accepted.is_none_or(|accepted| accepted == target.values)
     }
 
     /// Whether the credentials, which were rejected for one new record, may fail for the target.
     fn pauses_new_target(&self) -> bool {
-        let Self { target, state, key, .. } = self;
+        let Self { target, state, owner, .. } = self;
 
         // A task asks the provider for its own names.
         if target.account.round().state.is_for_task || !target.account.is_new(&target.key, state) {
@@ -146,32 +151,35 @@ impl SavedFailure<'_> {
             own.is_some_and(|own| own.is_known_refusal() && !own.refusal.holds_new_records);
         // A refused AAAA record says nothing about A records.
         let is_comparable =
-            key.key.rtype != RecordType::Aaaa || target.key.key.rtype == RecordType::Aaaa;
+            owner.key.rtype != RecordType::Aaaa || target.record.key().rtype == RecordType::Aaaa;
 
         !has_own_refusal
             && is_comparable
-            && self.is_configured(key)
+            && self.is_configured(owner)
             && !self.was_sent_with_removed_record()
     }
 
     /// Whether the refused request also contained a record that the user has removed since. That
     /// may have been the cause, so the failure pauses nothing.
     fn was_sent_with_removed_record(&self) -> bool {
-        let Self { target, state, key, failure } = *self;
+        let Self { target, state, owner, failure } = *self;
         let is_removed_companion = |other: &AccountRrSetKey| {
             let reply = state.refusal(other).map(|refusal| &refusal.suspension);
-            reply == Some(&failure.refusal.suspension) && other != key && !self.is_configured(other)
+            reply == Some(&failure.refusal.suspension)
+                && other != owner
+                && !self.is_configured(other)
         };
 
         // Rejected credentials are saved for all new records of the request, and the refusal of a
         // name for both of its families.
         if failure.refusal.holds_new_records {
             let mut failed = state.failed_updates().map(|(other, _)| other);
-            return failed.any(|other| other.account == key.account && is_removed_companion(other));
+            return failed
+                .any(|other| other.account == owner.account && is_removed_companion(other));
         }
         failure.subject == FailureSubject::Record
             && target.account.joins_families()
-            && other_family(key).is_some_and(|(_, other)| is_removed_companion(&other))
+            && other_family(owner).is_some_and(|(_, other)| is_removed_companion(&other))
     }
 
     fn is_configured(&self, key: &AccountRrSetKey) -> bool {
