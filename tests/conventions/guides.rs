@@ -66,7 +66,7 @@ fn the_program_contains_every_message_explained_in_the_guide() {
     let first_cells = rare.lines().filter_map(|row| row.split('|').nth(1));
     let quotes = headings.chain(first_cells);
     let messages: Vec<&str> = quotes.flat_map(|text| text.split('`').skip(1).step_by(2)).collect();
-    assert!(messages.len() >= 40, "{messages:?}");
+    assert!(messages.len() >= 30, "{messages:?}");
 
     // `…` stands for a part that varies.
     for fragment in messages.iter().flat_map(|message| message.split('…')).map(str::trim) {

@@ -316,7 +316,10 @@ async fn dynflare_updates_a_name_with_a_password_or_a_token() {
         let second = run_with(right, name, "second").await.expect(provider);
         assert!(stage.count("good") == good && stage.count("nochg") >= 1, "{provider}: {second}");
         let wrong = run_with("wrong", name, "wrong").await.expect_err(provider);
-        assert!(wrong.contains("the credentials were rejected (HTTP 401"), "{provider}: {wrong}");
+        assert!(
+            wrong.contains("the server rejected the credentials (HTTP 401"),
+            "{provider}: {wrong}"
+        );
         let foreign = run_with(right, "other", "foreign").await.expect_err(provider);
         assert!(foreign.contains("does not exist in this account"), "{provider}: {foreign}");
         assert_eq!(stage.held("other.example.org"), None);

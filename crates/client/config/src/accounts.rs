@@ -165,11 +165,11 @@ pub(super) fn read(used: &[(&str, &ConfigLocation)], reader: &mut ConfigReader<'
         };
         let settings = (format_of(provider.id).read)(&mut account);
 
+        if let Some(source) = account.describe_sources(settings.as_ref()) {
+            found.credential_sources.insert(name.to_owned(), source);
+        }
         if let Some(settings) = settings {
             found.accounts.insert(name.to_owned(), settings);
-        }
-        if let Some(source) = account.describe_sources() {
-            found.credential_sources.insert(name.to_owned(), source);
         }
         if let Some(origin) = account.overriding {
             found.credential_overrides.insert(name.to_owned(), origin);
@@ -241,7 +241,7 @@ impl<'c> AccountReader<'_, 'c> {
     }
 
     /// Where the credentials are set.
-    fn describe_sources(&self) -> Option<CredentialSource> {
+    fn describe_sources(&self, settings: Option<&AccountSettings>) -> Option<CredentialSource> {
         if self.sources.is_empty() {
             return None;
         }
@@ -251,7 +251,10 @@ impl<'c> AccountReader<'_, 'c> {
         let can_log_in = cfg!(feature = "setup")
             && self.overriding.is_none()
             && !self.provider.setup_fields().is_empty();
-        let general_advice = self.provider.credentials_hint();
+        let general_advice = match settings {
+            Some(AccountSettings::Cloudflare(settings)) => settings.credential.replacement_hint(),
+            _ => self.provider.credentials_hint(),
+        };
         Some(CredentialSource { description, can_log_in, general_advice })
     }
 

@@ -196,6 +196,11 @@ impl AttributeKind {
     }
 }
 
+/// A provider's name as messages have it: `INWX` for `INWX (DynDNS)`.
+pub fn without_remark(name: &str) -> &str {
+    name.split(" (").next().unwrap_or(name)
+}
+
 /// Every supported record type, sorted.
 pub(super) const ALL_TYPES: &[RecordType] = &[
     RecordType::A,

@@ -3,7 +3,7 @@
 
 pub use crate::info::{
     ADDRESSES, AccountField, AdapterKind, AttributeKind, FieldChoice, FieldLines,
-    ProviderCapabilities, ProviderInfo, ProviderTestEvidence,
+    ProviderCapabilities, ProviderInfo, ProviderTestEvidence, without_remark,
 };
 pub use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
 
@@ -124,11 +124,6 @@ impl ProviderInfo {
 /// Providers that do not belong to a family of similar adapters.
 const SINGLE_PROVIDERS: &[&ProviderInfo] =
     &[&cloudflare::INFO, &exec::INFO, &custom_api::INFO, &rfc2136::INFO];
-
-/// A provider's name as messages have it: `INWX` for `INWX (DynDNS)`.
-pub fn without_remark(name: &str) -> &str {
-    name.split(" (").next().unwrap_or(name)
-}
 
 /// Every built-in provider, sorted by id.
 pub fn all() -> Vec<&'static ProviderInfo> {

@@ -68,9 +68,10 @@ fn explain_error(
     } else {
         "stop other devices that update it"
     };
-    let cause = format!("the name servers return {found}, but the provider accepted {expected}");
-    let hint = format!("renew the domain or name if it has expired; otherwise, {other_cause}");
-    Explanation::new(cause, Hint::from(hint).and(force_advice(record)).with_detail(way_out))
+    let cause =
+        format!("DNS returns {found} instead of {expected}, as if the domain or name had expired");
+    let hint = Hint::from(format!("renew it; if it has not expired, {other_cause}"));
+    Explanation::new(cause, hint.and(force_advice(record)).with_detail(way_out))
 }
 
 fn explain_warning(

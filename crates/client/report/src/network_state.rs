@@ -89,7 +89,7 @@ impl NetworkState {
             ),
             Self::NoNameServer => (
                 format!("the DNS server that {machine} uses does not work{}", name_server_list()),
-                "restart it if it is yours, such as your router, or choose another in /etc/resolv.conf"
+                "restart it (it is often the router), or choose another one in /etc/resolv.conf"
                     .into(),
             ),
             Self::Works | Self::Unknown => return None,

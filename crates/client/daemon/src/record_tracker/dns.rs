@@ -84,7 +84,7 @@ fn take_news(
             let correction =
                 event.notes.iter().find(|note| matches!(note, PlanNote::Overwritten { .. }))?;
             let cause = format!("{}; the update was sent again", words::note(correction, cleaner)?);
-            let hint = "no action needed unless this happens again".to_owned();
+            let hint = "if this happens again, stop other devices that update it".to_owned();
             Some(HistoryEventDetails::Warning { cause, hint: Some(hint) })
         }
         None => None,

@@ -60,7 +60,7 @@ fn a_change_names_the_record_and_both_values() {
 }
 
 #[test]
-fn a_failure_contains_count_start_and_cause() {
+fn a_failure_contains_its_start_and_cause() {
     let failing = |times| HistoryEventDetails::Failing {
         times,
         since: THEN,
@@ -71,7 +71,7 @@ fn a_failure_contains_count_start_and_cause() {
         title_and_text(&event(failing(3))),
         [
             "home.example.org A is failing",
-            "home.example.org A at cloudflare has failed 3 times in a row since 2026-11-23 08:00 \
+            "home.example.org A at cloudflare has failed since 2026-11-23 08:00 \
              UTC: the token was rejected (HTTP 403, 9109 \"Invalid access token\")\n\
              hint: run `dynflare status` to see whether it still fails"
         ]
@@ -178,7 +178,7 @@ fn records_that_fail_for_the_same_cause_share_a_message() {
         [[
             "4 records are failing".to_owned(),
             format!(
-                "{names} have failed 3 times in a row since 2026-11-23 08:01 UTC: the token was \
+                "{names} have failed since 2026-11-23 08:01 UTC: the token was \
                  rejected (HTTP 403)"
             )
         ]]
@@ -205,7 +205,7 @@ fn records_that_fail_for_the_same_cause_share_a_message() {
             ],
             [
                 "old.example.org A is failing".to_owned(),
-                "old.example.org A at cloudflare has failed 3 times in a row since 2026-11-23 \
+                "old.example.org A at cloudflare has failed since 2026-11-23 \
                  08:00 UTC: no route"
                     .to_owned()
             ]

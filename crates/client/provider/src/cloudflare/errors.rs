@@ -5,7 +5,6 @@
 //! pages of the DNS API, compared with reports of users. Each known code has a message by Dynflare.
 //! The fault also quotes the API's own message, without any part of the credential.
 
-use crate::cloudflare::INFO;
 use crate::cloudflare::json::EnvelopeError;
 use crate::cloudflare::settings::CloudflareCredential;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -253,7 +252,7 @@ fn by_row(
     if !row.hint.is_empty() {
         fault = fault.with_hint(fill(row.hint, context));
     } else if row.class == FaultClass::Denied {
-        fault = fault.with_hint(INFO.credentials_hint());
+        fault = fault.with_hint(context.credential.replacement_hint());
     }
     CloudflareError::new(fault, kind)
 }
@@ -313,7 +312,7 @@ fn by_status(
         300..=399 => wrong_url("Cloudflare returned a redirect, which is not followed").into(),
         401 | 403 => {
             let fault = Fault::new(FaultClass::Denied, fill(REJECTED_OR_LIMITED, context));
-            fault.with_hint(INFO.credentials_hint()).into()
+            fault.with_hint(context.credential.replacement_hint()).into()
         }
         404 | 405 => {
             let fault = wrong_url("Cloudflare does not support this request");

@@ -72,6 +72,11 @@ impl CloudflareCredential {
         }
     }
 
+    /// What to do if it is rejected for an unknown reason.
+    pub fn replacement_hint(&self) -> String {
+        format!("create a token with Zone.DNS:Edit for your domain ({})", self.token_page())
+    }
+
     /// The headers that contain the credential.
     pub(super) fn headers(&self) -> Result<Vec<(HeaderName, HeaderValue)>, Fault> {
         match self {

@@ -597,7 +597,7 @@ fn name_in_messages(name: &str, fields: &[UpdateUrlField]) -> String {
     if fields.iter().any(|field| field.key == "server") {
         return "the server".to_owned();
     }
-    crate::registry::without_remark(name).to_owned()
+    crate::info::without_remark(name).to_owned()
 }
 
 /// The granularity of a provider whose definition does not specify it. If a request can contain

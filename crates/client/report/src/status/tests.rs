@@ -296,7 +296,8 @@ fn the_text_begins_with_the_result_and_lists_errors_before_the_records() {
 error: cannot update www.example.org A at cloudflare
   cause: the token was rejected [2J
   hint: give the token Zone.DNS:Edit
-  failing for 10 minutes, next attempt in 60 s
+  next attempt in 60 s
+
   home.example.org | A | 203.0.113.7 | changed 60 s ago
   www.example.org | A |  | failing for 10 minutes
 IPv4 203.0.113.7 · no IPv6 over fibre";
@@ -386,7 +387,7 @@ fn an_attempt_that_is_due_is_in_progress() {
         shown.starts_with("1 of 2 names failing · last checked 10 s ago, checking now\n"),
         "{shown}"
     );
-    assert!(shown.contains("\n  failing for 10 minutes, next attempt is due\n"), "{shown}");
+    assert!(shown.contains("\n  next attempt is due\n"), "{shown}");
 }
 
 #[test]
@@ -404,7 +405,7 @@ fn records_that_fail_for_the_same_reason_share_one_error() {
         shown.contains(&format!("\nerror: cannot update 3 records at cloudflare: {names}\n")),
         "{shown}"
     );
-    assert!(shown.contains("\n  failing for 11 minutes, next attempt in 60 s\n"), "{shown}");
+    assert!(shown.contains("\n  next attempt in 60 s\n"), "{shown}");
     assert_eq!(shown.matches("error: ").count(), 1, "{shown}");
 }
 

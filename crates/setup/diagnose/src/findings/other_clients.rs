@@ -314,8 +314,8 @@ mod tests {
                 .is_some_and(|hint| hint.contains("update --force")),
             "{found:?}"
         );
-        let message = "home.example.org A at cf: the name servers return 198.51.100.4, but the \
-                       last update was 203.0.113.7";
+        let message = "home.example.org A at cf: DNS returns 198.51.100.4 instead of \
+                       203.0.113.7, as if the domain or name had expired";
         assert_eq!(of_findings(found), [(ProblemLevel::Error, message.to_owned())]);
     }
 

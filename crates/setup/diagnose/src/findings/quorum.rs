@@ -332,7 +332,7 @@ pub(super) mod tests {
     fn a_missing_route_does_not_look_like_blocked_services() {
         let report = report_of(&["a", "b", "c"].map(|name| (name, FakeAnswer::NoRoute)), 2);
         let hint = detection_hint(&report).unwrap_or_default();
-        assert!(hint.starts_with("check this machine's IPv4 connection"), "{hint}");
+        assert!(hint.starts_with("check the IPv4 connection of this machine"), "{hint}");
     }
 
     #[test]

@@ -269,12 +269,13 @@ fn examples() -> Vec<HistoryEvent> {
         news(HistoryEventDetails::Failing {
             times: 3,
             since: EXAMPLE_TIME,
-            cause: "the token was rejected (HTTP 403)".into(),
-            hint: None,
+            cause: "Cloudflare is temporarily unavailable (HTTP 502)".into(),
+            hint: Some("wait; Dynflare tries again in 30 s".into()),
         }),
         news(HistoryEventDetails::Recovered { since: EXAMPLE_TIME }),
         news(HistoryEventDetails::Refused {
             cause: "it would remove 3 values, and the limit is 1".into(),
+            hint: None,
         }),
         of_program(HistoryEventDetails::Config { cause: "unknown setting `pannel`".into() }),
         of_program(HistoryEventDetails::ConfigRight),

@@ -64,16 +64,17 @@ const SENTENCES: &[Sentence] = &[
         "give the token Zone.DNS:Edit on example.org \
          (https://dash.cloudflare.com/profile/api-tokens)"),
     (971, "Please wait and consider throttling your request speed",
-        "the API received too many requests",
+        "Cloudflare received too many requests",
         "check what else uses this account; Cloudflare allows 1,200 requests in five minutes"),
     (1000, "Invalid API Token",
-        "the token is unknown to Cloudflare",
-        "create a new token (https://dash.cloudflare.com/profile/api-tokens)"),
+        "your Cloudflare token has expired or is invalid",
+        "create a token with Zone.DNS:Edit for your domain \
+         (https://dash.cloudflare.com/profile/api-tokens)"),
     (1004, "DNS Validation Error",
         "the record was rejected as invalid",
         "check the settings of www.example.org A"),
     (1038, "You cannot use this API for domains with a .cf, .ga, .gq, .ml, or .tk TLD",
-        "the API cannot change records in zones under .cf, .ga, .gq, .ml and .tk",
+        "Cloudflare cannot change records in zones under .cf, .ga, .gq, .ml and .tk",
         "move example.org to another provider, or change www.example.org A in the dashboard"),
     (1043, "Unable to edit this record as this has been configured as read only.",
         "www.example.org A belongs to a Cloudflare product, such as a Worker, and is read-only",
@@ -93,10 +94,10 @@ const SENTENCES: &[Sentence] = &[
         "copy the token again: it is incomplete, contains a line break or quotes, or is the name \
          of a file"),
     (7000, "No route for that URI",
-        "the API does not know this path",
+        "Cloudflare does not know this path",
         "check `base_url`"),
     (7001, "Method POST not available for that URI",
-        "the API does not allow this method here",
+        "Cloudflare does not allow this method here",
         "check `base_url`"),
     (7003, "Could not route to /zones/x/dns_records, perhaps your object identifier is invalid?",
         "Cloudflare does not know this zone ID",
@@ -131,10 +132,11 @@ const SENTENCES: &[Sentence] = &[
         "check `zone_id` if it is set, or give the token Zone.DNS:Edit on example.org \
          (https://dash.cloudflare.com/profile/api-tokens)"),
     (9109, "Invalid access token",
-        "the token was rejected",
-        "create a new token (https://dash.cloudflare.com/profile/api-tokens)"),
+        "your Cloudflare token has expired or is invalid",
+        "create a token with Zone.DNS:Edit for your domain \
+         (https://dash.cloudflare.com/profile/api-tokens)"),
     (9207, "Request body is invalid.",
-        "the API could not read the request",
+        "Cloudflare could not read the request",
         "check the settings of www.example.org A; if they are correct, please report this as a \
          bug"),
     (9300, "DNS record has 1 tags, exceeding the quota of 0.",
@@ -144,9 +146,9 @@ const SENTENCES: &[Sentence] = &[
         "the comment is longer than the plan of example.org allows",
         "shorten the comment to 100 characters"),
     (10000, "Authentication error",
-        "the token is invalid or lacks a permission",
-        "give the token Zone.DNS:Edit on example.org, or create a new one if it is expired or \
-         revoked (https://dash.cloudflare.com/profile/api-tokens)"),
+        "your token is expired, revoked or lacks access",
+        "create a token with Zone.DNS:Edit for your domain \
+         (https://dash.cloudflare.com/profile/api-tokens)"),
     (81044, "Record does not exist.",
         "the record no longer exists",
         ""),
@@ -207,8 +209,10 @@ fn five_kinds_of_rejected_credentials_have_different_messages() {
              Invalid format for Authorization header\")",
             "the global API key has an invalid format (HTTP 400, 6103 \"Invalid format for \
              X-Auth-Key header\")",
-            "the token was rejected (HTTP 403, 9109 \"Invalid access token\")",
-            "the token is invalid or lacks a permission (HTTP 401, 10000 \"Authentication error\")",
+            "your Cloudflare token has expired or is invalid (HTTP 403, 9109 \"Invalid access \
+             token\")",
+            "your token is expired, revoked or lacks access (HTTP 401, 10000 \"Authentication \
+             error\")",
             "the token is not allowed from this machine's IP address (HTTP 403, 9109 \"Cannot use \
              the access token from location: 203.0.113.7\")",
         ]
@@ -221,8 +225,8 @@ fn only_a_token_that_cannot_read_may_be_invalid() {
         judge(&answer(403, &[], ""), &[error(10000, "Authentication error")], effect).fault
     };
     let (read, write) = (judged(READ), judged(WRITE));
-    assert_eq!(read.what, "the token is invalid or lacks a permission");
-    assert!(read.hint.is_some_and(|hint| hint.contains("or create a new one")));
+    assert_eq!(read.what, "your token is expired, revoked or lacks access");
+    assert!(read.hint.is_some_and(|hint| hint.starts_with("create a token")));
     assert_eq!(write.what, "the token lacks a permission");
     assert!(
         write
@@ -268,9 +272,9 @@ fn the_hint_for_a_rejected_global_key_suggests_a_token() {
     let fault =
         refused(&answer(401, &[], ""), &[error(10000, "Authentication error")], READ, context)
             .fault;
-    assert_eq!(fault.what, "the global API key is invalid or lacks a permission");
-    let hint = "use a token with Zone.DNS:Edit on example.org, or create a new one if it is \
-                expired or revoked (https://dash.cloudflare.com/profile/api-tokens)";
+    assert_eq!(fault.what, "your global API key is expired, revoked or lacks access");
+    let hint = "create a token with Zone.DNS:Edit for your domain \
+         (https://dash.cloudflare.com/profile/api-tokens)";
     assert_eq!(fault.hint.as_deref(), Some(hint));
 }
 
@@ -333,7 +337,8 @@ fn an_outage_leaves_a_write_unconfirmed_and_a_read_unavailable() {
     }
     let fault =
         judge_page(&answer(502, &[], "<html><title>Bad gateway</title></html>"), WRITE).fault;
-    let expected = "the API reported a server error during the update (HTTP 502 \"Bad gateway\")";
+    let expected =
+        "Cloudflare reported a server error during the update (HTTP 502 \"Bad gateway\")";
     assert_eq!(fault.to_string(), expected);
 }
 
@@ -379,7 +384,7 @@ fn a_response_without_success_or_error_is_not_a_success() {
         (fault.class, fault.to_string()),
         (
             FaultClass::Unexpected,
-            "the API reported neither success nor an error (HTTP 200)".to_owned()
+            "Cloudflare reported neither success nor an error (HTTP 200)".to_owned()
         )
     );
     assert_eq!(judge(&answer(200, &[], ""), &[], WRITE).fault.class, FaultClass::Unconfirmed);
@@ -393,24 +398,34 @@ fn unknown_codes_are_described_by_their_status() {
             301,
             FaultClass::Unexpected,
             CloudflareErrorKind::Other,
-            "the API returned a redirect, which is not followed",
+            "Cloudflare returned a redirect, which is not followed",
         ),
-        (400, FaultClass::Invalid, CloudflareErrorKind::Refused, "the API rejected the request"),
-        (401, FaultClass::Denied, CloudflareErrorKind::Other, "the API rejected the token"),
-        (403, FaultClass::Denied, CloudflareErrorKind::Other, "the API rejected the token"),
+        (400, FaultClass::Invalid, CloudflareErrorKind::Refused, "Cloudflare rejected the request"),
+        (
+            401,
+            FaultClass::Denied,
+            CloudflareErrorKind::Other,
+            "your token is expired, revoked or lacks access",
+        ),
+        (
+            403,
+            FaultClass::Denied,
+            CloudflareErrorKind::Other,
+            "your token is expired, revoked or lacks access",
+        ),
         (
             404,
             FaultClass::Unexpected,
             CloudflareErrorKind::Unsupported,
-            "the API does not support this request",
+            "Cloudflare does not support this request",
         ),
         (
             408,
             FaultClass::Unconfirmed,
             CloudflareErrorKind::Other,
-            "the API reported a server error during the update",
+            "Cloudflare reported a server error during the update",
         ),
-        (422, FaultClass::Invalid, CloudflareErrorKind::Refused, "the API rejected the request"),
+        (422, FaultClass::Invalid, CloudflareErrorKind::Refused, "Cloudflare rejected the request"),
     ] {
         let failure = judged(status);
         assert_eq!(
