@@ -4,7 +4,7 @@
 use crate::detection::DetectionReport;
 use crate::event::RecordEvent;
 use crate::round::context::RoundContext;
-use crate::round::desired::absence::check_absence;
+use crate::round::desired::absence::finish_outcome;
 use crate::round::dns::check::judge_without_look;
 use crate::round::record::RoundRecord;
 use dynflare_core::fault::Fault;
@@ -32,7 +32,7 @@ impl RecordResults {
         for (&index, event) in &mut events {
             self.open.remove(&index);
             let record = RoundRecord { context: &self.context, index };
-            check_absence(record, event, &self.detections);
+            finish_outcome(record, event, &self.detections);
             if event.dns.is_none() {
                 event.dns = judge_without_look(record, event);
             }

@@ -1,9 +1,23 @@
-//! Handles records for an address family that this machine does not have: their outcome and the
-//! grace period.
+//! Finds the outcome of a record for which this machine has no address:
+//!
+//! | the address is | the record | outcome |
+//! |---|---|---|
+//! | unknown, or absent but required | | `NotAgreed`, which is a failure |
+//! | absent and optional | has no managed values | `Absent`: it is skipped |
+//! | absent and optional | still has managed values | `LeftOver`: a problem after `grace` |
+//!
+//! [`missing_address_event`] applies this table as soon as the record's own detection has ended.
+//! Two corrections need the other family's detection, and come later:
+//!
+//! 1. [`skip_unneeded`] makes a failed read `Absent` if the record needed none.
+//! 2. [`finish_outcome`] makes a skipped record `NotAgreed` if the machine is offline.
+//!
+//! Records that are deleted without an address take another way, see `target.rs`.
 
 use crate::detection::DetectionReport;
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use crate::round::context::RoundContext;
+use crate::round::desired::target::cancel_deletion;
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::address::Family;
 use dynflare_core::record_policy::{FamilyRequirement, GraceState};
@@ -11,28 +25,15 @@ use std::sync::Arc;
 
 type Reports = [Arc<DetectionReport>];
 
-/// Ends the grace period, because the record has an address or its state is unknown.
-pub(super) fn note_present(record: RoundRecord) {
-    record.context.note(|state| state.end_absence(&record.account_rrset_key()));
-}
-
-/// Notes that there is certainly no address for a record.
-pub(super) fn note_absent(record: RoundRecord) {
-    let key = record.account_rrset_key();
-    record.context.note(|state| {
-        state.note_absence(&key, record.round().now, record.policy.grace);
-    });
-}
-
-/// Ends the grace period of a record that has no address and is not deleted, and returns its event.
-/// `left_values` returns its remaining managed values.
-pub(crate) fn note_missing_address(
+/// The event of a record that has no address and is not deleted. `left_values` returns its
+/// remaining managed values.
+pub(crate) fn missing_address_event(
     record: RoundRecord,
     family: Family,
     detections: Vec<Arc<DetectionReport>>,
     left_values: impl FnOnce() -> Vec<String>,
 ) -> RecordEvent {
-    note_present(record);
+    cancel_deletion(record);
 
     let outcome = if !is_optional(record) || may_get_address(record, family, &detections) {
         RecordOutcome::NotAgreed(family)
@@ -95,9 +96,8 @@ pub(crate) async fn skip_unneeded(events: &mut RecordEvents<'_>) {
     }
 }
 
-/// Determines the final outcome of a record without an address, once it is known whether another
-/// family has one.
-pub(crate) fn check_absence(record: RoundRecord, event: &mut RecordEvent, reports: &Reports) {
+/// Completes the outcome of a record, once all detections have ended.
+pub(crate) fn finish_outcome(record: RoundRecord, event: &mut RecordEvent, reports: &Reports) {
     // Without any address, the machine is offline. Missing addresses are then a failure, not the
     // desired state.
     if let RecordOutcome::Absent(family) | RecordOutcome::LeftOver(family, ..) = event.outcome
@@ -107,7 +107,7 @@ pub(crate) fn check_absence(record: RoundRecord, event: &mut RecordEvent, report
         event.outcome = RecordOutcome::NotAgreed(family);
     }
 
-    note_grace_period(record, event);
+    note_left_over_time(record, event);
 }
 
 /// Whether a record without an address keeps its outcome, although no other family has one either.
@@ -117,20 +117,24 @@ fn stays_skipped_offline(
     event: &RecordEvent,
     reports: &Reports,
 ) -> bool {
-    // If the record would be deleted without an address, the notes explain why it was not.
+    // Only a planned deletion leaves notes here. They explain why values were kept.
+    let has_kept_values = !event.notes.is_empty();
     let was_detected = event.detections.iter().any(|report| report.family() == family);
-    if !event.notes.is_empty() || !was_detected {
+    if has_kept_values || !was_detected {
         return true;
     }
+    if !matches!(event.outcome, RecordOutcome::Absent(_)) {
+        return false;
+    }
 
-    let has_only_other_family = !has_values(record, family)
-        && Family::BOTH.into_iter().any(|family| has_values(record, family));
-    matches!(event.outcome, RecordOutcome::Absent(_))
-        && (has_only_other_family || is_checked_without_ipv4(record, reports))
+    // The name's record of the other family reports that the machine is offline.
+    let name_has_values = Family::BOTH.into_iter().any(|any| has_values(record, any));
+    let has_only_other_family = name_has_values && !has_values(record, family);
+    has_only_other_family || is_checked_without_ipv4(record, reports)
 }
 
-/// Starts, continues or ends the grace period of the values that a record has without an address.
-fn note_grace_period(record: RoundRecord, event: &mut RecordEvent) {
+/// Saves since when values are left over, and adds to the outcome whether `grace` has passed.
+fn note_left_over_time(record: RoundRecord, event: &mut RecordEvent) {
     let key = record.account_rrset_key();
     let grace = record.policy.grace;
     let now = record.round().now;
@@ -141,6 +145,7 @@ fn note_grace_period(record: RoundRecord, event: &mut RecordEvent) {
         RecordOutcome::LeftOver(_, _, grace_state) if writes => {
             *grace_state = state.note_values_outdated(&key, now, grace);
         }
+        // A plan must not change the state.
         RecordOutcome::LeftOver(_, _, grace_state) => {
             *grace_state = state.clone().note_values_outdated(&key, now, grace);
         }

@@ -1,7 +1,6 @@
 //! The values that a record should have.
 
 use crate::event::{RecordEvent, RecordOutcome};
-use crate::round::desired::absence::{note_absent, note_present};
 use crate::round::desired::evidence::KnownAddresses;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::Family;
@@ -31,20 +30,20 @@ impl<'a> RecordTarget<'a> {
         Self { record, desired: record.template.empty_rrset(), absent: Some(family) }
     }
 
-    /// The target of a record with these addresses. Also ends or starts its grace period.
+    /// The target of a record with these addresses. Also schedules or cancels its deletion.
     pub(crate) fn derive(
         record: RoundRecord<'a>,
         known: &KnownAddresses,
     ) -> Result<Self, MissingAddress> {
         match record.template.derive_for_uplinks(&known.addresses) {
             DesiredRrSetOutcome::Desired(desired) => {
-                note_present(record);
+                cancel_deletion(record);
                 Ok(Self::new(record, desired))
             }
             DesiredRrSetOutcome::Absent(family)
                 if record.policy.on_no_address == CleanupPolicy::Delete =>
             {
-                note_absent(record);
+                schedule_deletion(record);
                 Ok(Self::without_address(record, family))
             }
             DesiredRrSetOutcome::Unknown(family) | DesiredRrSetOutcome::Absent(family) => {
@@ -52,6 +51,19 @@ impl<'a> RecordTarget<'a> {
             }
         }
     }
+}
+
+/// Starts or continues the time (`grace`) after which a record without an address is deleted.
+fn schedule_deletion(record: RoundRecord) {
+    let key = record.account_rrset_key();
+    record.context.note(|state| {
+        state.note_absence(&key, record.round().now, record.policy.grace);
+    });
+}
+
+/// Ends that time, because it is no longer certain that the record has no address.
+pub(super) fn cancel_deletion(record: RoundRecord) {
+    record.context.note(|state| state.end_absence(&record.account_rrset_key()));
 }
 
 /// Adds to an event which values the record should have, and the detections from which they follow.

@@ -2,7 +2,7 @@
 //! were last read, and those that wait after a failure (`input/unsaved_failures.rs`).
 
 use crate::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
-use crate::round::desired::absence::note_missing_address;
+use crate::round::desired::absence::missing_address_event;
 use crate::round::desired::evidence::KnownAddresses;
 use crate::round::desired::target::{MissingAddress, RecordTarget, add_evidence};
 use crate::round::record::RoundRecord;
@@ -55,7 +55,7 @@ fn unchanged_event(
             ..record.event(RecordOutcome::Unchanged(values))
         },
         Err(MissingAddress(family)) => {
-            note_missing_address(record, family, known.reports, || values)
+            missing_address_event(record, family, known.reports, || values)
         }
     }
 }
@@ -73,7 +73,7 @@ fn held_event(record: RoundRecord, known: KnownAddresses) -> Option<RecordEvent>
         }
         Err(MissingAddress(family)) => {
             let left_values = || record.state().managed_values(&key);
-            Some(note_missing_address(record, family, known.reports, left_values))
+            Some(missing_address_event(record, family, known.reports, left_values))
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The records that a provider gets together, because their detections have ended together.
 
-use crate::round::desired::absence::{may_get_address, note_missing_address};
+use crate::round::desired::absence::{may_get_address, missing_address_event};
 use crate::round::desired::evidence::KnownAddresses;
 use crate::round::desired::target::{MissingAddress, RecordTarget, add_evidence};
 use crate::round::desired::waiting_records::ReadyRecords;
@@ -40,7 +40,7 @@ impl<'a> UpdateBatch<'a> {
 
                     let left =
                         || left_values(&RecordTarget::without_address(record, family), &decide);
-                    let event = note_missing_address(record, family, known.reports, left);
+                    let event = missing_address_event(record, family, known.reports, left);
                     batch.without_address.insert(record, event);
                 }
             }

@@ -5,6 +5,7 @@
 //! | its last result was unclear, and DNS shows it | it counts as accepted |
 //! | its last result was unclear, and DNS may show it | it is left to the second pass |
 //! | it has a wait (`waits.rs`) | it repeats its failure |
+//! | it is one of these two, but the other family of its name is due | see [`joins_other_family`] |
 //! | the round is only a plan | it is shown as pending |
 //! | it was refused, and would share a request with a record that was not | it waits a round |
 

@@ -26,6 +26,10 @@ pub(super) fn forget(account: WriteOnlyAccount) {
             || (!is_old && account.has_same_settings(&refusal.suspension, name))
     });
 
+    convert_earlier_refusals(account, &mut state);
+}
+
+fn convert_earlier_refusals(account: WriteOnlyAccount, state: &mut SavedState) {
     let lasting = state
         .stops
         .all()
@@ -33,7 +37,7 @@ pub(super) fn forget(account: WriteOnlyAccount) {
     let lasting: Vec<_> =
         lasting.map(|(scope, refusal)| (scope.clone(), refusal.clone())).collect();
     for (scope, refusal) in lasting {
-        narrow(account, &scope, refusal, &mut state);
+        narrow(account, &scope, refusal, state);
     }
 }
 
@@ -56,9 +60,13 @@ fn narrow(
     let (PausedRecords::New(keys) | PausedRecords::Only(keys)) = paused else { return };
 
     // If no record is known to have got the refusal, it stays as it is.
+    if keys.is_empty() {
+        return;
+    }
+
+    state.stops.lift(scope);
     let refusal = RecordRefusal { suspension, holds_new_records, was_missing: false };
     for key in keys {
-        state.stops.lift(scope);
         state.note_refusal(&key, refusal.clone());
     }
 }

@@ -40,6 +40,12 @@ impl Pause {
     pub(super) fn is_known_refusal(&self) -> bool {
         !matches!(self.attempt.kind, FailureKind::Outage | FailureKind::UnknownReply)
     }
+
+    /// The same pause, as if these values had failed.
+    fn for_values(mut self, values: &[String]) -> Self {
+        self.attempt.values = values.to_vec();
+        self
+    }
 }
 
 /// The pause that keeps a record waiting longest. `None` if all have ended.
@@ -47,26 +53,15 @@ pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Paus
     let PushTarget { account, key, values, .. } = target;
     if let Some((scope, refusal)) = state.stops.lasting(account.name, &key.key.name) {
         let reach = if scope.name.is_some() { PauseReach::Name } else { PauseReach::Account };
-        let attempt = FailedAttempt::new(FailureKind::Final, values, None, refusal.since);
-        return Some(Pause { fault: refusal.fault(), attempt, reach });
+        return Some(Pause {
+            fault: refusal.fault(),
+            attempt: final_attempt(refusal.since),
+            reach,
+        });
     }
 
-    let mut pauses = Vec::new();
-    if let Some(failure) = state.failed_update(key) {
-        let own = SavedFailure { target, state, owner: key, failure };
-        if !own.was_sent_with_removed_record() {
-            pauses.push(own.to_pause());
-        }
-    }
-    for (owner, failure) in state.failed_updates() {
-        let other = SavedFailure { target, state, owner, failure };
-        if owner.account == account.name && owner != key && other.also_pauses_target() {
-            // It counts as if the values of the target had failed.
-            let mut pause = other.to_pause();
-            pause.attempt.values.clone_from(values);
-            pauses.push(pause);
-        }
-    }
+    let mut pauses = Vec::from_iter(own_pause(target, state));
+    pauses.extend(pauses_from_other_records(target, state));
 
     // A task is the user's request, so only a final refusal stops it.
     if account.round().state.is_for_task {
@@ -81,6 +76,44 @@ pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Paus
     pauses.into_iter().next()
 }
 
+/// The second row of the table.
+fn own_pause(target: &PushTarget, state: &SavedState) -> Option<Pause> {
+    let failure = state.failed_update(&target.key)?;
+    let own = SavedFailure { target, state, owner: &target.key, failure };
+    if own.was_sent_with_removed_record() {
+        return None;
+    }
+    Some(own.to_pause())
+}
+
+/// The last two rows.
+fn pauses_from_other_records(target: &PushTarget, state: &SavedState) -> Vec<Pause> {
+    let mut pauses = Vec::new();
+    for (owner, failure) in state.failed_updates() {
+        if owner.account != target.account.name || *owner == target.key {
+            continue;
+        }
+
+        let other = SavedFailure { target, state, owner, failure };
+        let pauses_target = if failure.refusal.holds_new_records {
+            other.pauses_new_target()
+        } else {
+            other.pauses_unchanged_target()
+        };
+
+        // A wait is for certain values. Two records rarely have the same ones, as with A and AAAA.
+        if pauses_target {
+            pauses.push(other.to_pause().for_values(&target.values));
+        }
+    }
+    pauses
+}
+
+/// The request of a final refusal. It needs no values, because it stops all of them.
+fn final_attempt(at: u64) -> FailedAttempt {
+    FailedAttempt::new(FailureKind::Final, &[], None, at)
+}
+
 /// The failed update of the record `owner`, as the record `target` sees it. They can be the same.
 pub(super) struct SavedFailure<'a> {
     pub(super) target: &'a PushTarget<'a>,
@@ -92,49 +125,51 @@ pub(super) struct SavedFailure<'a> {
 impl SavedFailure<'_> {
     /// The pause that it has started, which may have ended.
     pub(super) fn to_pause(&self) -> Pause {
-        let Self { target, state, owner, failure } = self;
-        let reach = match failure.subject {
-            _ if failure.refusal.holds_new_records => {
-                PauseReach::NewRecords(owner.key.name.clone())
-            }
-            FailureSubject::Account => PauseReach::Account,
-            FailureSubject::Name | FailureSubject::Record => PauseReach::Name,
-        };
-
-        // Final refusals and those of earlier versions are saved without their request. One that
-        // is not final now is released, so that its retry is due at once.
-        let attempt = failure.attempt.clone().unwrap_or_else(|| {
-            let refusal = &failure.refusal.suspension;
-            let is_final = target.account.is_final(refusal, state);
-            let kind = if is_final { FailureKind::Final } else { FailureKind::Refusal };
-            FailedAttempt {
-                is_released: true,
-                ..FailedAttempt::new(kind, &[], None, refusal.since)
-            }
-        });
-        Pause { fault: failure.fault(), attempt, reach }
+        Pause { fault: self.failure.fault(), attempt: self.attempt(), reach: self.reach() }
     }
 
-    /// Whether it also pauses the target, which is another record of the account.
-    fn also_pauses_target(&self) -> bool {
-        let Self { target, state, owner, failure } = self;
-        if failure.refusal.holds_new_records {
-            return self.pauses_new_target();
+    fn reach(&self) -> PauseReach {
+        if self.failure.refusal.holds_new_records {
+            return PauseReach::NewRecords(self.owner.key.name.clone());
+        }
+        match self.failure.subject {
+            FailureSubject::Account => PauseReach::Account,
+            FailureSubject::Name | FailureSubject::Record => PauseReach::Name,
+        }
+    }
+
+    /// The failed request. Final refusals and those of earlier versions are saved without it.
+    fn attempt(&self) -> FailedAttempt {
+        if let Some(attempt) = &self.failure.attempt {
+            return attempt.clone();
         }
 
-        let is_included = match failure.subject {
+        let refusal = &self.failure.refusal.suspension;
+        if self.target.account.is_final(refusal, self.state) {
+            return final_attempt(refusal.since);
+        }
+
+        // Its wait is unknown, so the retry is due at once.
+        let attempt = FailedAttempt::new(FailureKind::Refusal, &[], None, refusal.since);
+        FailedAttempt { is_released: true, ..attempt }
+    }
+
+    /// Whether the reply is also about the target, and that has nothing new to send.
+    fn pauses_unchanged_target(&self) -> bool {
+        let Self { target, state, owner, failure } = self;
+        let is_about_target = match failure.subject {
             FailureSubject::Account => true,
             FailureSubject::Name => owner.key.name == *target.record.name(),
             FailureSubject::Record => false,
         };
-        if !is_included {
+        if !is_about_target {
             return false;
         }
 
-        // A record that was refused itself has its own wait, and a new address has none.
-        let has_own_wait = state.failed_update(&target.key).is_some_and(|own| !own.is_outage());
+        let has_own_pause = state.failed_update(&target.key).is_some_and(|own| !own.is_outage());
         let accepted = target.account.accepted_values(&target.key, state);
-        !has_own_wait && accepted.is_none_or(|accepted| accepted == target.values)
+        let has_new_address = accepted.is_some_and(|accepted| accepted != target.values);
+        !has_own_pause && !has_new_address
     }
 
     /// Whether the credentials, which were rejected for one new record, may fail for the target.
@@ -163,12 +198,8 @@ impl SavedFailure<'_> {
     /// may have been the cause, so the failure pauses nothing.
     fn was_sent_with_removed_record(&self) -> bool {
         let Self { target, state, owner, failure } = *self;
-        let is_removed_companion = |other: &AccountRrSetKey| {
-            let reply = state.refusal(other).map(|refusal| &refusal.suspension);
-            reply == Some(&failure.refusal.suspension)
-                && other != owner
-                && !self.is_configured(other)
-        };
+        let is_removed_companion =
+            |other: &AccountRrSetKey| self.was_in_same_request(other) && !self.is_configured(other);
 
         // Rejected credentials are saved for all new records of the request, and the refusal of a
         // name for both of its families.
@@ -180,6 +211,12 @@ impl SavedFailure<'_> {
         failure.subject == FailureSubject::Record
             && target.account.joins_families()
             && other_family(owner).is_some_and(|(_, other)| is_removed_companion(&other))
+    }
+
+    /// The records of one request have the same saved reply, including its time.
+    fn was_in_same_request(&self, other: &AccountRrSetKey) -> bool {
+        let reply = self.state.refusal(other).map(|refusal| &refusal.suspension);
+        other != self.owner && reply == Some(&self.failure.refusal.suspension)
     }
 
     fn is_configured(&self, key: &AccountRrSetKey) -> bool {

@@ -74,7 +74,8 @@ fn note_refusal(scope: SuspensionScope, refused: &[FailedPush], state: &mut Save
     let account = first.target.account;
     let fault = &first.error.fault;
 
-    // The refusal replaces the earlier failures of the records that were sent.
+    // The refusal replaces the earlier failures of the records that were sent. Their waits still
+    // grow, because each `FailedPush` has a copy of its last attempt.
     let sent_keys: Vec<_> = sent.iter().map(|failed| failed.target.key.clone()).collect();
     for key in &sent_keys {
         state.lift_refusal(key);
