@@ -7,8 +7,7 @@ use dynflare_testkit::lab::{LabHost, echo};
 
 const OWN: &str = "203.0.113.5";
 const EXIT: &str = "192.0.2.66";
-const CAUSE: &str =
-    "is probably that of your VPN, because the connection goes through the interface `wg0`";
+const CAUSE: &str = "probably belongs to your VPN on the interface `wg0`";
 
 /// The routes of OpenVPN, which leave the default route alone.
 const START: &str = "route add 0.0.0.0/1 via 192.0.2.1\nroute add 128.0.0.0/1 via 192.0.2.1";
@@ -30,7 +29,7 @@ async fn every_command_shows_that_the_address_of_a_vpn_is_not_published() {
     world.lab.ip(LabHost::HOME, START);
     for (command, exit) in [("update", 3), ("plan", 3), ("doctor", 1), ("detect", 0)] {
         let output = world.command(&[command], &config, exit);
-        assert!(output.contains(&format!("the address {EXIT} {CAUSE}")), "{command}: {output}");
+        assert!(output.contains(&format!("{EXIT} {CAUSE}")), "{command}: {output}");
         assert!(output.contains("set `allow_vpn = true`"), "{command}: {output}");
     }
     for command in ["status", "history"] {
@@ -179,7 +178,7 @@ async fn the_address_of_a_transparent_proxy_is_not_published() {
     for (command, exit) in [("update", 3), ("doctor", 1)] {
         let output = world.command(&[command], &config, exit);
         assert!(
-            output.contains("203.0.113.109 is probably that of a transparent proxy"),
+            output.contains("203.0.113.109 probably belongs to a transparent proxy"),
             "{output}"
         );
         assert!(!output.contains("forward their ports"), "{output}");

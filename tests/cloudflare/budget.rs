@@ -124,7 +124,7 @@ async fn after_429_a_credential_waits_as_requested_and_others_continue() {
         let fault = read(&two, &zone).await.expect_err("the credential has to wait");
         assert_eq!(
             fault.what,
-            "nothing was sent, because the API has paused requests with this token"
+            "nothing was sent, because Cloudflare has paused requests with this token"
         );
         let write = one.apply(&zone, &[create("www.example.org", "192.0.2.1")]).await.remove(0);
         assert_eq!(write.expect_err("the credential has to wait").class, FaultClass::RateLimited);

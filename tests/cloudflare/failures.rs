@@ -279,23 +279,23 @@ async fn describes_every_kind_of_invalid_response() {
         (
             ScriptedFailure::html(502, "<h1>Bad gateway</h1>"),
             FaultClass::Unavailable,
-            "the API is temporarily unavailable (HTTP 502 \"Bad gateway\")",
+            "Cloudflare is temporarily unavailable (HTTP 502 \"Bad gateway\")",
         ),
         (
             ScriptedFailure::json(200, "[]"),
             FaultClass::Unexpected,
-            "unexpected response from the API: it is JSON without `success` and `result` (HTTP \
+            "unexpected response from Cloudflare: it is JSON without `success` and `result` (HTTP \
              200)",
         ),
         (
             ScriptedFailure::json(200, r#"{"success":false,"errors":[],"result":null}"#),
             FaultClass::Unexpected,
-            "the API reported neither success nor an error (HTTP 200)",
+            "Cloudflare reported neither success nor an error (HTTP 200)",
         ),
         (
             ScriptedFailure::json(200, r#"{"success":true,"errors":[],"result":[{"id":7}]}"#),
             FaultClass::Unexpected,
-            "unexpected response from the API: invalid type: integer `7`, expected a string at \
+            "unexpected response from Cloudflare: invalid type: integer `7`, expected a string at \
              line 1 column 45 (HTTP 200)",
         ),
     ] {
@@ -340,7 +340,7 @@ async fn a_top_level_domain_without_api_support_is_a_permanent_error() {
     assert_eq!(fault.class, FaultClass::Invalid);
     assert_eq!(
         fault.what,
-        "the API cannot change records in zones under .cf, .ga, .gq, .ml and .tk"
+        "Cloudflare cannot change records in zones under .cf, .ga, .gq, .ml and .tk"
     );
     assert_eq!(setting.fake.writes().len(), 1, "the request is not repeated in another form");
 }

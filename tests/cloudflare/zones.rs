@@ -120,12 +120,11 @@ async fn reports_a_token_without_access_to_any_zone() {
 async fn lists_the_visible_zones_if_the_requested_one_is_missing() {
     let setting = having(&["example.com", "example.net"]).await;
     let zone = name("exmaple.com");
-    let wanted = "it has access to example.com and example.net; check the spelling, or give the \
-                  token Zone.Zone:Read and Zone.DNS:Edit on the zone \
-                  (https://dash.cloudflare.com/profile/api-tokens)";
+    let wanted = "correct the name in your settings, or give the token access to that domain";
     for asked in [Some(&zone), None] {
         let fault = setting.cloudflare.find_zone(asked, &zone).await.expect_err("no such zone");
-        assert_eq!(fault.what, "the token has no access to the domain of exmaple.com");
+        let cause = "the token has no access to exmaple.com, only to example.com and example.net";
+        assert_eq!(fault.what, cause);
         assert_eq!(fault.hint.as_deref(), Some(wanted));
     }
 }

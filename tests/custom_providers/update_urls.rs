@@ -82,10 +82,7 @@ async fn an_unknown_name_at_dynu_does_not_stop_the_others() {
     let (results, _) = push("dynu-dyndns", &names, dynu).await;
     let [Err(error), Ok(PushOutcome::Updated)] = &results[..] else { panic!("{results:?}") };
     assert_eq!(error.scope, ReplyScope::Name);
-    assert_eq!(
-        error.fault.what,
-        "the credentials were rejected, or the account does not have this name"
-    );
+    assert_eq!(error.fault.what, "Dynu rejected the credentials or the name");
 }
 
 #[tokio::test(start_paused = true)]
@@ -155,7 +152,7 @@ async fn a_refusal_names_the_usual_mistake_at_its_provider() {
         (
             "ovh-dynhost",
             |_, _| reply(400, r#"{"class":"Client::BadRequest"}"#),
-            "the request was rejected",
+            "rejected the request",
         ),
         ("strato", |_, _| reply(200, "badauth"), "enabled for each name"),
     ];

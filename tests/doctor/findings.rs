@@ -158,13 +158,9 @@ async fn lists_the_visible_zones_if_the_token_cannot_see_the_right_one() {
     lab.cloudflare.add_token(TOKEN, FakePermissions::on(["example.com"]));
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 1);
     let said = "error: record: cannot read home.example.org A at cloudflare: the token has no \
-                access to the zone of example.org";
+                access to example.org, only to example.com";
     assert_eq!(about(&ran, "record"), [said]);
-    assert!(
-        ran.stdout.contains("it has access to example.com; check the spelling"),
-        "{}",
-        ran.stdout
-    );
+    assert!(ran.stdout.contains("hint: correct the name"), "{}", ran.stdout);
     assert!(headline(&ran).starts_with("1 error"), "{}", ran.stdout);
 }
 

@@ -173,7 +173,7 @@ fn names_a_connection_without_a_public_address_unless_visitors_get_through() {
     let broken = "visitors from the Internet cannot connect: the router has no public IPv4 address";
     site.doctor("home", "home.example.org:8000")
         .reports(1, [broken, WORKS])
-        .hints("publish AAAA records");
+        .hints("ask your Internet provider");
     site.doctor("home", "home.example.org:8001").reports(1, [broken, "visitors cannot connect"]);
     site.lab.block(LabHost::ROUTER, "tcp dport 5000", PacketAction::Reject);
     let result = site.doctor("home", "home.example.org:8000");
@@ -210,7 +210,7 @@ fn does_not_confirm_what_it_cannot_test() {
     site.doctor("home", "home.example.org:8000").reports(0, [untested; 2]).shows("--connect-back");
     site.has_key = false;
     let result = site.doctor("home", "home.example.org:8000");
-    result.reports(0, [untested; 2]).shows("only a server of your own").hints("mobile data");
+    result.reports(0, [untested; 2]).shows("needs a server of your own").hints("mobile data");
     let mut peers = std::iter::from_fn(|| service.accept().ok())
         .map(|(_, peer)| peer.ip().to_canonical().to_string());
     assert!(

@@ -170,7 +170,7 @@ async fn single_runs_repeat_a_missing_alarm_hourly_with_the_current_cause_until_
     assert_eq!(attempts_after(HOUR).await, 3);
 
     let alarms = targets.received("/phone");
-    let [first, last] = [0, 2].map(|index| alarms[index].contains("rejected"));
+    let [first, last] = [0, 2].map(|index| alarms[index].contains("expired"));
     assert!(!first && last, "{alarms:?}");
     assert_eq!(targets.received("/other").len(), 1);
 }

@@ -72,7 +72,7 @@ async fn seen(
 }
 
 const CHANGED: &str = "home.example.org A at cloudflare is now 203.0.113.7; it was 203.0.113.5";
-const FAILING: &str = "home.example.org A at cloudflare has failed 3 times in a row since \
+const FAILING: &str = "home.example.org A at cloudflare has failed since \
                        2026-11-23 08:00 UTC: the token was rejected (HTTP 403, \"<no> & \
                        *never*\")\nhint: run `dynflare status` to see whether it still fails";
 

@@ -89,9 +89,9 @@ async fn the_records_keep_their_addresses_while_a_vpn_is_on() {
             assert_eq!(outcomes(finished), ["not-agreed", "not-agreed"]);
             assert_eq!(
                 problem(finished, 0),
-                "the address 198.51.100.9 is probably that of your VPN, because the connection \
-                 goes through the interface `wg0`; turn off the VPN, or define an uplink for the \
-                 normal interface; to publish this address, set `allow_vpn = true`"
+                "198.51.100.9 probably belongs to your VPN on the interface `wg0`; turn off the \
+                 VPN, or set `allow_vpn = true` if visitors should come through it; to keep the \
+                 VPN, define an uplink for the normal interface"
             );
             assert!(warnings(finished).is_empty());
         }
@@ -114,8 +114,7 @@ async fn an_allowed_vpn_is_published_without_a_warning() {
 #[tokio::test(start_paused = true)]
 async fn a_user_of_a_tunnel_keeps_publishing_it_with_a_warning() {
     let account = Account::default();
-    let warning = "the IPv4 address is probably that of your VPN, because the connection goes \
-                   through the interface `wg0`";
+    let warning = "the IPv4 address probably belongs to your VPN on the interface `wg0`";
     let first = only(RecordType::A, through_vpn(&account, SavedState::default())).await;
     assert_eq!((outcomes(&first), warnings(&first)), (vec!["changed"], vec![warning.to_owned()]));
     let upgraded =
@@ -257,9 +256,9 @@ async fn a_transparent_proxy_is_not_published_and_does_not_cause_a_change_of_the
     let finished = only(RecordType::A, play(proxied, first.saved_state)).await;
     assert_eq!(
         problem(&finished, 0),
-        "fibre: the address 198.51.100.9 is probably that of a transparent proxy, because services \
-         are reached at addresses in 198.18.0.0/15; exclude this machine from the proxy and from \
-         its name server; to publish this address, set `allow_vpn = true`"
+        "fibre: 198.51.100.9 probably belongs to a transparent proxy, because services are reached \
+         at addresses in 198.18.0.0/15; exclude this machine from the proxy and from its name \
+         server, or set `allow_vpn = true` if visitors should come through it"
     );
     assert_eq!(account.contents(HOME), ["203.0.113.7"]);
 }

@@ -472,7 +472,7 @@ async fn a_dialogue_at_a_terminal_never_shows_the_token_and_creates_a_working_co
     for said in [
         "unknown provider `cloudfalre`; did you mean `cloudflare`?",
         "an API token with Zone.DNS:Edit and Zone.Zone:Read",
-        "it has access to example.",
+        ", only to example.",
         "home.example.org A: 198.51.100.4 -> 203.0.113.7",
     ] {
         assert!(shown.contains(said), "{said:?} in {shown}");

@@ -174,10 +174,9 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
     let lines: Vec<&str> = shown.stdout.lines().collect();
     assert!(lines[0].starts_with("1 name failing · last run "), "{shown:?}");
     assert_eq!(lines[1], "error: cannot update home.example.org A at cloudflare");
-    assert!(lines[2].starts_with("  cause: the token was rejected (HTTP 40"), "{shown:?}");
-    assert!(lines[3].starts_with("  hint: create a new token"), "{shown:?}");
-    assert!(lines[4].starts_with("  failing for "), "{shown:?}");
-    assert!(lines[5].starts_with("  home.example.org  A  203.0.113.7  failing for "), "{shown:?}");
+    assert!(lines[2].starts_with("  cause: your Cloudflare token has expired"), "{shown:?}");
+    assert!(lines[3].starts_with("  hint: replace the token from "), "{shown:?}");
+    assert!(lines[4].starts_with("  home.example.org  A  203.0.113.7  failing for "), "{shown:?}");
     let right = world.run("", TOKEN, &[]).await.exits(0);
     assert!(right.stdout.contains("\nhome.example.org A: up to date again after "), "{right:?}");
     let shown = world.run("", TOKEN, &["status"]).await.exits(0);
@@ -195,7 +194,7 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
         "{history:?}"
     );
     assert!(
-        told[1].starts_with("failed: ") && told[1].contains("the token was rejected"),
+        told[1].starts_with("failed: ") && told[1].contains("token has expired"),
         "{history:?}"
     );
     assert!(told[3].starts_with("up to date again after "), "{history:?}");

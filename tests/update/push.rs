@@ -109,7 +109,7 @@ async fn names_what_an_update_removes_before_it_is_sent() {
     let place = |text: &str| ran.stderr.find(text).unwrap_or_else(|| panic!("{text}: {ran:?}"));
     let note =
         "note: each update at PubYun (3322.org) also removes the mail server (MX) of the name";
-    assert!(place(note) < place("the credentials were rejected"), "{ran:?}");
+    assert!(place(note) < place("rejected the credentials"), "{ran:?}");
 }
 
 #[tokio::test]
@@ -162,13 +162,13 @@ async fn refused_credentials_suspend_the_account_until_they_change() {
     let world = World::new().await;
     world.server.admit(CHANGED_BASIC);
     let ran = world.run(BOTH).await.exits(1).says("");
-    assert!(ran.stderr.contains("the credentials were rejected (HTTP 401 \"badauth\")"), "{ran:?}");
-    assert!(ran.stderr.contains("hint: correct the settings of this account"), "{ran:?}");
+    assert!(ran.stderr.contains("rejected the credentials (HTTP 401 \"badauth\")"), "{ran:?}");
+    assert!(ran.stderr.contains("hint: run `dynflare login "), "{ran:?}");
     assert_eq!(world.targets().len(), 1, "one request for both names");
     for _ in 0..2 {
         let ran = world.run(BOTH).await.exits(1);
-        assert!(ran.stderr.contains("the credentials were rejected (20"), "{ran:?}");
-        assert!(ran.stderr.contains("no update has been sent since (HTTP 401"), "{ran:?}");
+        assert!(ran.stderr.contains("rejected the credentials, as of 20"), "{ran:?}");
+        assert!(ran.stderr.contains("\nno update has been sent since; "), "{ran:?}");
         assert!(ran.stderr.ends_with("no further attempt until you act\n"), "{ran:?}");
         world.says("203.0.113.9");
     }
@@ -239,7 +239,7 @@ async fn retry_stopped_tries_a_suspended_account_once() {
     world.run_as(BOTH, PASSWORD, &[&retry[..], &["--dry-run"]].concat()).await;
     assert!(world.targets().is_empty(), "a dry run sends nothing");
     let ran = world.run_as(BOTH, PASSWORD, &retry).await.exits(1);
-    assert!(ran.stderr.contains("the credentials were rejected (HTTP 401 \"badauth\")"), "{ran:?}");
+    assert!(ran.stderr.contains("rejected the credentials (HTTP 401 \"badauth\")"), "{ran:?}");
     assert_eq!(world.targets().len(), 1, "it was tried once");
     world.ages(60 * 60);
     world.run(BOTH).await.exits(1);
@@ -277,7 +277,7 @@ async fn evaluates_each_name_separately_and_does_not_resend_a_refused_one() {
     let ran = world.run(records).await.exits(1);
     assert!(ran.stdout.contains("home.example.org A: set to 203.0.113.7"), "{ran:?}");
     assert!(ran.stderr.contains("cannot update nobody.example.org A at noip"), "{ran:?}");
-    assert!(ran.stderr.contains("the name does not exist in this account;"), "{ran:?}");
+    assert!(ran.stderr.contains("does not have this name in your account;"), "{ran:?}");
     assert!(ran.stderr.contains("every 30 days (HTTP 200 \"nohost\")"), "{ran:?}");
     world.targets();
     world.says("203.0.113.8");
@@ -315,10 +315,10 @@ async fn waits_after_a_server_error_even_in_the_next_process() {
 async fn an_unknown_response_is_not_a_success_and_the_update_is_repeated() {
     for (status, reply, words) in [
         (200, "", "the response is empty"),
-        (200, "<html><body>good</body></html>", "the response is not recognized"),
+        (200, "<html><body>good</body></html>", "returned an unknown response"),
         (200, "good 198.51.100.4", "the server reports that it published 198.51.100.4"),
         (302, "", "the response is empty"),
-        (502, "", "the server has a problem"),
+        (502, "", "is temporarily unavailable"),
     ] {
         let world = World::new().await;
         world.server.set_behaviour(Dyndns2Behaviour::Reply(status, reply.to_owned()));
@@ -567,7 +567,7 @@ async fn updates_a_real_nsupdate_info_service_and_reports_a_wrong_password() {
     };
     let refused = run("a wrong one").await.exits(1);
     assert!(
-        refused.stderr.contains("the credentials were rejected (HTTP 401 \"badauth\")"),
+        refused.stderr.contains("rejected the credentials (HTTP 401 \"badauth\")"),
         "{refused:?}"
     );
     let taken = run(PASSWORD).await.exits(0);

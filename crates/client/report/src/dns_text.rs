@@ -70,7 +70,7 @@ fn explain_error(
     };
     let cause =
         format!("DNS returns {found} instead of {expected}, as if the domain or name had expired");
-    let hint = Hint::from(format!("renew it; if it has not expired, {other_cause}"));
+    let hint = Hint::from(format!("renew it, or else {other_cause}"));
     Explanation::new(cause, hint.and(force_advice(record)).with_detail(way_out))
 }
 

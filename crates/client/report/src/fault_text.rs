@@ -2,7 +2,7 @@
 //! without a hint ends by itself, and the reports then advise to wait.
 
 use crate::event::RecordEvent;
-use crate::network_state::NetworkState;
+use crate::network_state::{NetworkState, is_unanswered};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::waits::Wait;
 use dynflare_messages::clean::Cleaner;
@@ -22,8 +22,7 @@ pub fn explain_fault(event: &RecordEvent, fault: &Fault, cleaner: &Cleaner) -> E
         short_cause: Some(fault.what.clone()),
         hint: fault_hint(event, fault),
     };
-    let is_unanswered = fault.class == FaultClass::Unavailable && fault.status.is_none();
-    if !is_unanswered || event.was_held {
+    if !is_unanswered(fault) || event.was_held {
         return explanation;
     }
 

@@ -3,6 +3,7 @@
 
 use crate::detection::{DetectionReport, SourceOutcome, SourceReport};
 use dynflare_core::address::Family;
+use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_messages::container;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
@@ -42,8 +43,7 @@ impl NetworkState {
         let mut unresolved = 0;
         let mut unreachable = 0;
         for SourceReport { source, outcome, .. } in report.source_outcomes() {
-            let details = report.answer_details(source);
-            let server = details.and_then(|details| details.server);
+            let server = report.answer_details(source).and_then(|details| details.server);
             let is_on_internet = server.is_some_and(|server| !is_in_local_network(server));
 
             match outcome {
@@ -52,13 +52,7 @@ impl NetworkState {
                     return Self::Works;
                 }
                 SourceOutcome::Failed(fault) if is_unanswered_lookup(fault) => unresolved += 1,
-                SourceOutcome::Failed(fault)
-                    if fault.status.is_none()
-                        && fault.said.is_none()
-                        && !details.is_some_and(|details| details.is_refused) =>
-                {
-                    unreachable += 1;
-                }
+                SourceOutcome::Failed(fault) if is_unanswered(fault) => unreachable += 1,
                 SourceOutcome::Answered(_) | SourceOutcome::Failed(_) => has_answer = true,
                 SourceOutcome::NotNeeded => {}
             }
@@ -105,6 +99,11 @@ pub fn missing_family_hint(family: Family) -> Hint {
         Some(hint) => Hint::from(hint).with_detail(other_way),
         None => format!("check the {family} connection of this machine, {other_way}").into(),
     }
+}
+
+/// Whether a server has sent no reply at all.
+pub(crate) fn is_unanswered(fault: &Fault) -> bool {
+    fault.class == FaultClass::Unavailable && fault.status.is_none() && fault.said.is_none()
 }
 
 /// Whether all servers of a source are given by a name that must be resolved.

@@ -261,7 +261,7 @@ fn missing_zone_fault(
         [] => String::new(),
         zones => format!(", only to {}", list_names(zones, total)),
     };
-    fault(format!("the {credential} has no access to the domain of {name}{known}"))
+    fault(format!("the {credential} has no access to {name}{known}"))
         .with_hint(format!("correct the name in your settings, or {prefix} access to that domain"))
 }
 
