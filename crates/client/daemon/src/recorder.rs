@@ -117,6 +117,7 @@ impl Recorder {
         self.paused =
             settings.paused.iter().map(|record| paused_status(record, state, now)).collect();
         let mut old: Vec<Option<RecordTracker>> = self.records.drain(..).map(Some).collect();
+        self.records.reserve_exact(settings.records.len());
         for record in &settings.records {
             let previous = self
                 .positions

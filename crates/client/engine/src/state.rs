@@ -174,8 +174,7 @@ impl StateHandle {
             // Writing can be slow on a small machine, and a panic must not prevent the update of a
             // record.
             let state = self.clone();
-            let _written =
-                tokio::task::spawn_blocking(move || state.write_file(StateFile::save)).await;
+            let _written = tokio::task::spawn_blocking(move || state.write_copy()).await;
         };
         tokio::join!(in_store, in_file);
         *saved_requests = included;
@@ -183,7 +182,7 @@ impl StateHandle {
 
     /// Writes the file at once, and returns its last error.
     pub fn save_file(&self) -> Option<StateFileWarning> {
-        self.write_file(StateFile::save);
+        self.write_copy();
         self.take_warning()
     }
 
@@ -196,7 +195,8 @@ impl StateHandle {
     /// Writes the file at the end of a single run, and returns its last error. Delayed saves then
     /// write nothing.
     pub fn finish_run(&self, now: u64) -> Option<StateFileWarning> {
-        self.write_file(|file, state| file.save_after_run(state, now));
+        // No round waits for the state any more, so it need not be copied.
+        self.write_file(|file| file.save_after_run(&self.lock(), now));
         *self.shared.file.lock() = None;
         self.take_warning()
     }
@@ -211,15 +211,19 @@ impl StateHandle {
         self.shared.file.try_lock()?.as_ref()?.failure.clone()
     }
 
-    fn write_file(
-        &self,
-        write: impl FnOnce(&mut StateFile, &SavedState) -> Option<StateFileWarning>,
-    ) {
-        if let Some(file) = self.shared.file.lock().as_mut() {
+    /// Writes a copy of the state, so that rounds need not wait for the disk.
+    fn write_copy(&self) {
+        self.write_file(|file| {
             // The state is copied while the file is locked, so that an older state never replaces a
             // newer one.
             let state = self.lock().clone();
-            if let Some(warning) = write(file, &state) {
+            file.save(&state)
+        });
+    }
+
+    fn write_file(&self, write: impl FnOnce(&mut StateFile) -> Option<StateFileWarning>) {
+        if let Some(file) = self.shared.file.lock().as_mut() {
+            if let Some(warning) = write(file) {
                 *self.shared.warning.lock() = Some(warning);
             }
             self.shared.has_working_file.store(file.failure.is_none(), Ordering::SeqCst);

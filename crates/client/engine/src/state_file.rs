@@ -233,19 +233,24 @@ impl StateFile {
         // No other process may replace the file between reading and writing, or its changes would
         // be lost.
         let _alone = self.path.parent().and_then(atomic_file::lock_directory);
-        let (bytes, is_unmerged, warning) = if self.contains_base() {
-            (render(saved_state), true, None)
-        } else {
-            let (current, warning) = match load_or_move_aside(&self.path) {
-                Ok((current, warning)) => (current.unwrap_or_else(|| base.clone()), warning),
-                // The file may contain changes of other processes, so it is not overwritten.
-                Err(warning) => return first_warning(&mut self.failure, warning),
-            };
+        let loaded =
+            if self.contains_base() { Ok((None, None)) } else { load_or_move_aside(&self.path) };
+        let (changed_file, warning) = match loaded {
+            Ok(loaded) => loaded,
+            // The file may contain changes of other processes, so it is not overwritten.
+            Err(warning) => return first_warning(&mut self.failure, warning),
+        };
+
+        let (bytes, is_unmerged) = match changed_file {
             // Two cron jobs may run at the same time, so only the changes since the file was read
             // are applied.
-            let merged = merge::merge(current, base, saved_state);
-            (render(&merged), merged == *saved_state, warning)
+            Some(current) => {
+                let merged = merge::merge(current, base, saved_state);
+                (render(&merged), merged == *saved_state)
+            }
+            None => (render(saved_state), true),
         };
+
         let written = if bytes.len() as u64 > MAX_SIZE {
             let reason = format!("it would be larger than {}", format_size(MAX_SIZE));
             Err(io::Error::new(ErrorKind::FileTooLarge, reason))
@@ -254,10 +259,13 @@ impl StateFile {
         };
         match written {
             Ok(()) => {
+                self.base_hash = is_unmerged.then(|| hash(&bytes));
+                // Both are as large as the state, so they are freed before it is copied.
+                drop((bytes, self.base.take()));
+
                 // The entries of other processes are not included, because this run does not know
                 // them.
                 self.base = Some(saved_state.clone());
-                self.base_hash = is_unmerged.then(|| hash(&bytes));
                 self.failure = None;
                 warning
             }

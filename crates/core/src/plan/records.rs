@@ -90,6 +90,10 @@ pub fn plan_record_changes(
         plan.steps.push(RecordChange::Delete { record: records[owned.position].clone() });
     }
     plan.notes.extend(assignment.undesired_notes(desired));
+
+    // A round keeps the plans of all records. Most lists have one large item, but room for four.
+    plan.steps.shrink_to_fit();
+    plan.notes.shrink_to_fit();
     Ok(plan)
 }
 
