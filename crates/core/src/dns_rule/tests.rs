@@ -125,12 +125,14 @@ fn only_a_proven_record_is_an_error_and_the_proof_outlasts_a_new_address() {
 #[test]
 fn the_previous_address_is_proof_too() {
     let mut record = Record::at(DnsProvider::WriteOnly);
-    record.change(OWN);
-    record.change("203.0.113.8");
+    for address in [OWN, "203.0.113.8", "203.0.113.8"] {
+        record.change(address);
+    }
     record.facts.now += HOUR;
 
     assert_eq!(record.check(&[OTHER]), Verdict::Warning(NeverSeen));
     assert_eq!(record.check(&[OWN]), Verdict::Error);
+    assert!(record.state.previous.is_empty(), "it is no longer needed");
 }
 
 #[test]
@@ -267,7 +269,7 @@ fn without_the_time_of_the_write_a_difference_is_a_warning_that_is_not_notified(
         let mut record = Record::at(DnsProvider::Cloudflare);
         record.facts.written = written;
         assert_eq!(record.check(&[OTHER]), Verdict::Warning(UnknownAge));
-        assert_eq!(record.state.take_news(), None);
+        assert_eq!((record.state.take_news(), record.state.last_difference), (None, None));
 
         record.facts.now += 300;
         assert_eq!(record.check(&[OTHER]), Verdict::Error);
@@ -340,6 +342,8 @@ fn looks_wait_for_an_hour_unless_they_can_show_something_new() {
 
     let mut write_only = Record::proven_at(DnsProvider::WriteOnly);
     assert!(is_due_after(&write_only, 0));
+    write_only.fail_to_look(DnsObstacle::NotAsked);
+    assert!(is_due_after(&write_only, 0));
     write_only.fail_to_look(DnsObstacle::Silence);
     write_only.change("203.0.113.8");
     assert!(!is_due_after(&write_only, HOUR - 1) && is_due_after(&write_only, HOUR));
@@ -388,5 +392,96 @@ fn a_finding_without_a_state_keeps_its_meaning() {
 
         record.check(&[OWN]);
         assert_eq!(record.state.take_news(), Some(DnsNews::Recovered { since: 5 }));
+    }
+}
+
+#[test]
+fn further_looks_and_repeats_need_an_overdue_record_that_is_wrong_everywhere() {
+    assert_eq!(Record::at(DnsProvider::Readable).looks(&[OTHER]).len(), 1, "only a warning");
+
+    let mut record = Record::proven_at(DnsProvider::WriteOnly);
+    for (answer, count, expected) in [(OTHER, 3, true), (OTHER, 2, false), (OWN, 3, false)] {
+        let looks = vec![Ok(record.look(&[answer])); count];
+        let repeats = PushRepeats::default();
+        assert_eq!(record.facts().needs_repeat(&record.state, &looks, repeats), expected);
+    }
+
+    assert_eq!(record.check(&[OTHER]), Verdict::Error);
+    assert_eq!(record.looks(&[]).len(), 1, "silence");
+    record.change("203.0.113.8");
+    assert_eq!(record.looks(&[OTHER]).len(), 1, "a recent update");
+}
+
+#[test]
+fn a_record_works_from_its_proof_until_an_error() {
+    let mut record = Record::at(DnsProvider::Readable);
+    for (answer, is_working) in [(OTHER, false), (OWN, true), (OTHER, false)] {
+        record.check(&[answer]);
+        assert_eq!(record.state.is_working(), is_working);
+        assert_eq!(record.state.expected(), [OWN]);
+    }
+}
+
+#[test]
+fn news_that_were_not_sent_are_news_again() {
+    for answers in [&[OTHER][..], &[OWN, OTHER]] {
+        let mut record = Record::proven_at(DnsProvider::Readable);
+        record.check(answers);
+        let earlier = record.state.clone();
+
+        record.state.take_news();
+        record.state.restore_news(&earlier);
+        assert_eq!(record.state.take_news(), Some(DnsNews::Problem), "{answers:?}");
+    }
+}
+
+#[test]
+fn a_forced_repeat_is_saved_and_holds_the_next_one_for_an_hour() {
+    let mut state = DnsState::default();
+    assert_eq!((state.forced_repeat_wait(0), state.essence().is_some()), (0, false));
+
+    state.note_forced_repeat(0);
+    assert_eq!((state.forced_repeat_wait(600), state.essence().is_some()), (3_000, true));
+}
+
+#[test]
+fn a_failed_update_ends_an_agreement_but_no_error() {
+    for (answer, expected) in [(OWN, Verdict::NotAsked), (OTHER, Verdict::Error)] {
+        let mut record = Record::at(DnsProvider::Cloudflare);
+        record.check(&[answer]);
+        assert_eq!(record.observe(DnsObservation::Failed), expected);
+    }
+}
+
+#[test]
+fn a_warning_outlasts_silence_and_ends_if_the_record_needs_no_values() {
+    let mut record = Record::at(DnsProvider::Readable);
+    record.check(&[OTHER]);
+    record.facts.now += HOUR;
+    assert_eq!(record.fail_to_look(DnsObstacle::Silence), Verdict::Warning(NeverSeen));
+    assert_eq!(record.state.differs_since, Some(HOUR));
+
+    assert_eq!(record.observe(DnsObservation::NoValues), Verdict::NotAsked);
+    let DnsState { warning, differs_since, last_difference, .. } = record.state;
+    assert_eq!((warning, differs_since, last_difference), (None, None, Some(2 * HOUR)));
+}
+
+#[test]
+fn the_answer_of_the_proxy_outlasts_a_change_unless_that_turns_it_off() {
+    let mut record = Record::at(DnsProvider::Cloudflare);
+    record.facts.is_proxied = true;
+    record.check(&[PROXY]);
+    assert_eq!(record.change("203.0.113.8"), Verdict::CannotTell(DnsObstacle::Proxy));
+
+    record.facts.is_proxied = false;
+    assert_eq!(record.change("203.0.113.8"), Verdict::NotAsked);
+}
+
+#[test]
+fn only_a_write_only_provider_gets_the_values_of_an_error_again() {
+    for (provider, expected) in [(DnsProvider::Readable, false), (DnsProvider::WriteOnly, true)] {
+        let mut record = Record::proven_at(provider);
+        record.check(&[OTHER]);
+        assert_eq!(record.state.error().map(|error| error.is_sent_again), Some(expected));
     }
 }

@@ -1,6 +1,6 @@
 //! Tests of each limit at its boundary.
 
-use super::{SafetyLimits, SafetyRefusal, check, has_returned};
+use super::{SafetyLimits, SafetyRefusal, check, corrections, has_returned};
 use crate::name::DomainName;
 use crate::plan::PlanEffect;
 use crate::quorum;
@@ -10,6 +10,7 @@ use alloc::borrow::ToOwned;
 use alloc::string::{String, ToString};
 use alloc::vec;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 const NOW: u64 = 1_800_000_000;
 const A: &str = "198.51.100.1";
@@ -284,4 +285,20 @@ fn withdrawing_may_delete_all_values_of_the_template() {
         refusal,
         "a limit of 0 also applies when a record is withdrawn"
     );
+}
+
+#[test]
+fn a_correction_writes_the_values_of_the_change_before_it_and_counts_for_an_hour() {
+    for (first, second, age, expected) in
+        [(&[A][..], &[A][..], 3599, 1), (&[A], &[A], 3600, 0), (&[A], &[B], 0, 0), (&[], &[], 0, 0)]
+    {
+        let recent = [past(NOW, &[C], first), past(NOW, &[C], second)];
+        assert_eq!(corrections(&recent, NOW + age).count(), expected, "{recent:?} {age}");
+    }
+}
+
+#[test]
+fn only_a_refusal_that_ends_by_itself_has_a_wait() {
+    assert_eq!(SafetyRefusal::Rate { limit: 1, wait: 5 }.wait(), Some(Duration::from_secs(5)));
+    assert_eq!(SafetyRefusal::Deletions { count: 2, limit: 1 }.wait(), None);
 }

@@ -145,3 +145,17 @@ fn a_wait_that_began_while_the_clock_was_far_ahead_has_ended() {
     assert_eq!(wait_after(&failure, &address(1), START - 48 * HOUR), None);
     assert!(wait_after(&failure, &address(1), START - 5).is_some());
 }
+
+#[test]
+fn the_user_can_lift_the_wait_after_a_failure_and_only_other_waits_can_be_brief() {
+    let timed = |reason, seconds| Wait::Timed { until: START + seconds, seconds, reason };
+
+    for (wait, can_be_lifted, is_brief) in [
+        (Wait::ForUser, true, false),
+        (timed(WaitReason::Failure, 5), true, false),
+        (timed(WaitReason::Requested, 61), false, true),
+        (timed(WaitReason::MinimumInterval, 62), false, false),
+    ] {
+        assert_eq!((wait.can_be_lifted(), wait.is_brief()), (can_be_lifted, is_brief), "{wait:?}");
+    }
+}

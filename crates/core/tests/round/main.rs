@@ -40,6 +40,7 @@ struct Play {
     dropped: Vec<usize>,
     wake: Option<Duration>,
     verdict: Option<Verdict>,
+    events: usize,
 }
 
 impl Play {
@@ -66,12 +67,16 @@ impl Play {
             dropped: Vec::new(),
             wake: None,
             verdict: None,
+            events: 0,
         };
         play.on(QuorumEvent::Start);
         play
     }
 
     fn on(&mut self, event: QuorumEvent) {
+        self.events += 1;
+        assert!(self.events < 1000, "the vote does not end");
+
         for action in self.round.handle_event(self.now, event) {
             assert!(self.verdict.is_none(), "the verdict is the last action");
             match action {

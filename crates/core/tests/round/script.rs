@@ -5,8 +5,8 @@ use crate::{A, B, C, Play, majority, ms, plurality, ten, voter};
 use core::time::Duration;
 use dynflare_core::breaker::SourcePriority;
 use dynflare_core::quorum::{
-    OperatorGroups, Pool, QuorumEvent, QuorumOutcome, QuorumRules, QuorumTimeouts, QuorumVote,
-    SourceCandidate, VotingRight,
+    OperatorGroups, Opinion, Pool, PoolError, QuorumEvent, QuorumOutcome, QuorumRules,
+    QuorumTimeouts, QuorumVote, SourceCandidate, VotingRight, VotingRule,
 };
 use std::collections::BTreeSet;
 
@@ -58,7 +58,7 @@ fn ends_before_the_deadline_if_the_remaining_sources_cannot_reach_the_quorum() {
     play.fail(0);
     assert_eq!(play.outcome(), Some(QuorumOutcome::Unknown));
     assert_eq!(play.dropped.len(), 2);
-    assert_eq!(play.verdict().dropped.len(), 2);
+    assert_eq!((play.verdict().dropped.len(), play.verdict().asked()), (2, 3));
 }
 
 #[test]
@@ -444,4 +444,70 @@ fn prefers_a_related_source_to_one_that_has_failed_for_a_while() {
         assert_eq!(play.outcome(), Some(QuorumOutcome::Agreed(A)), "seed {seed}");
         assert!(play.now <= ms(2000), "{:?}", play.now);
     }
+}
+
+#[test]
+fn a_quorum_of_related_operators_waits_for_an_independent_one() {
+    use SourcePriority::{Drawn, Last};
+
+    let grouped =
+        |operator| SourceCandidate { groups: OperatorGroups::NONE.with(0), ..voter(operator) };
+    let candidates = vec![grouped(0), grouped(1), grouped(2), voter(3), voter(4)];
+    let pool = Pool::new(candidates, &[1], &majority(5)).expect("a pool");
+    let pool = pool.with_priorities(vec![Drawn, Drawn, Drawn, Last, Last]);
+    let mut play = Play::of(QuorumVote::new(pool, majority(5), 1));
+    play.answer(0, A);
+    play.fail(1);
+    assert_eq!(play.asked.len(), 5, "without the limits, all that fit on the panel are asked");
+
+    for candidate in [0, 1, 2, play.asked[2]] {
+        assert_eq!(play.outcome(), None);
+        play.on(QuorumEvent::Answered { candidate, opinion: A });
+    }
+    assert_eq!(play.outcome(), Some(QuorumOutcome::Agreed(A)));
+}
+
+#[test]
+fn extra_time_postpones_the_timeout_of_a_source() {
+    let mut play = Play::start(&[voter(0)], &[], majority(1), 1);
+    play.round.set_extra_time(0, ms(700));
+    while play.verdict.is_none() {
+        play.sleep();
+    }
+    assert_eq!(play.now, ms(5700));
+}
+
+#[test]
+fn answers_and_outcomes_have_the_names_that_reports_use() {
+    assert_eq!(format!("{A}, {}", Opinion::NoAddress), "203.0.113.1, no address");
+
+    let outcomes = [QuorumOutcome::Agreed(A), QuorumOutcome::Split, QuorumOutcome::TooFew];
+    assert_eq!(outcomes.map(QuorumOutcome::as_str), ["agreed", "split", "too few"]);
+}
+
+#[test]
+fn pending_sources_are_not_late_if_the_deadline_brings_an_agreement() {
+    let timeouts = QuorumTimeouts { deadline: ms(500), ..QuorumTimeouts::default() };
+    let mut play =
+        Play::start(&ten(), &[], plurality(5).with_timeouts(timeouts).expect("rules"), 1);
+    play.answer(0, A);
+    play.sleep();
+    assert_eq!((play.verdict().late.len(), play.verdict().dropped.len()), (0, 4));
+}
+
+#[test]
+fn each_of_the_64_groups_can_be_limited() {
+    for group in [1, 63] {
+        let groups = OperatorGroups::NONE.with(group).with(group);
+        let candidates = (0..3).map(|operator| SourceCandidate { groups, ..voter(operator) });
+        let pool = Pool::new(candidates.chain([voter(3)]).collect(), &[1; 64], &majority(5));
+        assert_eq!(pool.err(), Some(PoolError::TooFew { usable: 2, quorum: 3 }), "{group}");
+    }
+    assert!(Pool::new(ten(), &[0; 65], &majority(5)).is_ok(), "further limits have no members");
+}
+
+#[test]
+fn the_error_about_a_small_quorum_names_the_smallest_majority() {
+    let error = QuorumRules::new(Some(6), Some(3), VotingRule::Majority).expect_err("a tie");
+    assert!(error.to_string().ends_with("at least 4"), "{error}");
 }

@@ -3,7 +3,9 @@
 
 use crate::decision::{DecisionInput, RemovalCause, UpdateDecision, decide};
 use crate::desired::{DesiredRrSet, OwnerMark};
-use crate::plan::tests::{OTHERS, OURS, after_all, contents, desired, key, record, rrset};
+use crate::plan::tests::{
+    OTHERS, OURS, after_all, contents, desired, key, record, rrset, spf, txt,
+};
 use crate::plan::{
     KnownValues, ObservedRecords, ObservedValue, PlanNote, PlanRefusal, PlannedChange,
     RecordChange, Steps, plan_record_changes, plan_replacement,
@@ -178,6 +180,8 @@ fn an_updated_record_keeps_its_origin() {
             };
             assert_eq!(change.after, known(&["192.0.2.7"], expected));
             assert_eq!(change.after_some(&[false]), evidence);
+            assert_eq!(change.after_some(&[true]), change.after);
+            assert_eq!(change.after.are_all_created(), !created.is_empty());
         }
     }
 }
@@ -321,4 +325,61 @@ fn saves_new_values_before_a_change_only_if_nothing_else_marks_them() {
         let plan = crate::plan::RecordsPlan { steps, ..crate::plan::RecordsPlan::default() };
         assert_eq!(contents(&after_all(&records, &plan)), ["192.0.2.7"]);
     }
+}
+
+#[test]
+fn a_value_that_stays_in_a_set_does_not_count_as_added() {
+    let set = rrset(300, &["192.0.2.1", "192.0.2.7"]);
+    let decision = decide_with(
+        ObservedRecords::RrSet(&set),
+        &desired(&["192.0.2.7", "192.0.2.8"]),
+        &state(&known(&["192.0.2.1", "192.0.2.7"], &[])),
+        (None, RecordPolicy::default()),
+    );
+    let UpdateDecision::Change(change) = decision else { panic!("{decision:?}") };
+    assert_eq!(change.effect.added, ["192.0.2.8"]);
+}
+
+#[test]
+fn an_update_prefers_the_record_that_has_both_the_mark_and_the_saved_value() {
+    for other in [record("1", "192.0.2.2", ""), record("1", "192.0.2.1", OURS)] {
+        let records = [other, record("2", "192.0.2.2", OURS)];
+        let evidence = known(&["192.0.2.2"], &[]);
+        let plan =
+            plan_record_changes(&records, &desired(&["192.0.2.7"]), &evidence).expect("a plan");
+        assert_eq!(changes(&plan), [("2", Some("192.0.2.7"))], "{records:?}");
+    }
+}
+
+#[test]
+fn a_correct_record_is_only_taken_over_if_no_managed_one_remains() {
+    let records = [record("1", "192.0.2.1", OURS), record("2", "192.0.2.7", "")];
+    for (created, takes_over) in [(&["192.0.2.1"][..], true), (&[], false)] {
+        let evidence = known(&["192.0.2.1"], created);
+        let plan =
+            plan_record_changes(&records, &desired(&["192.0.2.7"]), &evidence).expect("a plan");
+        assert_eq!(plan.takes_over, takes_over);
+    }
+}
+
+#[test]
+fn a_named_owner_only_takes_over_a_single_record_and_its_mark_is_no_drift() {
+    let owner = OwnerMark::of("x").expect("an owner");
+    let mut wanted = DesiredRrSet { owner, ..desired(&["192.0.2.7"]) };
+    wanted.attributes.comment = Some("dynflare:x".into());
+    let records = [record("1", "192.0.2.7", ""), record("2", "192.0.2.1", "")];
+    let plan = |records| plan_record_changes(records, &wanted, &known(&[], &[])).expect("a plan");
+
+    assert!(!plan(&records).takes_over);
+    let notes = plan(&records[..1]).notes;
+    assert!(matches!(notes[..], [PlanNote::Satisfied(_), PlanNote::Adopted(_)]), "{notes:?}");
+}
+
+#[test]
+fn the_spf_record_of_another_owner_is_a_conflict_also_next_to_a_managed_text() {
+    let mut wanted = spf("192.0.2.7");
+    wanted.values.push("\"hello\"".into());
+    let records = [txt("1", "\"hello\"", OURS), txt("2", "\"v=spf1 -all\"", OTHERS)];
+    let plan = plan_record_changes(&records, &wanted, &known(&[], &[]));
+    assert_eq!(plan, Err(PlanRefusal::OnlyOne((&records[1]).into())));
 }

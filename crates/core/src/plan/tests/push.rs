@@ -1,6 +1,8 @@
 //! Tests of pushes, which only compare with the saved state.
 
-use super::super::{PlanEffect, PushReason, PushStep, RefreshState, plan_push};
+use super::super::{
+    PlanEffect, PushReason, PushStep, RefreshState, RepeatCause, Steps, plan_forced_push, plan_push,
+};
 use super::{desired, key};
 use crate::record::RecordType;
 use alloc::string::{String, ToString};
@@ -67,4 +69,24 @@ fn repeats_a_failed_push() {
     let first = plan_push(&wanted, Some(&before), RefreshState::NotDue);
     assert!(first.is_some());
     assert_eq!(plan_push(&wanted, Some(&before), RefreshState::NotDue), first);
+}
+
+#[test]
+fn a_forced_push_is_only_a_repeat_if_it_has_the_last_values() {
+    use RepeatCause::{Outage, Overwritten, Unclear};
+
+    // Whether it is a refresh, can wait, and is a correction.
+    for (before, cause, expected) in [
+        (None, Overwritten, [false, false, false]),
+        (Some("192.0.2.1"), Overwritten, [false, false, false]),
+        (Some("192.0.2.7"), Unclear, [true, false, false]),
+        (Some("192.0.2.7"), Outage, [true, true, false]),
+        (Some("192.0.2.7"), Overwritten, [true, true, true]),
+    ] {
+        let before = before.map(|value| strings(&[value]));
+        let step = plan_forced_push(&desired(&["192.0.2.7"]), before.as_deref(), cause);
+        let (reason, steps) = (step.reason.clone(), Steps::Push(step));
+        assert_eq!([steps.is_refresh(), reason.can_wait(), reason.is_correction()], expected);
+        assert_eq!(steps.knows_previous(), before.is_some());
+    }
 }

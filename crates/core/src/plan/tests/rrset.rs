@@ -113,7 +113,10 @@ fn keeps_the_ttl_of_an_existing_set_unless_enforced() {
     let observed = rrset(3600, &["192.0.2.1"]);
     let kept = plan(&observed, &wanted, &["192.0.2.1"]);
     assert_eq!(kept.step.expect("a step").ttl, 3600);
-    assert!(matches!(kept.notes.as_slice(), [PlanNote::Drift { .. }]), "{:?}", kept.notes);
+    let [PlanNote::Drift { wanted: configured, there, .. }] = &kept.notes[..] else {
+        panic!("{:?}", kept.notes)
+    };
+    assert_eq!((configured.ttl, there.ttl), (Some(60), Some(3600)));
     assert_eq!(plan(&rrset(0, &[]), &wanted, &[]).step.expect("a step").ttl, 60);
 
     wanted.on_drift = DriftPolicy::Correct;
@@ -123,6 +126,11 @@ fn keeps_the_ttl_of_an_existing_set_unless_enforced() {
         plan(&rrset(3600, &["192.0.2.7"]), &wanted, &["192.0.2.7"]).step.expect("a step");
     assert_eq!((only_ttl.values, only_ttl.ttl), (strings(&["192.0.2.7"]), 60));
     assert_eq!(plan(&rrset(60, &["192.0.2.7"]), &wanted, &["192.0.2.7"]).step, None);
+
+    wanted.values.clear();
+    let deletion = plan(&rrset(3600, &["192.0.2.1", "192.0.2.7"]), &wanted, &["192.0.2.7"]);
+    assert_eq!(deletion.step.expect("a step").ttl, 3600, "the remaining values belong to others");
+    assert!(matches!(deletion.notes[..], [PlanNote::Left(..)]), "{:?}", deletion.notes);
 }
 
 #[test]
