@@ -137,7 +137,7 @@ async fn a_tunnel_with_an_unusual_name_is_recognized_by_its_driver() {
     assert_eq!(world.contents(), [OWN], "there was no saved state");
     let output = world.command(&["detect"], &config, 0);
     assert!(
-        output.contains("warning: the IPv4 address is probably") && output.contains("`office`"),
+        output.contains("warning: the IPv4 address probably") && output.contains("`office`"),
         "{output}"
     );
 }

@@ -6,7 +6,7 @@ use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
 use rustix::process::Signal;
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 #[tokio::test]
 async fn daemon_recognizes_values_written_by_a_single_run() {
@@ -71,9 +71,7 @@ async fn daemon_resumes_updates_after_a_single_run_with_retry_stopped() {
     server.set_behaviour(Dyndns2Behaviour::Reply(200, "abuse".to_owned()));
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     daemon.signal(Signal::USR1);
-    while !daemon.asked(&["status"]).await.stdout.contains("\n  failing for ") {
-        sleep(Duration::from_millis(20)).await;
-    }
+    daemon.shows("no further attempt until you act").await;
 
     server.set_behaviour(Dyndns2Behaviour::Protocol);
     let config = daemon.lab.folder.path().join("dynflare.toml").display().to_string();

@@ -88,9 +88,12 @@ fn provider_outage() -> Option<String> {
 fn provider_name_servers() -> Option<String> {
     let mut home = new_home(OnlyIpv4, DuckDns)?;
     let resolver = ScriptedServer::start_resolver(&home);
-    resolver.follow(|query| match query.name.ends_with("duckdns.org") {
-        true => Reaction::ServerFailure,
-        false => Reaction::Forward,
+    resolver.follow(|query| {
+        if query.name.ends_with("duckdns.org") {
+            Reaction::ServerFailure
+        } else {
+            Reaction::Forward
+        }
     });
 
     home.start_daemon();

@@ -263,7 +263,7 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
         );
     }
     host.up(&with_variables().replace(TOKEN, &TOKEN.replace("loopback", "mistyped")));
-    host.wait_for_log("rejected");
+    host.wait_for_log("has expired or is invalid");
     docker.wait_for(
         "docker exec dynflare dynflare status --check",
         "not healthy: no successful check",

@@ -110,7 +110,7 @@ async fn the_form_creates_a_working_configuration_and_closes() {
     submit("/add", &typo).await.shows(&["Cannot add vpn.exmaple.org", "Access to Cloudflare"]);
     submit("/add", &format!("{answers}{TOKEN}")).await.shows(&[
         "Check and save",
-        "2 changes pending",
+        "<dt>vpn.example.org</dt><dd>no address → 203.0.113.7</dd>",
         "198.51.100.4",
     ]);
     assert!(!lab.folder.path().join("new").exists(), "nothing is written before the last page");

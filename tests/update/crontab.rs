@@ -175,7 +175,7 @@ async fn history_and_status_show_failed_runs_until_one_succeeds() {
     assert!(lines[0].starts_with("1 name failing · last run "), "{shown:?}");
     assert_eq!(lines[1], "error: cannot update home.example.org A at cloudflare");
     assert!(lines[2].starts_with("  cause: your Cloudflare token has expired"), "{shown:?}");
-    assert!(lines[3].starts_with("  hint: replace the token from "), "{shown:?}");
+    assert!(lines[3].starts_with("  hint: replace the credentials"), "{shown:?}");
     assert!(lines[4].starts_with("  home.example.org  A  203.0.113.7  failing for "), "{shown:?}");
     let right = world.run("", TOKEN, &[]).await.exits(0);
     assert!(right.stdout.contains("\nhome.example.org A: up to date again after "), "{right:?}");

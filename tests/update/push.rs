@@ -163,7 +163,7 @@ async fn refused_credentials_suspend_the_account_until_they_change() {
     world.server.admit(CHANGED_BASIC);
     let ran = world.run(BOTH).await.exits(1).says("");
     assert!(ran.stderr.contains("rejected the credentials (HTTP 401 \"badauth\")"), "{ran:?}");
-    assert!(ran.stderr.contains("hint: run `dynflare login "), "{ran:?}");
+    assert!(ran.stderr.contains("hint: replace the credentials; "), "{ran:?}");
     assert_eq!(world.targets().len(), 1, "one request for both names");
     for _ in 0..2 {
         let ran = world.run(BOTH).await.exits(1);
@@ -202,7 +202,7 @@ async fn force_in_a_crontab_repeats_a_final_refusal_at_most_hourly() {
 #[tokio::test]
 async fn status_without_a_daemon_says_until_when_a_record_waits() {
     for (reply, text, waits_for_user) in [
-        ("911", "next attempt in ", false),
+        ("911", "tries again in 30 minutes", false),
         ("thank you", "next attempt in ", false),
         ("nohost", "no further attempt until you act", true),
     ] {
@@ -314,10 +314,10 @@ async fn waits_after_a_server_error_even_in_the_next_process() {
 #[tokio::test]
 async fn an_unknown_response_is_not_a_success_and_the_update_is_repeated() {
     for (status, reply, words) in [
-        (200, "", "the response is empty"),
+        (200, "", "returned an empty response"),
         (200, "<html><body>good</body></html>", "returned an unknown response"),
-        (200, "good 198.51.100.4", "the server reports that it published 198.51.100.4"),
-        (302, "", "the response is empty"),
+        (200, "good 198.51.100.4", "No-IP reports that it published 198.51.100.4"),
+        (302, "", "returned an empty response"),
         (502, "", "is temporarily unavailable"),
     ] {
         let world = World::new().await;

@@ -87,8 +87,7 @@ async fn reports_a_published_address_that_no_longer_exists_once_and_keeps_it_in_
         .exits(0);
     let line = shown.stdout.lines().find(|line| line.contains(" AAAA ")).unwrap_or_default();
     assert_eq!(
-        line,
-        "warning: home.example.org AAAA at cloudflare: this machine no longer has this address",
+        line, "warning: home.example.org AAAA at cloudflare: this address is gone, or has no route",
         "{shown:?}"
     );
     assert!(

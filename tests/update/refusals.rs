@@ -126,7 +126,7 @@ async fn a_deleted_name_does_not_stop_the_others() {
     assert!(ran.stdout.contains("office.duckdns.org A: 203.0.113.7 -> 203.0.113.8"), "{ran:?}");
     assert!(ran.stderr.contains("cannot update home.duckdns.org A"), "{ran:?}");
     assert!(ran.stderr.contains("the credentials or the name (HTTP 200 \"KO\")"), "{ran:?}");
-    assert!(ran.stderr.contains("whether the account has this name"), "{ran:?}");
+    assert!(ran.stderr.contains("hint: check the name in your account"), "{ran:?}");
     change_address(&lab, "203.0.113.9");
     update(&lab, &provider.duck_dns()).await.exits(1);
     assert_eq!(provider.take_requests(), ["office", "home"], "a new address does not wait");
@@ -176,7 +176,7 @@ async fn an_explained_refusal_is_only_retried_if_the_credentials_have_worked() {
     change_address(&lab, "203.0.113.8");
     provider.account().response = Some((401, "invalid authentication token"));
     let ran = update(&lab, &settings("first token")).await.exits(1);
-    assert!(ran.stderr.contains("next attempt in 60 minutes"), "{ran:?}");
+    assert!(ran.stderr.contains("next attempt in 60 min"), "{ran:?}");
     let times = retry_times(&lab, &provider, &settings("first token"), (13 * HOUR, 3)).await;
     assert_eq!(times, [13 * HOUR, 26 * HOUR, 39 * HOUR]);
     assert_eq!(

@@ -289,9 +289,10 @@ impl NetError {
         };
         let fault = Fault::new(class, self.to_string());
         let hint = match &self {
-            Self::Resolve { reason, .. } if reason != NO_ANSWER => {
-                Some(format!("check the name, and {OWN_NAME_SERVERS}{}", name_server_list()))
-            }
+            Self::Resolve { reason, .. } if reason != NO_ANSWER => Some(format!(
+                "check the spelling of the server, and {OWN_NAME_SERVERS}{}",
+                name_server_list()
+            )),
             Self::Resolve { .. } | Self::TimedOut { phase: RequestPhase::Resolve, .. } => {
                 Some(format!("{CHECK_CONNECTION}{OWN_NAME_SERVERS}{}", name_server_list()))
             }
@@ -347,9 +348,9 @@ impl NetError {
                 "look for a proxy or a firewall in your network; if there is none, set \
                  `post_quantum = false` (DYNFLARE_POST_QUANTUM=false)",
             ),
-            Self::TimedOut { phase: RequestPhase::TlsHandshake, .. } | Self::Tls { .. } => {
-                Some("look for a proxy or a firewall in your network")
-            }
+            Self::TimedOut { phase: RequestPhase::TlsHandshake, .. }
+            | Self::Tls { .. }
+            | Self::Connect { .. } => Some("look for a proxy or a firewall in your network"),
             Self::Proxy { reason, .. } => Some(reason.hint()),
             _ => None,
         }

@@ -209,8 +209,12 @@ impl Recorder {
     /// What the user can do about a failing record.
     fn advice(&self, index: usize, now: CurrentTime) -> String {
         self.records[index].advice().unwrap_or_else(|| {
-            // A single run does not know when the next one starts.
-            let next_try = self.next_try(index, now).filter(|_| !self.is_single_run);
+            // A single run only knows the earliest time.
+            let next_try = if self.is_single_run {
+                self.records[index].not_before
+            } else {
+                self.next_try(index, now)
+            };
             waiting_hint(next_try.and_then(|at| format_until(at, now.wall)).as_deref()).into()
         })
     }

@@ -38,22 +38,23 @@ pub fn explain_fault(event: &RecordEvent, fault: &Fault, cleaner: &Cleaner) -> E
 /// Corrects the explanation for a server that does not answer although this machine's network
 /// works.
 fn blame_provider(account: &str, fault: &Fault, explanation: Explanation) -> Explanation {
-    // Most accounts have the ID of their provider. Only a hosted one has a page for credentials.
-    let provider = registry::find(account).filter(|info| info.credential_page().is_some());
-    let provider = provider.map_or_else(
-        || format!("the server of the account `{account}`"),
-        |info| without_remark(info.name).to_owned(),
-    );
-
-    let culprit = if is_unanswered_lookup(fault) {
-        format!("the name servers of {provider} are down")
-    } else if fault.hint.is_none() {
-        format!("{provider} does not answer")
-    } else {
+    let is_unresolved = is_unanswered_lookup(fault);
+    if fault.hint.is_some() && !is_unresolved {
         return explanation;
+    }
+
+    // Most accounts have the ID of their provider. Only a hosted one has a page for credentials.
+    let hosted = registry::find(account).filter(|info| info.credential_page().is_some());
+    let (culprit, hint) = match hosted.map(|info| without_remark(info.name)) {
+        Some(name) if is_unresolved => (format!("the name servers of {name} are down"), None),
+        Some(name) => (format!("{name} does not answer"), explanation.hint),
+        None => (
+            format!("the server of the account `{account}` does not answer"),
+            Some("if it is your own server, check that it runs; otherwise, wait".into()),
+        ),
     };
+
     let cause = format!("{culprit} ({})", explanation.cause);
-    let hint = explanation.hint.filter(|_| fault.hint.is_none());
     Explanation { cause, short_cause: Some(culprit), hint }
 }
 
@@ -122,8 +123,9 @@ pub fn credential_hint(advice: Hint, account: &str, source: &CredentialSource) -
         (true, false) => {
             advice.and_command(format!("for new credentials, {login}"), action).with_detail(origin)
         }
-        (false, true) => Hint::from(format!("replace {}", source.description))
-            .with_detail(&source.general_advice),
+        (false, true) => {
+            Hint::from("replace the credentials").and(origin).with_detail(&source.general_advice)
+        }
         (false, false) => advice.and(origin),
     }
 }

@@ -9,11 +9,13 @@ use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::Hint;
 use dynflare_net::local_address::is_in_local_network;
 use dynflare_net::resource::Resource;
-use dynflare_net::{is_unanswered_lookup, name_server_list};
+use dynflare_net::{OWN_NAME_SERVERS, is_unanswered_lookup, name_server_list};
 use std::net::IpAddr;
 
 /// With fewer silent services, the fault may as well be theirs.
 const MIN_SILENT_SERVICES: usize = 3;
+
+const CHECK_CONNECTION: &str = "check the router and the Internet connection";
 
 /// The state of the network during a detection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +24,9 @@ pub(crate) enum NetworkState {
     NoRoute,
     /// No service answers.
     Offline,
-    /// The names of the services cannot be resolved.
+    /// No name of a service can be resolved, and none is reached without one.
+    Unresolved,
+    /// Only the services that need no name answer.
     NoNameServer,
     /// A service on the Internet was reached by its name.
     Works,
@@ -58,12 +62,11 @@ impl NetworkState {
             }
         }
 
-        if !has_answer && unreachable > 0 && unreachable + unresolved >= MIN_SILENT_SERVICES {
-            Self::Offline
-        } else if unresolved >= MIN_SILENT_SERVICES {
-            Self::NoNameServer
-        } else {
-            Self::Unknown
+        match (has_answer, unreachable) {
+            (true, _) if unresolved >= MIN_SILENT_SERVICES => Self::NoNameServer,
+            (false, 0) if unresolved >= MIN_SILENT_SERVICES => Self::Unresolved,
+            (false, _) if unreachable + unresolved >= MIN_SILENT_SERVICES => Self::Offline,
+            _ => Self::Unknown,
         }
     }
 
@@ -76,10 +79,17 @@ impl NetworkState {
             }
             Self::Offline => (
                 format!("{machine} cannot reach the Internet over {family}"),
-                Hint::from("check the router and the Internet connection").with_detail(
+                Hint::from(CHECK_CONNECTION).with_detail(
                     "if a firewall blocks the address services, allow those that `dynflare check \
                      -v` lists",
                 ),
+            ),
+            Self::Unresolved => (
+                format!("{machine} cannot resolve names, or cannot reach the Internet"),
+                Hint::from(CHECK_CONNECTION).with_detail(format!(
+                    "if both work, check {OWN_NAME_SERVERS}{}",
+                    name_server_list()
+                )),
             ),
             Self::NoNameServer => (
                 format!("the DNS server that {machine} uses does not work{}", name_server_list()),

@@ -50,7 +50,9 @@ impl RecentEvents {
 
         let added = std::mem::take(&mut *self.added.lock());
         if !is_reloaded {
-            added.iter().for_each(|event| push(&mut shown.events, event));
+            for event in &added {
+                push(&mut shown.events, event);
+            }
         }
         MutexGuard::map(shown, |shown| shown.events.make_contiguous())
     }

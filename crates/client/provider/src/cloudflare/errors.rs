@@ -280,6 +280,8 @@ pub(super) fn unreadable(
         (_, Some(code)) => by_edge_code(code).into(),
         (500.., None) => outage_fault(effect).into(),
         (200..=299, None) => not_the_api(response, effect).into(),
+        // The API's own refusals are in the envelope.
+        (403, None) => Fault { class: FaultClass::Denied, ..not_the_api(response, effect) }.into(),
         (status, None) => by_status(status, effect, context),
     };
     error.with_details(status, &message, context.credential)

@@ -443,6 +443,9 @@ impl ParsedReply {
         let mut fault = Fault::new(class, self.description)
             .with_status(format!("HTTP {status}"))
             .with_retry_after(self.wait);
+        if self.meaning.is_none() && status == 403 {
+            fault = fault.with_hint("look for a proxy or a firewall that blocks the request");
+        }
         if !self.message.is_empty() {
             fault = fault.with_reply(self.message);
         }

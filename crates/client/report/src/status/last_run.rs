@@ -166,7 +166,7 @@ impl KnownRecord {
             Some(incident) => (RecordState::Failed, Some(incident.cause.clone())),
             None if self.usage == RecordUsage::Paused => (RecordState::Paused, None),
             None if self.left_over => {
-                (RecordState::LeftOver, Some("this machine no longer has this address".to_owned()))
+                (RecordState::LeftOver, Some("this address is gone, or has no route".to_owned()))
             }
             None if self.details.skipped => (RecordState::Absent, None),
             None if self.usage == RecordUsage::Removed => (RecordState::NotConfigured, None),

@@ -136,6 +136,7 @@ pub(super) mod tests {
     use dynflare_core::address::Family;
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::quorum::{Ballot, QuorumRules, Verdict, VotingRule, count_votes};
+    use dynflare_net::{NetError, RequestEffect, RequestPhase};
     use dynflare_source::{AnswerDetails, Detection, Source, SourceAnswer};
     use std::sync::Arc;
     use std::time::Duration;
@@ -148,6 +149,8 @@ pub(super) mod tests {
         Failure(&'static str),
         /// It fails with a hint.
         Unresolved(&'static str),
+        /// Its name cannot be resolved in time.
+        NoLookup,
         NoRoute,
     }
 
@@ -177,6 +180,11 @@ pub(super) mod tests {
                     FakeAnswer::Failure(message) => Err(fault(message).into()),
                     FakeAnswer::Unresolved(name) => {
                         Err(fault(name).with_hint("look at the name servers").into())
+                    }
+                    FakeAnswer::NoLookup => {
+                        let (to, after) = ("ip.example.net:443".to_owned(), Duration::ZERO);
+                        let error = NetError::TimedOut { to, phase: RequestPhase::Resolve, after };
+                        Err(error.into_fault(RequestEffect::Read).into())
                     }
                     FakeAnswer::NoRoute => Err(dynflare_source::SourceError {
                         fault: fault("no way out"),
@@ -326,6 +334,20 @@ pub(super) mod tests {
             [report.source(0).clone(), report.source(1).clone(), Source::file("c")].into();
         let hint = detection_hint(&report).unwrap_or_default();
         assert!(hint.contains("if your network blocks a, "), "{hint}");
+    }
+
+    #[test]
+    fn failed_lookups_only_blame_the_dns_server_if_the_internet_can_be_reached() {
+        let hint = |other| {
+            let mut answers = ["a", "b", "c"].map(|name| (name, FakeAnswer::NoLookup)).to_vec();
+            answers.push(("d", other));
+            detection_hint(&report_of(&answers, 2)).unwrap_or_default()
+        };
+
+        let offline = "check the router and the Internet connection";
+        assert_eq!(hint(FakeAnswer::NoLookup).steps(), offline);
+        assert_eq!(hint(FakeAnswer::Failure("no answer")).steps(), offline);
+        assert!(hint(FakeAnswer::Address("203.0.113.7")).starts_with("restart it"));
     }
 
     #[test]

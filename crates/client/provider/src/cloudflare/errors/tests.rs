@@ -220,6 +220,15 @@ fn five_kinds_of_rejected_credentials_have_different_messages() {
 }
 
 #[test]
+fn a_block_page_is_not_blamed_on_the_token() {
+    let credential = CloudflareCredential::Token(Secret::new("very-secret"));
+    let context = CloudflareErrorContext { credential: &credential, zone: None, key: None };
+    let fault = unreadable(&answer(403, &[], "<html>Access denied</html>"), READ, context).fault;
+    assert_eq!(fault.what, "the response does not come from the API");
+    assert_eq!(fault.class, FaultClass::Denied);
+}
+
+#[test]
 fn only_a_token_that_cannot_read_may_be_invalid() {
     let judged = |effect| {
         judge(&answer(403, &[], ""), &[error(10000, "Authentication error")], effect).fault
