@@ -165,9 +165,15 @@ async fn refused_credentials_suspend_the_account_until_they_change() {
     assert!(ran.stderr.contains("rejected the credentials (HTTP 401 \"badauth\")"), "{ran:?}");
     assert!(ran.stderr.contains("hint: replace the credentials; "), "{ran:?}");
     assert_eq!(world.targets().len(), 1, "one request for both names");
+
+    let saved = || std::fs::read_to_string(world.memory()).expect("a saved state");
+    let after_refusal = saved();
+    world.run(BOTH).await.exits(1);
+    assert_eq!(saved(), after_refusal, "a run that only waits does not write the file");
+
     for _ in 0..2 {
         let ran = world.run(BOTH).await.exits(1);
-        assert!(ran.stderr.contains("rejected the credentials, as of 20"), "{ran:?}");
+        assert!(ran.stderr.contains("rejected the credentials (as of 20"), "{ran:?}");
         assert!(ran.stderr.contains("\nno update has been sent since; "), "{ran:?}");
         assert!(ran.stderr.ends_with("no further attempt until you act\n"), "{ran:?}");
         world.says("203.0.113.9");

@@ -123,8 +123,9 @@ fn own_account_advice(name: &DomainName) -> String {
     )
 }
 
-/// Adds the time of the last request to an earlier reply.
+/// Adds the time of the last request to an earlier reply. In parentheses, it is no reason to save
+/// the state (`state_file/idle.rs`).
 fn dated_fault(fault: Fault, at: u64) -> Fault {
     let time = http_date::format_utc_minutes(at);
-    Fault { what: format!("{}, as of {time}", fault.what), ..fault }
+    Fault { what: format!("{} (as of {time})", fault.what), ..fault }
 }
