@@ -68,10 +68,14 @@ fn explain_error(
     } else {
         "stop other devices that update it"
     };
-    let cause =
-        format!("DNS returns {found} instead of {expected}, as if the domain or name had expired");
-    let hint = Hint::from(format!("renew it, or else {other_cause}"));
-    Explanation::new(cause, hint.and(force_advice(record)).with_detail(way_out))
+    let cause = format!(
+        "the domain or name has probably expired: DNS returns {found} instead of {expected}"
+    );
+    let hint = Hint::from("renew it")
+        .and(force_advice(record))
+        .with_detail(format!("if it has not expired, {other_cause}"))
+        .with_detail(way_out);
+    Explanation::new(cause, hint)
 }
 
 fn explain_warning(

@@ -1,16 +1,18 @@
 //! Finds the outcome of a record for which this machine has no address:
 //!
-//! | the address is | the record | outcome |
+//! | the record is | the address is | outcome |
 //! |---|---|---|
-//! | unknown, or absent but required | | `NotAgreed`, which is a failure |
-//! | absent and optional | has no managed values | `Absent`: it is skipped |
-//! | absent and optional | still has managed values | `LeftOver`: a problem after `grace` |
+//! | required | unknown or absent | `NotAgreed`, which is a failure |
+//! | optional | absent | `Absent`, or `LeftOver` if it still has managed values |
+//! | optional | unknown | `NotAgreed` |
+//! | optional | of a family that no source can detect | `Absent` |
 //!
 //! [`missing_address_event`] applies this table as soon as the record's own detection has ended.
 //! Two corrections need the other family's detection, and come later:
 //!
 //! 1. [`skip_unneeded`] makes a failed read `Absent` if the record needed none.
-//! 2. [`finish_outcome`] makes a skipped record `NotAgreed` if the machine is offline.
+//! 2. [`finish_outcome`] makes `Absent` or `LeftOver` a failure if the record
+//!    [must report](must_report_offline) that the machine has no address at all.
 //!
 //! Records that are deleted without an address take another way, see `target.rs`.
 
@@ -35,21 +37,25 @@ pub(crate) fn missing_address_event(
 ) -> RecordEvent {
     cancel_deletion(record);
 
-    let outcome = if !is_optional(record) || may_get_address(record, family, &detections) {
+    let outcome = if !is_optional(record) {
         RecordOutcome::NotAgreed(family)
     } else if is_absent(&detections, family) {
-        let left_values = left_values();
-        if left_values.is_empty() {
-            record.context.note(|state| state.note_values_current(&record.account_rrset_key()));
-            RecordOutcome::Absent(family)
-        } else {
-            RecordOutcome::LeftOver(family, left_values, GraceState::NotYet)
-        }
+        skipped_outcome(record, family, left_values())
+    } else if can_detect(record, family) {
+        RecordOutcome::NotAgreed(family)
     } else {
-        // No source can detect this family.
         RecordOutcome::Absent(family)
     };
     RecordEvent { detections, ..record.event(outcome) }
+}
+
+fn skipped_outcome(record: RoundRecord, family: Family, left_values: Vec<String>) -> RecordOutcome {
+    if !left_values.is_empty() {
+        return RecordOutcome::LeftOver(family, left_values, GraceState::NotYet);
+    }
+
+    record.context.note(|state| state.note_values_current(&record.account_rrset_key()));
+    RecordOutcome::Absent(family)
 }
 
 /// Whether a missing address is only unknown, so that a later round may find it.
@@ -88,7 +94,7 @@ pub(crate) async fn skip_unneeded(events: &mut RecordEvents<'_>) {
         let (own, others): (Vec<_>, Vec<_>) =
             related(record, &reports).into_iter().partition(|report| report.family() == family);
         let is_reported_by_other = others.iter().any(|report| !report.is_absent())
-            || is_checked_without_ipv4(record, &reports);
+            || is_a_record_in_other_round(record, &reports);
         if own.iter().all(|report| report.is_absent()) && is_reported_by_other {
             event.outcome = RecordOutcome::Absent(family);
             event.detections = own;
@@ -98,11 +104,8 @@ pub(crate) async fn skip_unneeded(events: &mut RecordEvents<'_>) {
 
 /// Completes the outcome of a record, once all detections have ended.
 pub(crate) fn finish_outcome(record: RoundRecord, event: &mut RecordEvent, reports: &Reports) {
-    // Without any address, the machine is offline. Missing addresses are then a failure, not the
-    // desired state.
     if let RecordOutcome::Absent(family) | RecordOutcome::LeftOver(family, ..) = event.outcome
-        && related(record, reports).iter().all(|report| report.is_absent())
-        && !stays_skipped_offline(record, family, event, reports)
+        && must_report_offline(record, family, event, reports)
     {
         event.outcome = RecordOutcome::NotAgreed(family);
     }
@@ -110,27 +113,36 @@ pub(crate) fn finish_outcome(record: RoundRecord, event: &mut RecordEvent, repor
     note_left_over_time(record, event);
 }
 
-/// Whether a record without an address keeps its outcome, although no other family has one either.
-fn stays_skipped_offline(
+/// Whether a skipped record fails, because the machine has no address of any family. That is an
+/// outage, and not the state that the user wants.
+fn must_report_offline(
     record: RoundRecord,
     family: Family,
     event: &RecordEvent,
     reports: &Reports,
 ) -> bool {
-    // Only a planned deletion leaves notes here. They explain why values were kept.
-    let has_kept_values = !event.notes.is_empty();
-    let was_detected = event.detections.iter().any(|report| report.family() == family);
-    if has_kept_values || !was_detected {
-        return true;
-    }
-    if !matches!(event.outcome, RecordOutcome::Absent(_)) {
+    let is_offline = related(record, reports).iter().all(|report| report.is_absent());
+    if !is_offline {
         return false;
     }
 
-    // The name's record of the other family reports that the machine is offline.
-    let name_has_values = Family::BOTH.into_iter().any(|any| has_values(record, any));
-    let has_only_other_family = name_has_values && !has_values(record, family);
-    has_only_other_family || is_checked_without_ipv4(record, reports)
+    // No source was asked for its family, so the outage is not why it is skipped.
+    if !event.detections.iter().any(|report| report.family() == family) {
+        return false;
+    }
+
+    // Its deletion was planned, and the notes of that plan say why values were kept.
+    if !event.notes.is_empty() {
+        return false;
+    }
+
+    // A record without values leaves the report to the name's record of the other family.
+    if matches!(event.outcome, RecordOutcome::Absent(_)) {
+        let other = if family == Family::V4 { Family::V6 } else { Family::V4 };
+        let only_other_has_values = has_values(record, other) && !has_values(record, family);
+        return !only_other_has_values && !is_a_record_in_other_round(record, reports);
+    }
+    true
 }
 
 /// Saves since when values are left over, and adds to the outcome whether `grace` has passed.
@@ -156,13 +168,15 @@ fn note_left_over_time(record: RoundRecord, event: &mut RecordEvent) {
     }
 }
 
-/// Whether this is an optional AAAA record whose A record is in another round, for example because
-/// it waits after a failure. Only that round can tell whether the machine is offline.
-fn is_checked_without_ipv4(record: RoundRecord, reports: &Reports) -> bool {
-    is_optional(record)
-        && record.key().rtype.family() == Some(Family::V6)
-        && can_detect(record, Family::V4)
-        && related(record, reports).iter().all(|report| report.family() == Family::V6)
+/// Whether this is an optional AAAA record, and the A record of its name is checked in another
+/// round, for example because it waits after a failure.
+fn is_a_record_in_other_round(record: RoundRecord, reports: &Reports) -> bool {
+    let is_optional_aaaa = is_optional(record) && record.key().rtype.family() == Some(Family::V6);
+
+    // A round only detects the families of its own records.
+    let has_detected_ipv4 =
+        related(record, reports).iter().any(|report| report.family() == Family::V4);
+    is_optional_aaaa && can_detect(record, Family::V4) && !has_detected_ipv4
 }
 
 /// Whether it is no failure if the machine lacks the record's address.
