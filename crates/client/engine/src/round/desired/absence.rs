@@ -94,7 +94,7 @@ pub(crate) async fn skip_unneeded(events: &mut RecordEvents<'_>) {
         let (own, others): (Vec<_>, Vec<_>) =
             related(record, &reports).into_iter().partition(|report| report.family() == family);
         let is_reported_by_other = others.iter().any(|report| !report.is_absent())
-            || is_a_record_in_other_round(record, &reports);
+            || is_ipv4_in_other_round(record, &reports);
         if own.iter().all(|report| report.is_absent()) && is_reported_by_other {
             event.outcome = RecordOutcome::Absent(family);
             event.detections = own;
@@ -140,7 +140,7 @@ fn must_report_offline(
     if matches!(event.outcome, RecordOutcome::Absent(_)) {
         let other = if family == Family::V4 { Family::V6 } else { Family::V4 };
         let only_other_has_values = has_values(record, other) && !has_values(record, family);
-        return !only_other_has_values && !is_a_record_in_other_round(record, reports);
+        return !only_other_has_values && !is_ipv4_in_other_round(record, reports);
     }
     true
 }
@@ -170,7 +170,7 @@ fn note_left_over_time(record: RoundRecord, event: &mut RecordEvent) {
 
 /// Whether this is an optional AAAA record, and the A record of its name is checked in another
 /// round, for example because it waits after a failure.
-fn is_a_record_in_other_round(record: RoundRecord, reports: &Reports) -> bool {
+fn is_ipv4_in_other_round(record: RoundRecord, reports: &Reports) -> bool {
     let is_optional_aaaa = is_optional(record) && record.key().rtype.family() == Some(Family::V6);
 
     // A round only detects the families of its own records.
