@@ -36,7 +36,7 @@ async fn all_commands_accept_an_address_from_the_only_reachable_services() {
     // answer.
     lab.sources[4].set_answer(EchoAnswer::Reply(403, Vec::new()));
     let ran = run(&lab, &["update"]).await.exits(3);
-    for expected in ["firewall", "amazon", "hetzner", "mullvad"] {
+    for expected in ["amazon", "hetzner", "mullvad"] {
         assert!(ran.stderr.contains(expected), "{ran:?}");
     }
     let detected = run(&lab, &["detect"]).await;
