@@ -36,6 +36,8 @@ async fn all_commands_accept_an_address_from_the_only_reachable_services() {
     // answer.
     lab.sources[4].set_answer(EchoAnswer::Reply(403, Vec::new()));
     let ran = run(&lab, &["update"]).await.exits(3);
+    let hints = ["in your firewall", "if your network blocks"];
+    assert!(hints.iter().any(|hint| ran.stderr.contains(hint)), "{ran:?}");
     for expected in ["amazon", "hetzner", "mullvad"] {
         assert!(ran.stderr.contains(expected), "{ran:?}");
     }
