@@ -20,7 +20,7 @@ use dynflare_core::quorum::{
 };
 use dynflare_net::{
     ConnectionLog, ConnectionRoute, NetError, Network, RequestEffect, RequestPhase, SocketBinding,
-    local_address,
+    is_unanswered_lookup, local_address,
 };
 use std::collections::VecDeque;
 use std::net::IpAddr;
@@ -81,6 +81,10 @@ impl SourceAnswer {
     fn has_no_route(&self) -> bool {
         self.result.as_ref().is_err_and(|failure| failure.no_route)
     }
+
+    fn is_unresolved(&self) -> bool {
+        self.result.as_ref().is_err_and(|failure| is_unanswered_lookup(&failure.fault))
+    }
 }
 
 impl Detection {
@@ -135,6 +139,11 @@ impl DetectionContext<'_> {
             for question in &run.running {
                 vote.set_extra_time(question.candidate, question.log.extra_time());
             }
+            // The last sources may need no name. They tell a broken resolver from a dead line.
+            if run.answers.last().is_some_and(SourceAnswer::is_unresolved) {
+                vote.wait_for_an_answer();
+            }
+
             for action in vote.handle_event(run.start.elapsed(), event) {
                 match action {
                     QuorumAction::Ask(candidate) => run.ask(candidate),

@@ -73,6 +73,8 @@ pub struct QuorumVote {
     group_counts: GroupCounts,
     /// Whether the limits for groups no longer apply, because all other sources have failed.
     ignores_groups: bool,
+    /// Whether a vote that is lost continues until one source has answered.
+    needs_an_answer: bool,
     ballots: Vec<Ballot>,
     decided: bool,
 }
@@ -88,6 +90,7 @@ impl QuorumVote {
             extra_times: alloc::vec![Duration::ZERO; pool.candidates().len()],
             group_counts: GroupCounts::new(&pool),
             ignores_groups: false,
+            needs_an_answer: false,
             ballots: Vec::new(),
             decided: false,
             pool,
@@ -114,6 +117,13 @@ impl QuorumVote {
         }
     }
 
+    /// Lets a vote that is lost continue until one source has answered or all have failed. That
+    /// shows whether any of them can be reached.
+    #[doc(hidden)]
+    pub fn wait_for_an_answer(&mut self) {
+        self.needs_an_answer = true;
+    }
+
     /// Processes an event and returns the resulting actions. `now` is the time since the start and
     /// must not decrease. Unexpected answers are ignored, and so are all events after the decision.
     pub fn handle_event(&mut self, now: Duration, event: QuorumEvent) -> Vec<QuorumAction> {
@@ -133,7 +143,8 @@ impl QuorumVote {
             .map(|part| (*part, VoteTally::of_part(&self.ballots, *part)))
             .collect();
         open.retain(|(part, tally)| !self.settled(*part, tally));
-        let is_over = now >= self.rules.times().deadline || open.is_empty();
+        let lacks_an_answer = self.needs_an_answer && self.ballots.is_empty();
+        let is_over = now >= self.rules.times().deadline || (open.is_empty() && !lacks_an_answer);
         if !is_over {
             // The part with the fewest votes needs the most answers, which are then also enough for
             // the others.

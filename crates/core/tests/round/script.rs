@@ -468,6 +468,26 @@ fn a_quorum_of_related_operators_waits_for_an_independent_one() {
 }
 
 #[test]
+fn a_lost_vote_can_continue_until_one_source_has_answered() {
+    let lost_vote = || {
+        let mut play = Play::start(&[0, 1, 2].map(voter), &[], QuorumRules::default(), 1);
+        play.round.wait_for_an_answer();
+        play.fail(0);
+        assert_eq!(play.outcome(), None);
+        play
+    };
+
+    let mut with_answer = lost_vote();
+    with_answer.answer(1, A);
+    assert_eq!(with_answer.outcome(), Some(QuorumOutcome::TooFew));
+
+    let mut without_answer = lost_vote();
+    without_answer.fail(1);
+    without_answer.fail(2);
+    assert_eq!(without_answer.outcome(), Some(QuorumOutcome::Unknown));
+}
+
+#[test]
 fn extra_time_postpones_the_timeout_of_a_source() {
     let mut play = Play::start(&[voter(0)], &[], majority(1), 1);
     play.round.set_extra_time(0, ms(700));
