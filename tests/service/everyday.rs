@@ -162,10 +162,13 @@ fn do_all_tasks(drop_in: &str) {
 
     // Without names, the service waits for new ones.
     succeed(&machine, &format!("dynflare remove --delete-records {}", names.join(" ")));
+
+    // The repair that follows each start can run at any moment of the deletion.
     succeed(
         &machine,
-        "systemctl restart dynflare && dynflare service uninstall --purge && test ! -e \
-         /etc/dynflare",
+        "systemctl restart dynflare && cp /usr/local/bin/dynflare /opt/copy && { while \
+         /opt/copy service repair; do :; done 2>/dev/null & } && dynflare service uninstall \
+         --purge && rm /opt/copy && wait && test ! -e /etc/dynflare",
     );
     assert!(world.cloudflare.records("example.org").is_empty());
 }

@@ -4,7 +4,8 @@ use crate::generate::absolute_path;
 use crate::service::configuration::{self, with_service_rights};
 use crate::service::init_system::{InitSystem, succeeds, wait_until};
 use crate::service::install::{self, InstallReport, StartPolicy};
-use crate::service::{ConfigChange, ConfigChanger, ServiceCommand, systemd, uninstall, upgrade};
+use crate::service::{ConfigChange, ConfigChanger, ServiceCommand};
+use crate::service::{files, systemd, uninstall, upgrade};
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
@@ -51,6 +52,7 @@ pub(super) fn run(
         }
         ServiceCommand::Refresh => upgrade::start_in_own_unit(),
         ServiceCommand::Repair => {
+            let _lock = files::lock_for_repair();
             service_secrets::repair();
             Exit::Success
         }

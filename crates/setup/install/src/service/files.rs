@@ -25,11 +25,24 @@ const LIST: &str = SERVICE_FILE_LIST;
 /// installation.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// How long a repair or a deletion may take. Any user can hold their lock.
+const REPAIR_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// Waits until no other process changes the service. The lock ends with the returned file.
 pub(super) fn lock() -> Option<fs::File> {
     // The directory of the configuration does not exist before the first installation.
-    let directory = fs::File::open(Path::new(SERVICE_CONFIG_DIR).parent()?).ok()?;
-    wait_until(LOCK_TIMEOUT, || directory.try_lock().is_ok());
+    lock_directory(Path::new(SERVICE_CONFIG_DIR).parent()?, LOCK_TIMEOUT)
+}
+
+/// Keeps `service repair` from creating files while they are deleted. It cannot wait for [`lock`],
+/// because it is a part of each start of the service.
+pub(super) fn lock_for_repair() -> Option<fs::File> {
+    lock_directory(Path::new(SERVICE_CONFIG_DIR), REPAIR_TIMEOUT)
+}
+
+fn lock_directory(path: &Path, timeout: Duration) -> Option<fs::File> {
+    let directory = fs::File::open(path).ok()?;
+    wait_until(timeout, || directory.try_lock().is_ok());
     Some(directory)
 }
 
@@ -191,6 +204,8 @@ impl CreatedFiles {
     /// Deletes what [`CreatedFiles::unneeded`] returns, and returns it. The list is kept until
     /// everything is deleted.
     pub(super) fn delete(&mut self, purge: bool) -> Result<Vec<PathBuf>, FileError> {
+        let _lock = lock_for_repair();
+
         let mut deleted = Vec::new();
         for path in self.unneeded(purge) {
             let is_directory = path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir());
