@@ -17,6 +17,10 @@ fn config(lab: &Lab, more: &str) -> String {
 }
 
 async fn run(lab: &Lab, more: &str, variables: &[(&str, String)]) -> Ran {
+    run_command(lab, "update", more, variables).await
+}
+
+async fn run_command(lab: &Lab, command: &str, more: &str, variables: &[(&str, String)]) -> Ran {
     let config = lab.folder.file("dynflare.toml", &config(lab, more));
     let state = lab.folder.path().join("state").display().to_string();
     let mut all = vec![
@@ -24,7 +28,8 @@ async fn run(lab: &Lab, more: &str, variables: &[(&str, String)]) -> Ran {
         ("STATE_DIRECTORY".to_owned(), state),
     ];
     all.extend(variables.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
-    program(vec!["--config".to_owned(), config.display().to_string()], all).await
+    let config = config.display().to_string();
+    program(vec![command.to_owned(), "--config".to_owned(), config], all).await
 }
 
 async fn world() -> Lab {
@@ -94,6 +99,21 @@ async fn reports_a_published_address_that_no_longer_exists_once_and_keeps_it_in_
         shown.stdout.contains("\n  home.example.org  AAAA  2001:db8::7  outdated\n"),
         "{shown:?}"
     );
+}
+
+#[tokio::test]
+async fn status_and_doctor_both_warn_about_an_address_that_has_just_disappeared() {
+    let lab = world().await;
+    let both = "records = [\"cloudflare:example.org:A+AAAA:home\"]";
+    lab.folder.file("address", "203.0.113.7\n2001:db8::7\n");
+    run(&lab, both, &[]).await.exits(0);
+    lab.folder.file("address", "203.0.113.7\n");
+    run(&lab, both, &[]).await.exits(0).warns("");
+
+    let status = run_command(&lab, "status", both, &[]).await.exits(0);
+    assert!(status.stdout.contains("hint: run `dynflare doctor` to see why"), "{status:?}");
+    let doctor = run_command(&lab, "doctor", both, &[]).await;
+    assert!(doctor.stdout.contains("2001:db8::7 is outdated"), "{doctor:?}");
 }
 
 #[tokio::test]

@@ -186,7 +186,12 @@ impl KnownRecord {
             changed: self.written,
             ..RecordStatus::default()
         };
-        status.with_details(&self.details).with_dns(&self.dns)
+
+        let mut status = status.with_details(&self.details).with_dns(&self.dns);
+        if status.state == RecordState::LeftOver {
+            status.hint.get_or_insert_with(|| "run `dynflare doctor` to see why".to_owned());
+        }
+        status
     }
 
     fn to_json(&self, record: &RecordIdentity) -> Value {

@@ -6,7 +6,6 @@ use crate::findings::FindingSubject::{OtherClients, Record};
 use dynflare_config::AUTOMATIC_TTL;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{ObservedValue, PlanNote};
-use dynflare_core::record_policy::GraceState;
 use dynflare_edit::long_ttl::{MAX_USUAL_TTL, ZONE_TTL_HINT, describe_long_ttl};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
@@ -156,11 +155,8 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
             "run `dynflare update`, or `dynflare run` to keep it up to date",
             HintAction::TryAgain,
         )),
-        RecordOutcome::Absent(family) | RecordOutcome::LeftOver(family, _, GraceState::NotYet) => {
-            finding(ProblemLevel::Note, outcome_text(event, cleaner)?).hint(format!(
-                "no action needed if you do not want {family}; otherwise, see `quorum`"
-            ))
-        }
+        RecordOutcome::Absent(family) => finding(ProblemLevel::Note, outcome_text(event, cleaner)?)
+            .hint(format!("no action needed if you do not want {family}; otherwise, see `quorum`")),
         RecordOutcome::LeftOver(family, values, _) => {
             let explanation = left_over_reason(event, *family, values, cleaner);
             finding(ProblemLevel::Warning, explanation.cause).optional_hint(explanation.hint)
