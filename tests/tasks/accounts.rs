@@ -51,6 +51,30 @@ async fn an_address_that_the_user_has_dropped_is_not_sent_again() {
 }
 
 #[tokio::test]
+async fn an_account_without_names_gets_the_first_name_at_its_provider() {
+    let server = FakeDyndns2::start("Basic bWU6bWFkZS11cA==", &[ROUTER]).await;
+    let home = Home::new().await;
+    home.edit("\"home.example.org\"", "\"cloudflare:auto:A:home.example.org\"");
+    home.append(&format!(
+        "[providers.dyndns2]\nserver = \"{}\"\nusername = \"me\"\npassword = \"made-up\"\n",
+        server.base()
+    ));
+
+    home.type_in("add router.example.com --provider dyndns2 --yes").await.exits(0);
+    assert!(format!("{:?}", server.take_requests()).contains(ADDRESS));
+    assert!(!home.read("dynflare.toml").contains("dyndns2-2"));
+}
+
+#[tokio::test]
+async fn a_task_says_what_to_do_if_the_provider_refuses_connections() {
+    let home = Home::new().await;
+    home.edit(&home.lab.cloudflare.base(), "http://127.0.0.1:9");
+
+    let failed = home.type_in("add nas.example.org --yes").await.exits(75);
+    assert_says(&failed, "hint: try again later");
+}
+
+#[tokio::test]
 async fn a_blocked_name_can_still_be_changed() {
     let (home, server) = home_with_noip().await;
     let ipv4 = "\"noip:auto:A:router.example.com\"";

@@ -103,7 +103,12 @@ impl EditError {
 
     /// The fault of a request to a provider, without the secrets of these settings.
     pub fn of_fault(head: &str, fault: &Fault, settings: &Settings) -> Self {
-        let problems = vec![Problem::of_fault(head, fault, &Cleaner::new(settings.secrets()))];
+        let mut problem = Problem::of_fault(head, fault, &Cleaner::new(settings.secrets()));
+        if fault.class == FaultClass::Unavailable && fault.retry_after.is_none() {
+            problem.explanation.hint.get_or_insert_with(|| fault.class.remedy().into());
+        }
+
+        let problems = vec![problem];
         match fault.class {
             FaultClass::Denied => Self::Denied(problems),
             class if class.policy().is_temporary() => {

@@ -38,7 +38,10 @@ impl Transaction<'_> {
         if remains.is_empty() {
             return error;
         }
-        error.with_line("these changes in DNS may remain:").with_listing(&remains)
+        error
+            .with_line("these changes in DNS may remain:")
+            .with_listing(&remains)
+            .with_line("the next check corrects the names that the configuration has")
     }
 
     /// The error says why the files keep their new content.
