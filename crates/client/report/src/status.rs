@@ -166,7 +166,7 @@ impl DaemonStatus {
     pub fn health(&self, now: u64) -> Result<(), String> {
         if self.is_stuck(now) {
             let last = time_format::format_ago(self.at, now);
-            return Err(format!("the daemon does not respond, its last activity was {last}"));
+            return Err(format!("Dynflare does not respond, its last activity was {last}"));
         }
         if let Some(problem) = self.failure() {
             return Err(problem.sentence());

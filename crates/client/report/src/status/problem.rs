@@ -67,9 +67,9 @@ impl DaemonStatus {
         if self.is_stuck(now) {
             let cause = format!("its last activity was {}", format_ago(self.at, now));
             problems.push(DaemonProblem::new(
-                "the daemon does not respond",
+                "Dynflare does not respond",
                 cause,
-                Some("restart the daemon"),
+                Some("restart it"),
             ));
         }
 

@@ -24,7 +24,7 @@ fn health_needs_a_running_loop_and_a_recent_successful_round() {
     let healthy = status();
     assert_eq!(healthy.health(1_000), Ok(()));
     assert_eq!(healthy.health(1_300 + MAX_ROUND_DELAY), Ok(()));
-    let reason = "the daemon does not respond, its last activity was 7 minutes ago";
+    let reason = "Dynflare does not respond, its last activity was 7 minutes ago";
     assert_eq!(healthy.health(1_301 + MAX_ROUND_DELAY), Err(reason.to_owned()));
     assert_eq!(healthy.health(5), Ok(()), "a clock that was set back does no harm");
     let in_round = DaemonStatus { in_round: true, healthy_until: u64::MAX, ..status() };
