@@ -56,7 +56,8 @@ async fn an_account_without_names_gets_the_first_name_at_its_provider() {
     let home = Home::new().await;
     home.edit("\"home.example.org\"", "\"cloudflare:auto:A:home.example.org\"");
     home.append(&format!(
-        "[providers.dyndns2]\nserver = \"{}\"\nusername = \"me\"\npassword = \"made-up\"\n",
+        "[providers.dyndns2]\nserver = \"dyn.example.net\"\nbase_url = \"{}\"\nusername = \
+         \"me\"\npassword = \"made-up\"\n",
         server.base()
     ));
 
@@ -68,7 +69,7 @@ async fn an_account_without_names_gets_the_first_name_at_its_provider() {
 #[tokio::test]
 async fn a_task_says_what_to_do_if_the_provider_refuses_connections() {
     let home = Home::new().await;
-    home.edit(&home.lab.cloudflare.base(), "http://127.0.0.1:9");
+    home.edit("base_url = ", "base_url = \"http://127.0.0.1:9\" # ");
 
     let failed = home.type_in("add nas.example.org --yes").await.exits(75);
     assert_says(&failed, "hint: try again later");
