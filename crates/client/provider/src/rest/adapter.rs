@@ -340,7 +340,7 @@ impl RrSetAdapter for RestAdapter {
             ttl: record.ttl,
             previous: Some(record),
         };
-        let Some(request) = (writes.update)(&same_record, record) else { return Ok(false) };
+        let Some(request) = writes.update(&same_record, record) else { return Ok(false) };
         self.client.write_unchanged(request).await
     }
 

@@ -29,7 +29,7 @@ pub(super) async fn write_records(
         };
 
         let new = NewRecord { query: *query, value, ttl, previous: Some(edited.record) };
-        let (request, subject) = match (writes.update)(&new, edited.record) {
+        let (request, subject) = match writes.update(&new, edited.record) {
             Some(request) => (request, RequestSubject::Record),
             // The API cannot create a second record with the same value, and deleting the record
             // first just to change its TTL would interrupt the service.
@@ -39,7 +39,7 @@ pub(super) async fn write_records(
             }
             None => {
                 outdated.push(edited.record);
-                ((writes.create)(&new), RequestSubject::Zone)
+                (writes.create(&new), RequestSubject::Zone)
             }
         };
         let response = client.write(request, subject).await?;
@@ -49,13 +49,13 @@ pub(super) async fn write_records(
 
     for value in &edits.additions {
         let new = NewRecord { query: *query, value, ttl: edits.ttl, previous: None };
-        let response = client.write((writes.create)(&new), RequestSubject::Zone).await?;
+        let response = client.write(writes.create(&new), RequestSubject::Zone).await?;
         require_effect(client, &response)?;
         *done += 1;
     }
 
     for record in outdated {
-        client.write((writes.delete)(query, record), RequestSubject::Record).await?;
+        client.write(writes.delete(query, record), RequestSubject::Record).await?;
         *done += 1;
     }
     obstacle.map_or(Ok(()), Err)

@@ -136,14 +136,55 @@ pub(super) enum ApiWrites {
 
 /// The requests that change single records.
 #[derive(Clone, Copy)]
-pub(super) struct RecordWrites {
+pub(super) enum RecordWrites {
+    /// A POST to `path` creates a record. It is changed and deleted at `path/ID`.
+    Collection {
+        /// The path of the zone's records.
+        path: fn(&RecordQuery<'_>) -> String,
+        /// The body that creates a record on the default line.
+        create: fn(&NewRecord<'_>) -> Value,
+        /// The body that changes value and TTL of a record and keeps its other attributes.
+        update: fn(&NewRecord<'_>) -> Value,
+        /// How that body is sent, such as [`ApiRequest::put`].
+        update_method: fn(String, Value) -> ApiRequest,
+    },
+    /// A function for each request, as the methods with the same names describe them.
+    Custom {
+        create: fn(&NewRecord<'_>) -> ApiRequest,
+        update: fn(&NewRecord<'_>, &ApiRecord) -> Option<ApiRequest>,
+        delete: fn(&RecordQuery<'_>, &ApiRecord) -> ApiRequest,
+    },
+}
+
+impl RecordWrites {
     /// Creates a record on the default line.
-    pub(super) create: fn(&NewRecord<'_>) -> ApiRequest,
+    pub(super) fn create(self, new: &NewRecord<'_>) -> ApiRequest {
+        match self {
+            Self::Collection { path, create, .. } => ApiRequest::post(path(new), create(new)),
+            Self::Custom { create, .. } => create(new),
+        }
+    }
+
     /// Changes value and TTL of a record and keeps its other attributes, including its line; `None`
     /// if the API cannot do that. Then `create` is used, and `delete` afterwards.
-    pub(super) update: fn(&NewRecord<'_>, &ApiRecord) -> Option<ApiRequest>,
+    pub(super) fn update(self, new: &NewRecord<'_>, record: &ApiRecord) -> Option<ApiRequest> {
+        match self {
+            Self::Collection { path, update, update_method, .. } => {
+                Some(update_method(format!("{}/{}", path(new), record.id), update(new)))
+            }
+            Self::Custom { update, .. } => update(new, record),
+        }
+    }
+
     /// Deletes a record that the query has found.
-    pub(super) delete: fn(&RecordQuery<'_>, &ApiRecord) -> ApiRequest,
+    pub(super) fn delete(self, query: &RecordQuery<'_>, record: &ApiRecord) -> ApiRequest {
+        match self {
+            Self::Collection { path, .. } => {
+                ApiRequest::delete(format!("{}/{}", path(query), record.id))
+            }
+            Self::Custom { delete, .. } => delete(query, record),
+        }
+    }
 }
 
 /// The two requests of a write that depends on a response.

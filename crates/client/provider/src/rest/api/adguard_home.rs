@@ -42,7 +42,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: None,
     list_records: |_| ApiRequest::get("/rewrite/list"),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             ApiRequest::post(
                 "/rewrite/add",

@@ -54,7 +54,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         item: RECORD,
         next: PAGES.next,
     },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| with_record(action("AddDomainRecord").query("DomainName", &new.zone.id), new),
         update: |new, item| {
             let request =

@@ -49,7 +49,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             .paged(PAGES, query.page)
     },
     read_records: RecordListReader::Json { list: "/records", item: RECORD, next: PAGES.next },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| write(Method::POST, records(new.zone)).json(body(new)),
         update: |new, item| {
             let body = body(new).with_members_of(&item.json, &["description"]);

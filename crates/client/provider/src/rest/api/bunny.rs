@@ -53,7 +53,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| ApiRequest::get(format!("/dnszone/{}", query.zone.id)),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| ApiRequest::put(format!("/dnszone/{}/records", new.zone.id), body(new)),
         update: |new, item| {
             Some(ApiRequest::post(

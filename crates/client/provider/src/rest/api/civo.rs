@@ -33,20 +33,21 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/dns"),
         read: ZoneListReader::Json { list: "", id: "/id", name: "/name", next: NextPage::None },
     }),
-    list_records: |query| ApiRequest::get(format!("/dns/{}/records", query.zone.id)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(format!("/dns/{}/records", new.zone.id), body(new)),
-        update: |new, item| {
-            Some(ApiRequest::put(format!("/dns/{}/records/{}", new.zone.id, item.id), body(new)))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/dns/{}/records/{}", query.zone.id, item.id))
-        },
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: body,
+        update: body,
+        update_method: ApiRequest::put,
     }),
 };
 
 const RECORD: RecordPointers = RecordPointers { value: "/value", ..RecordPointers::DEFAULT };
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/dns/{}/records", query.zone.id)
+}
 
 fn body(new: &NewRecord<'_>) -> Value {
     let name = new.relative_name("@");

@@ -68,7 +68,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: records_request,
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             with_record(of_zone("add-record", new).field("record-type", new.rtype()), new)
         },

@@ -49,7 +49,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
     read_records: RecordListReader::Json { list: "/records", item: RECORD, next: PAGES.next },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| ApiRequest::post(path(new), record(new).with_optional("ttl", new.ttl)),
         update: |new, item| {
             (new.ttl == item.ttl)

@@ -45,20 +45,14 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         item: RECORD,
         next: PAGES.next,
     },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
         create: |new| {
             let name = new.relative_name("@");
-            let body =
-                json!({ "type": new.rtype(), "name": name, "data": new.value, "ttl": new.ttl });
-            ApiRequest::post(format!("/domains/{}/records", new.zone.id), body)
+            json!({ "type": new.rtype(), "name": name, "data": new.value, "ttl": new.ttl })
         },
-        update: |new, item| {
-            let body = json!({ "type": new.rtype(), "data": new.value, "ttl": new.ttl });
-            Some(ApiRequest::patch(format!("/domains/{}/records/{}", new.zone.id, item.id), body))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/domains/{}/records/{}", query.zone.id, item.id))
-        },
+        update: |new| json!({ "type": new.rtype(), "data": new.value, "ttl": new.ttl }),
+        update_method: ApiRequest::patch,
     }),
 };
 
@@ -66,6 +60,10 @@ const PAGES: Paging =
     Paging::by_number(("per_page", 200), "page").with_next(NextPage::InResponse(next));
 
 const RECORD: RecordPointers = RecordPointers { value: "/data", ..RecordPointers::DEFAULT };
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/domains/{}/records", query.zone.id)
+}
 
 /// The number of the next page, from the links in the response.
 fn next(response: &ApiResponse) -> Option<String> {
@@ -85,7 +83,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
-    ApiRequest::get(format!("/domains/{}/records", query.zone.id))
+    ApiRequest::get(path(query))
         .query("type", query.key.rtype)
         .query("name", &query.key.name)
         .paged(PAGES, query.page)

@@ -48,7 +48,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ApiRequest::get("/CMD_API_DNS_CONTROL").query("json", "yes").query("domain", &query.zone.id)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| write("add", new),
         update: |new, item| Some(write("edit", new).field(&selector(new), &item.id)),
         delete: |query, item| {

@@ -53,20 +53,14 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: records_request,
     read_records: RecordListReader::Json { list: "/data", item: RECORD, next: PAGES.next },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
         create: |new| {
             let name = new.relative_name("");
-            let body =
-                json!({ "name": name, "type": new.rtype(), "content": new.value, "ttl": new.ttl });
-            ApiRequest::post(format!("/zones/{}/records", new.zone.id), body)
+            json!({ "name": name, "type": new.rtype(), "content": new.value, "ttl": new.ttl })
         },
-        update: |new, item| {
-            let body = json!({ "content": new.value, "ttl": new.ttl });
-            Some(ApiRequest::patch(format!("/zones/{}/records/{}", new.zone.id, item.id), body))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/zones/{}/records/{}", query.zone.id, item.id))
-        },
+        update: |new| json!({ "content": new.value, "ttl": new.ttl }),
+        update_method: ApiRequest::patch,
     }),
 };
 
@@ -84,6 +78,10 @@ const RECORD: RecordPointers = RecordPointers {
     },
     ..RecordPointers::DEFAULT
 };
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/zones/{}/records", query.zone.id)
+}
 
 fn login_request(account: &ProviderAccount, _signing: &SigningContext<'_>) -> Option<LoginRequest> {
     if account.find_value("account").is_some() {
@@ -121,7 +119,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
-    ApiRequest::get(format!("/zones/{}/records", query.zone.id))
+    ApiRequest::get(path(query))
         .query("name", query.relative_name(""))
         .query("type", query.key.rtype)
         .paged(PAGES, query.page)

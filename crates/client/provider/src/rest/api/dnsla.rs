@@ -46,7 +46,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         paged(request, query.page)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| ApiRequest::post("/record", record(new).with("domainId", &*new.zone.id)),
         update: |new, item| Some(update_request(new, item)),
         delete: |_, item| ApiRequest::delete("/record").query("id", &item.id),

@@ -67,7 +67,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| paged(with_name(of_zone("Record.List", query), query), query.page),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
         delete: |query, item| of_zone("Record.Remove", query).field("record_id", &item.id),

@@ -39,12 +39,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| ApiRequest::get(&*query.zone.id),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(format!("{}/records", new.zone.id), record(new)),
-        update: |new, item| {
-            Some(ApiRequest::put(format!("{}/records/{}", new.zone.id, item.id), record(new)))
-        },
-        delete: |query, item| ApiRequest::delete(format!("{}/records/{}", query.zone.id, item.id)),
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path: |query| format!("{}/records", query.zone.id),
+        create: record,
+        update: record,
+        update_method: ApiRequest::put,
     }),
 };
 

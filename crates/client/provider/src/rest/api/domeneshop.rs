@@ -36,19 +36,16 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         read: ZoneListReader::Json { list: "", id: "/id", name: "/domain", next: NextPage::None },
     }),
     list_records: |query| {
-        ApiRequest::get(format!("/domains/{}/dns", query.zone.id))
+        ApiRequest::get(path(query))
             .query("host", query.relative_name("@"))
             .query("type", query.key.rtype)
     },
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(format!("/domains/{}/dns", new.zone.id), body(new)),
-        update: |new, item| {
-            Some(ApiRequest::put(format!("/domains/{}/dns/{}", new.zone.id, item.id), body(new)))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/domains/{}/dns/{}", query.zone.id, item.id))
-        },
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: body,
+        update: body,
+        update_method: ApiRequest::put,
     }),
 };
 
@@ -61,6 +58,10 @@ const RECORD: RecordPointers = RecordPointers {
     value: "/data",
     ..RecordPointers::DEFAULT
 };
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/domains/{}/dns", query.zone.id)
+}
 
 fn body(new: &NewRecord<'_>) -> Value {
     let name = new.relative_name("@");

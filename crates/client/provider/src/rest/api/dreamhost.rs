@@ -39,7 +39,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |_| list(),
     read_records: RecordListReader::Json { list: "/data", item: RECORD, next: NextPage::None },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let request = change("dns-add_record", new.key, new.value);
             let comment = new.previous.and_then(|record| record.json.optional_text("/comment"));

@@ -50,18 +50,19 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             next: NextPage::None,
         },
     }),
-    list_records: |query| ApiRequest::get(format!("/dns/{}/record", query.zone.id)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(format!("/dns/{}/record", new.zone.id), record(new)),
-        update: |new, item| {
-            Some(ApiRequest::post(format!("/dns/{}/record/{}", new.zone.id, item.id), record(new)))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/dns/{}/record/{}", query.zone.id, item.id))
-        },
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: record,
+        update: record,
+        update_method: ApiRequest::post,
     }),
 };
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/dns/{}/record", query.zone.id)
+}
 
 /// The field with the data of a record type.
 fn member(rtype: RecordType) -> &'static str {

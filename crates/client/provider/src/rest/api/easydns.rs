@@ -54,7 +54,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             .optional_query("start", query.page)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             ApiRequest::put(
                 format!("/zones/records/add/{}/{}", new.zone.id, new.rtype()),

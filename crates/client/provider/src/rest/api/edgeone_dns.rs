@@ -47,7 +47,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         item: RECORD,
         next: NextPage::ByOffset(RECORDS),
     },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
         delete: |query, item| {

@@ -41,23 +41,20 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             next: NextPage::None,
         },
     }),
-    list_records: |query| ApiRequest::get(records(query.zone)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::Json {
         list: "/dns-domain-records",
         item: RECORD,
         next: NextPage::None,
     },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
         create: |new| {
-            let body =
-                json!({ "name": new.relative_name(""), "type": new.rtype(), "content": new.value });
-            ApiRequest::post(records(new.zone), body.with_optional("ttl", new.ttl))
+            json!({ "name": new.relative_name(""), "type": new.rtype(), "content": new.value })
+                .with_optional("ttl", new.ttl)
         },
-        update: |new, item| {
-            let body = json!({ "content": new.value }).with_optional("ttl", new.ttl);
-            Some(ApiRequest::put(format!("{}/{}", records(new.zone), item.id), body))
-        },
-        delete: |query, item| ApiRequest::delete(format!("{}/{}", records(query.zone), item.id)),
+        update: |new| json!({ "content": new.value }).with_optional("ttl", new.ttl),
+        update_method: ApiRequest::put,
     }),
 };
 
@@ -69,6 +66,6 @@ const RECORD: RecordPointers = RecordPointers {
     ..RecordPointers::DEFAULT
 };
 
-fn records(zone: &ProviderZone) -> String {
-    format!("/dns-domain/{}/record", zone.id)
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/dns-domain/{}/record", query.zone.id)
 }

@@ -38,7 +38,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| ask("listrecords", json!({ "domainname": query.zone.id })),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let host = new.relative_name("@");
             let body = json!({

@@ -56,7 +56,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| command(query.account, "v-list-dns-records", &[&query.zone.id, "json"]),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
         delete: |query, item| {

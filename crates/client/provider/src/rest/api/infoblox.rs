@@ -61,7 +61,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             .query("_return_fields", format!("{},ttl,use_ttl,disable", value_member(query.key)))
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let record =
                 data(new).with("name", new.key.name.as_str()).with("view", view(new.account));

@@ -26,24 +26,22 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     base: "https://api.infomaniak.com/2",
     api: RestApi { auth: ApiAuth::Bearer("token"), refusal, ..RestApi::DEFAULT },
     zones: None,
-    list_records: |query| {
-        ApiRequest::get(format!("/zones/{}/records", query.zone.id)).paged(PAGES, query.page)
-    },
+    list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
-        create: create_request,
-        update: |new, item| {
-            let body = json!({ "target": new.value, "ttl": new.ttl });
-            Some(ApiRequest::put(format!("/zones/{}/records/{}", new.zone.id, item.id), body))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/zones/{}/records/{}", query.zone.id, item.id))
-        },
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: create_body,
+        update: |new| json!({ "target": new.value, "ttl": new.ttl }),
+        update_method: ApiRequest::put,
     }),
 };
 
 /// The pages of records.
 const PAGES: Paging = Paging::by_number(("per_page", 100), "page");
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/zones/{}/records", query.zone.id)
+}
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let code = response.json.optional_text("/error/code");
@@ -71,9 +69,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     Ok(PAGES.next.page(items, all.len(), query.page, response))
 }
 
-fn create_request(new: &NewRecord<'_>) -> ApiRequest {
+fn create_body(new: &NewRecord<'_>) -> Value {
     let name = Some(new.relative_name("")).filter(|name| !name.is_empty());
-    let body = json!({ "type": new.rtype(), "target": new.value, "ttl": new.ttl })
-        .with_optional("source", name);
-    ApiRequest::post(format!("/zones/{}/records", new.zone.id), body)
+    json!({ "type": new.rtype(), "target": new.value, "ttl": new.ttl })
+        .with_optional("source", name)
 }

@@ -49,7 +49,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         call("DnsRecord/List").field("Domain", &query.zone.id).field("FilterType", query.rtype())
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| change("Add", new).field("Value", new.value).field("Ttl", new.ttl_text()),
         update: |new, item| {
             let request = change("Update", new).field("CurrentValue", &item.value);

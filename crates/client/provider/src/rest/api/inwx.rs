@@ -76,7 +76,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         method("nameserver.info", &params)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| {
             let params = json!({ "id": item.json["id"], "content": new.value, "ttl": new.ttl });

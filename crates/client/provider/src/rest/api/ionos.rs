@@ -43,16 +43,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             .query("recordType", types)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
-        create: create_request,
-        update: |new, item| {
-            let body =
-                json!({ "content": new.value, "ttl": new.ttl, "prio": 0, "disabled": false });
-            Some(ApiRequest::put(format!("/zones/{}/records/{}", new.zone.id, item.id), body))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/zones/{}/records/{}", query.zone.id, item.id))
-        },
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path: |query| format!("/zones/{}/records", query.zone.id),
+        create: create_body,
+        update: |new| json!({ "content": new.value, "ttl": new.ttl, "prio": 0, "disabled": false }),
+        update_method: ApiRequest::put,
     }),
 };
 
@@ -85,10 +80,10 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     RECORD.read_records(response.items("/records").unwrap_or_default(), query).map(ListPage::last)
 }
 
-fn create_request(new: &NewRecord<'_>) -> ApiRequest {
+fn create_body(new: &NewRecord<'_>) -> Value {
     let record = json!({
         "name": new.key.name.as_str(), "type": new.rtype(), "content": new.value, "ttl": new.ttl,
         "prio": 0, "disabled": false,
     });
-    ApiRequest::post(format!("/zones/{}/records", new.zone.id), json!([record]))
+    json!([record])
 }

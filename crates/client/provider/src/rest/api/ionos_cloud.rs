@@ -45,20 +45,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: records_request,
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| {
-            ApiRequest::post(
-                format!("/zones/{}/records", new.zone.id),
-                json!({ "properties": record(new) }),
-            )
-        },
-        update: |new, item| {
-            let path = format!("/zones/{}/records/{}", new.zone.id, item.id);
-            Some(ApiRequest::put(path, json!({ "properties": record(new) })))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/zones/{}/records/{}", query.zone.id, item.id))
-        },
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path: |query| format!("/zones/{}/records", query.zone.id),
+        create: body,
+        update: body,
+        update_method: ApiRequest::put,
     }),
 };
 
@@ -73,11 +64,12 @@ const RECORD: RecordPointers = RecordPointers {
     ..RecordPointers::DEFAULT
 };
 
-fn record(new: &NewRecord<'_>) -> Value {
-    json!({
+fn body(new: &NewRecord<'_>) -> Value {
+    let properties = json!({
         "name": new.relative_name(""), "type": new.rtype(), "content": new.value, "ttl": new.ttl,
         "enabled": true,
-    })
+    });
+    json!({ "properties": properties })
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {

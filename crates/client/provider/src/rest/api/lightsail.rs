@@ -62,7 +62,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         item: RECORD,
         next: NextPage::None,
     },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             call(
                 "CreateDomainEntry",

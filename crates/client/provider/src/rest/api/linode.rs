@@ -39,10 +39,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
     read_records: RecordListReader::Json { list: "/data", item: RECORD, next: PAGES.next },
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(path(new), body(new).with("type", new.rtype())),
-        update: |new, item| Some(ApiRequest::put(format!("{}/{}", path(new), item.id), body(new))),
-        delete: |query, item| ApiRequest::delete(format!("{}/{}", path(query), item.id)),
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: |new| body(new).with("type", new.rtype()),
+        update: body,
+        update_method: ApiRequest::put,
     }),
 };
 

@@ -42,16 +42,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/zones"),
         read: ZoneListReader::Json { list: "", id: "/id", name: "/name", next: NextPage::None },
     }),
-    list_records: |query| ApiRequest::get(format!("/zones/{}/records", query.zone.id)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(format!("/zones/{}/records", new.zone.id), body(new)),
-        update: |new, item| {
-            Some(ApiRequest::put(format!("/zones/{}/records/{}", new.zone.id, item.id), body(new)))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/zones/{}/records/{}", query.zone.id, item.id))
-        },
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: body,
+        update: body,
+        update_method: ApiRequest::put,
     }),
 };
 
@@ -60,6 +57,10 @@ const RECORD: RecordPointers = RecordPointers {
     details: |record, json| record.foreign_if(json.flag("/generated") == Some(true)),
     ..RecordPointers::DEFAULT
 };
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/zones/{}/records", query.zone.id)
+}
 
 fn body(new: &NewRecord<'_>) -> Value {
     let name = new.absolute_name();

@@ -45,7 +45,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: None,
     list_records: |query| ApiRequest::get(ENTRIES).query("name", &query.key.name),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             ApiRequest::put(
                 ENTRIES,

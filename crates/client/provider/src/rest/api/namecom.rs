@@ -53,21 +53,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             Ok(ListPage { items: zones, next })
         }),
     }),
-    list_records: |query| {
-        ApiRequest::get(format!("/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
-    },
+    list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(format!("/domains/{}/records", new.zone.id), record(new)),
-        update: |new, item| {
-            Some(ApiRequest::put(
-                format!("/domains/{}/records/{}", new.zone.id, item.id),
-                record(new),
-            ))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/domains/{}/records/{}", query.zone.id, item.id))
-        },
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: record,
+        update: record,
+        update_method: ApiRequest::put,
     }),
 };
 
@@ -79,6 +71,10 @@ const RECORD: RecordPointers = RecordPointers {
     value: "/answer",
     ..RecordPointers::DEFAULT
 };
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/domains/{}/records", query.zone.id)
+}
 
 /// The items of a list, which the response omits if it is empty, and the number of the next page.
 fn listed<'a>(

@@ -40,7 +40,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| of_zone("dnsListRecords", query.zone),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             with_record(of_zone("dnsAddRecord", new.zone).query("rrtype", new.rtype()), new)
         },

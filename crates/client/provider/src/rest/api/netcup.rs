@@ -63,7 +63,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: None,
     list_records: |query| action("infoDnsRecords", &json!({ "domainname": query.zone.id })),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| {
             Some(change(

@@ -45,7 +45,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             .optional_query("page", query.page)
     },
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::InLink("page") },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let name = new.key.name.as_str();
             let body = json!({

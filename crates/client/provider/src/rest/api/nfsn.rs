@@ -37,7 +37,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     // An empty name matches all names.
     list_records: |query| call("listRRs", query),
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| call("addRR", new).field("data", new.value).field("ttl", new.ttl_text()),
         update: |_, _| None,
         delete: |query, item| call("removeRR", query).field("data", &item.value),

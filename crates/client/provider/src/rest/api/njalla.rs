@@ -54,7 +54,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         item: RecordPointers::DEFAULT,
         next: NextPage::None,
     },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
         delete: |query, item| {

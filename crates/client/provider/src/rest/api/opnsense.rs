@@ -54,7 +54,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ApiRequest::get("/settings/searchHostOverride").query("current", 1).query("rowCount", -1)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| {
             let row = json!({ "host": { "server": new.value } });

@@ -67,10 +67,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: records_request,
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(path(new), body(new).with("fieldType", new.rtype())),
-        update: |new, item| Some(ApiRequest::put(format!("{}/{}", path(new), item.id), body(new))),
-        delete: |query, item| ApiRequest::delete(format!("{}/{}", path(query), item.id)),
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: |new| body(new).with("fieldType", new.rtype()),
+        update: body,
+        update_method: ApiRequest::put,
     }),
 };
 

@@ -58,7 +58,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ApiRequest::get(if query.key.rtype == RecordType::Cname { ALIASES } else { HOSTS })
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             ApiRequest::new(Method::PUT, entry(&format!("{} {}", new.value, new.key.name)))
         },

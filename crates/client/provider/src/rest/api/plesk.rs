@@ -42,7 +42,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| ApiRequest::get("/dns/records").query("domain", &query.zone.id),
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| ApiRequest::post("/dns/records", record(new)).query("domain", &new.zone.id),
         update: |new, item| {
             let json = item.json.clone().with("value", new.value).with("ttl", new.ttl);

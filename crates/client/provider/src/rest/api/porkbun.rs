@@ -61,7 +61,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| ApiRequest::post(format!("/dns/retrieve/{}", query.zone.id), json!({})),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| ApiRequest::post(format!("/dns/create/{}", new.zone.id), record(new)),
         update: |new, item| {
             Some(ApiRequest::post(format!("/dns/edit/{}/{}", new.zone.id, item.id), record(new)))

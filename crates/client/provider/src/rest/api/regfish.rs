@@ -31,10 +31,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: None,
     list_records: |query| ApiRequest::get(format!("/dns/{}/rr", query.zone.id)),
     read_records: RecordListReader::Json { list: "/response", item: RECORD, next: NextPage::None },
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post("/dns/rr", record(new)),
-        update: |new, item| Some(ApiRequest::patch(format!("/dns/rr/{}", item.id), record(new))),
-        delete: |_, item| ApiRequest::delete(format!("/dns/rr/{}", item.id)),
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path: |_| "/dns/rr".to_owned(),
+        create: record,
+        update: record,
+        update_method: ApiRequest::patch,
     }),
 };
 

@@ -29,21 +29,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
         read: ZoneListReader::Names { list: "/data", name: "/name", next: PAGES.next },
     }),
-    list_records: |query| {
-        ApiRequest::get(format!("/zones/{}/records", query.zone.id)).paged(PAGES, query.page)
-    },
+    list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
     read_records: RecordListReader::Json { list: "/data", item: RECORD, next: PAGES.next },
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(format!("/zones/{}/records", new.zone.id), record(new)),
-        update: |new, item| {
-            Some(ApiRequest::patch(
-                format!("/zones/{}/records/{}", new.zone.id, item.id),
-                record(new),
-            ))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/zones/{}/records/{}", query.zone.id, item.id))
-        },
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: record,
+        update: record,
+        update_method: ApiRequest::patch,
     }),
 };
 
@@ -53,6 +45,10 @@ const PAGES: Paging = Paging::by_number(("per_page", 100), "page")
 
 const RECORD: RecordPointers =
     RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/zones/{}/records", query.zone.id)
+}
 
 fn record(new: &NewRecord<'_>) -> Value {
     json!({

@@ -44,7 +44,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: records_request,
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let name = new.relative_name("");
             let record =

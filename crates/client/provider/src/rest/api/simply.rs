@@ -35,7 +35,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: None,
     list_records: |query| ApiRequest::get(path(query.zone)),
     read_records: RecordListReader::Json { list: "/records", item: RECORD, next: NextPage::None },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| ApiRequest::post(path(new.zone), record(new)),
         update: |new, item| Some(update_request(new, item)),
         delete: |query, item| ApiRequest::delete(format!("{}{}/", path(query.zone), item.id)),

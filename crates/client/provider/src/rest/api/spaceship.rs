@@ -47,7 +47,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ApiRequest::get(format!("/dns/records/{}", query.zone.id)).paged(RECORDS, query.page)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: save,
         update: |new, item| (item.value == new.value).then(|| save(new)),
         delete: |query, item| {

@@ -50,7 +50,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| of_name("get", query).field("listZone", "false"),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             write("add", new)
                 .field("overwrite", "false")

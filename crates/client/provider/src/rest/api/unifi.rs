@@ -45,7 +45,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: None,
     list_records: |query| ApiRequest::get(records(query.account)),
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let record = json!({
                 "enabled": true, "key": new.key.name.as_str(), "record_type": new.rtype()

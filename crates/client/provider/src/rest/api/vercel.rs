@@ -60,7 +60,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ApiRequest::get(format!("/v5/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let name = new.relative_name("");
             let body =

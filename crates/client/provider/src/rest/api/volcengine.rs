@@ -40,7 +40,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: records_request,
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let body = record(new).with("ZID", number(new.zone)).with("Line", "default");
             action(Method::POST, "CreateRecord").json(body)

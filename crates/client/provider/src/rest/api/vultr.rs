@@ -41,24 +41,16 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
         read: ZoneListReader::Names { list: "/domains", name: "/domain", next: PAGES.next },
     }),
-    list_records: |query| {
-        ApiRequest::get(format!("/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
-    },
+    list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
     read_records: RecordListReader::Json { list: "/records", item: RECORD, next: PAGES.next },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
         create: |new| {
             let name = new.relative_name("");
-            let body =
-                json!({ "type": new.rtype(), "name": name, "data": new.value, "ttl": new.ttl });
-            ApiRequest::post(format!("/domains/{}/records", new.zone.id), body)
+            json!({ "type": new.rtype(), "name": name, "data": new.value, "ttl": new.ttl })
         },
-        update: |new, item| {
-            let body = json!({ "data": new.value, "ttl": new.ttl });
-            Some(ApiRequest::patch(format!("/domains/{}/records/{}", new.zone.id, item.id), body))
-        },
-        delete: |query, item| {
-            ApiRequest::delete(format!("/domains/{}/records/{}", query.zone.id, item.id))
-        },
+        update: |new| json!({ "data": new.value, "ttl": new.ttl }),
+        update_method: ApiRequest::patch,
     }),
 };
 
@@ -66,6 +58,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGES: Paging = Paging::by_cursor(("per_page", 500), "cursor", next);
 
 const RECORD: RecordPointers = RecordPointers { value: "/data", ..RecordPointers::DEFAULT };
+
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/domains/{}/records", query.zone.id)
+}
 
 fn next(response: &ApiResponse) -> Option<String> {
     response

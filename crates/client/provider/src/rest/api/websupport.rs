@@ -43,7 +43,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         ApiRequest::get(path(query.zone)).query("page", query.page.unwrap_or("1"))
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| ApiRequest::post(path(new.zone), record(new).with("type", new.rtype())),
         update: |new, item| {
             let body = record(new).with_optional("note", item.json.clone());

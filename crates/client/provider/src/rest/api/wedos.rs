@@ -55,7 +55,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         item: RECORD,
         next: NextPage::None,
     },
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let name = new.relative_name("");
             let row = json!({

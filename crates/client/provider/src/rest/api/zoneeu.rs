@@ -30,10 +30,11 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: None,
     list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
-        create: |new| ApiRequest::post(path(new), body(new)),
-        update: |new, item| Some(ApiRequest::put(format!("{}/{}", path(new), item.id), body(new))),
-        delete: |query, item| ApiRequest::delete(format!("{}/{}", path(query), item.id)),
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: body,
+        update: body,
+        update_method: ApiRequest::put,
     }),
 };
 

@@ -64,7 +64,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             .optional_query("cursor", query.page)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites {
+    writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |_, _| None,
         delete: |query, item| {
