@@ -154,7 +154,7 @@ impl RestAdapter {
 
         // Without a response, the provider's general minimum applies.
         let response = self.client.read(request).await.ok()?;
-        let min_ttl = response.json.ttl(pointer)?;
+        let min_ttl = response.ttl(pointer)?;
         known.insert(zone.clone(), min_ttl);
         Some(min_ttl)
     }

@@ -135,7 +135,7 @@ pub(super) struct Session {
 impl Session {
     /// Reads the response to a request for an access token (RFC 6749 §5.1).
     pub(super) fn from_access_token(response: &ApiResponse) -> Result<Self, InvalidResponse> {
-        let token = Secret::new(response.json.text("/access_token")?);
-        Ok(Self { token, lifetime: response.json.number("/expires_in") })
+        let token = Secret::new(response.text("/access_token")?);
+        Ok(Self { token, lifetime: response.number("/expires_in") })
     }
 }

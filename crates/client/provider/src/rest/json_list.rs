@@ -53,9 +53,7 @@ impl JsonNamePointer {
     fn matches(self, item: &Value, query: &RecordQuery<'_>) -> Result<bool, InvalidResponse> {
         Ok(match self {
             Self::Relative(at) => query.has_relative_name(item.text(at)?),
-            Self::OptionalRelative(at) => {
-                query.has_relative_name(item.optional_text(at).unwrap_or_default())
-            }
+            Self::OptionalRelative(at) => query.has_relative_name(item.text_or_empty(at)),
             Self::Absolute(at) => query.has_name(item.text(at)?),
         })
     }

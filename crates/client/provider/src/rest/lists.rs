@@ -127,7 +127,7 @@ impl RecordListReader {
                 for value in response.items(values)? {
                     items.push(ApiRecord {
                         value: value.text("")?.to_owned(),
-                        ttl: response.json.ttl(ttl),
+                        ttl: response.ttl(ttl),
                         json: response.json.clone(),
                         ..ApiRecord::default()
                     });

@@ -56,7 +56,7 @@ impl ApiRefusal {
     /// success.
     pub(super) fn from_unknown_format(response: &ApiResponse) -> Self {
         Self::from_status(response)
-            .unwrap_or_else(|| Self::new(FaultClass::Unexpected, response.text()))
+            .unwrap_or_else(|| Self::new(FaultClass::Unexpected, response.body_text()))
     }
 
     /// Classifies a response by its HTTP status; `None` for a success. The client decides what a
@@ -78,7 +78,7 @@ impl ApiRefusal {
     /// outage, the response looks the same, except for its status.
     pub(super) fn from_oauth_error(response: &ApiResponse) -> Option<Self> {
         let refusal = Self::from_status(response)?;
-        let code = response.json.optional_text("/error")?;
+        let code = response.optional_text("/error")?;
         let class =
             if refusal.class.policy().is_temporary() { refusal.class } else { FaultClass::Denied };
         Some(Self { class, ..refusal }.with_code(code))
@@ -92,7 +92,7 @@ impl ApiRefusal {
         class_of: fn(&str) -> Option<FaultClass>,
     ) -> Option<Self> {
         let refusal = Self::from_status(response)?;
-        let code = response.json.optional_text(at).unwrap_or_default();
+        let code = response.text_or_empty(at);
         Some(Self { class: class_of(code).unwrap_or(refusal.class), ..refusal }.with_code(code))
     }
 
@@ -104,7 +104,7 @@ impl ApiRefusal {
         code: &[&str],
     ) -> Option<Self> {
         let find =
-            |pointers: &[&str]| pointers.iter().find_map(|at| response.json.pointer(at)?.as_str());
+            |pointers: &[&str]| pointers.iter().find_map(|at| response.pointer(at)?.as_str());
         let refusal = Self::from_status(response)?.with_optional_code(find(code));
         Some(Self { message: find(message).map_or(refusal.message, str::to_owned), ..refusal })
     }
@@ -138,6 +138,6 @@ const ERROR_POINTERS: [&str; 12] = [
 
 /// The API's error message.
 pub(super) fn error_message(response: &ApiResponse) -> String {
-    let found = ERROR_POINTERS.iter().find_map(|at| response.json.optional_text(at));
-    found.map_or_else(|| response.text().trim().to_owned(), str::to_owned)
+    let found = ERROR_POINTERS.iter().find_map(|at| response.optional_text(at));
+    found.map_or_else(|| response.body_text().trim().to_owned(), str::to_owned)
 }

@@ -38,7 +38,7 @@ impl ApiResponse {
     }
 
     /// The body as text.
-    pub(super) fn text(&self) -> String {
+    pub(super) fn body_text(&self) -> String {
         String::from_utf8_lossy(&self.http.body).into_owned()
     }
 
@@ -46,7 +46,7 @@ impl ApiResponse {
     /// limits in this way.
     pub(super) fn is_unexplained_503(&self) -> bool {
         self.status == 503
-            && (self.http.body.trim_ascii().is_empty() || html::is_page(&self.text()))
+            && (self.http.body.trim_ascii().is_empty() || html::is_page(&self.body_text()))
     }
 
     /// The body as XML.
@@ -80,18 +80,13 @@ impl ApiResponse {
     /// The number of the next page, from JSON Pointers to the numbers of this page and of the last
     /// one.
     pub(super) fn next_page_number(&self, current: &str, last: &str) -> Option<String> {
-        let (current, last) = (self.json.number(current)?, self.json.number(last)?);
+        let (current, last) = (self.number(current)?, self.number(last)?);
         (current < last).then(|| (current + 1).to_string())
-    }
-
-    /// The items of an array; see [`JsonExt::items`].
-    pub(super) fn items(&self, at: &str) -> Result<&[Value], InvalidResponse> {
-        self.json.items(at)
     }
 
     /// The items of an array that is `null` if it is empty.
     pub(super) fn nullable_items(&self, at: &str) -> Result<&[Value], InvalidResponse> {
-        if self.json.pointer(at) == Some(&Value::Null) { Ok(&[]) } else { self.items(at) }
+        if self.pointer(at) == Some(&Value::Null) { Ok(&[]) } else { self.items(at) }
     }
 }
 
@@ -103,27 +98,13 @@ pub(super) fn query_parameter(url: &str, key: &str) -> Option<String> {
         .map(|(_, value)| value.into_owned())
 }
 
-/// Reads JSON values by JSON Pointer (RFC 6901). An empty pointer refers to the value itself.
+/// Reads JSON values and the JSON of responses by JSON Pointer (RFC 6901). An empty pointer refers
+/// to the value itself.
 pub(super) trait JsonExt {
-    /// The items of an array.
-    fn items(&self, at: &str) -> Result<&[Value], InvalidResponse>;
-    /// A string.
-    fn text(&self, at: &str) -> Result<&str, InvalidResponse>;
-    /// A string, if there is one.
-    fn optional_text(&self, at: &str) -> Option<&str>;
-    /// An identifier: a string or an integer, as text.
-    fn id(&self, at: &str) -> Result<String, InvalidResponse>;
-    /// An integer, which may be written as a string.
-    fn number(&self, at: &str) -> Option<u64>;
-    /// A boolean, if there is one.
-    fn flag(&self, at: &str) -> Option<bool>;
-    /// A time to live in seconds.
-    fn ttl(&self, at: &str) -> Option<u32> {
-        self.number(at).and_then(|ttl| u32::try_from(ttl).ok())
-    }
-}
+    /// A value of any kind, if there is one.
+    fn pointer(&self, at: &str) -> Option<&Value>;
 
-impl JsonExt for Value {
+    /// The items of an array.
     fn items(&self, at: &str) -> Result<&[Value], InvalidResponse> {
         let found = self.pointer(at).and_then(Value::as_array);
         found
@@ -131,14 +112,27 @@ impl JsonExt for Value {
             .ok_or_else(|| InvalidResponse(format!("there is no list at `{at}`")))
     }
 
+    /// A string.
     fn text(&self, at: &str) -> Result<&str, InvalidResponse> {
         self.optional_text(at).ok_or_else(|| InvalidResponse(format!("there is no text at `{at}`")))
     }
 
+    /// A string, if there is one.
     fn optional_text(&self, at: &str) -> Option<&str> {
         self.pointer(at)?.as_str()
     }
 
+    /// A string; empty if there is none.
+    fn text_or_empty(&self, at: &str) -> &str {
+        self.optional_text(at).unwrap_or_default()
+    }
+
+    /// A string, if there is one and it is not empty.
+    fn non_empty_text(&self, at: &str) -> Option<&str> {
+        self.optional_text(at).filter(|text| !text.is_empty())
+    }
+
+    /// An identifier: a string or an integer, as text.
     fn id(&self, at: &str) -> Result<String, InvalidResponse> {
         match self.pointer(at) {
             Some(Value::String(text)) if !text.is_empty() => Ok(text.clone()),
@@ -147,15 +141,39 @@ impl JsonExt for Value {
         }
     }
 
-    fn flag(&self, at: &str) -> Option<bool> {
-        self.pointer(at)?.as_bool()
-    }
-
+    /// An integer, which may be written as a string.
     fn number(&self, at: &str) -> Option<u64> {
         match self.pointer(at)? {
             Value::Number(number) => number.as_u64(),
             Value::String(text) => text.trim().parse().ok(),
             _ => None,
         }
+    }
+
+    /// A time to live in seconds.
+    fn ttl(&self, at: &str) -> Option<u32> {
+        self.number(at).and_then(|ttl| u32::try_from(ttl).ok())
+    }
+
+    /// Whether the value is `true`.
+    fn is_true(&self, at: &str) -> bool {
+        self.pointer(at) == Some(&Value::Bool(true))
+    }
+
+    /// Whether the value is `false`. A missing value is neither true nor false.
+    fn is_false(&self, at: &str) -> bool {
+        self.pointer(at) == Some(&Value::Bool(false))
+    }
+}
+
+impl JsonExt for Value {
+    fn pointer(&self, at: &str) -> Option<&Value> {
+        Value::pointer(self, at)
+    }
+}
+
+impl JsonExt for ApiResponse {
+    fn pointer(&self, at: &str) -> Option<&Value> {
+        self.json.pointer(at)
     }
 }

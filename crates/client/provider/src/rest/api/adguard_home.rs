@@ -71,7 +71,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             Err(_) if ["A", "AAAA", domain].contains(&answer) => continue,
             Err(_) => (RecordType::Cname, answer.to_owned()),
         };
-        let off = rewrite.flag("/enabled") == Some(false);
+        let off = rewrite.is_false("/enabled");
         if query.key.rtype == rtype && query.has_name(domain) {
             items.push(
                 ApiRecord { json: rewrite.clone(), ..ApiRecord::new(value) }.disabled_if(off),

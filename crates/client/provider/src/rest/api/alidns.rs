@@ -99,7 +99,7 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &Sign
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let by_status = ApiRefusal::from_status(response)?;
-    let Some(code) = response.json.optional_text("/Code") else { return Some(by_status) };
+    let Some(code) = response.optional_text("/Code") else { return Some(by_status) };
     let starts = |words: &[&str]| words.iter().any(|word| code.starts_with(word));
     let class = if starts(&["InvalidDomainName.NoExist", "IncorrectDomainUser"]) {
         FaultClass::NoSuchZone
@@ -126,7 +126,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     } else {
         by_status.class
     };
-    let output = response.json.optional_text("/Message").unwrap_or_default();
+    let output = response.text_or_empty("/Message");
     Some(ApiRefusal::new(class, output).with_code(code))
 }
 

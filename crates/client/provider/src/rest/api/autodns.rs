@@ -101,8 +101,8 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let complete = response.items("/data")?.first().ok_or("there is no zone at `/data`")?;
-    let main = complete.optional_text("/main/address").filter(|address| !address.is_empty());
-    let with_www = complete.flag("/wwwInclude") == Some(true);
+    let main = complete.non_empty_text("/main/address");
+    let with_www = complete.is_true("/wwwInclude");
     let name = query.relative_name("");
     if query.key.rtype == RecordType::A
         && main.is_some()

@@ -165,8 +165,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     }
 
     let refusal = ApiRefusal::from_status(response)?;
-    let code =
-        response.json.optional_text("/error/code").or_else(|| response.json.optional_text("/code"));
+    let code = response.optional_text("/error/code").or_else(|| response.optional_text("/code"));
     let class = match response.status {
         409 if code == Some("ScopeLocked") || refusal.message.contains("with the same name") => {
             FaultClass::Invalid
@@ -195,7 +194,7 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     let one = std::slice::from_ref(&response.json);
     let all = response.items("/value").unwrap_or(one);
     let items = json_list::zones(all, "/name", "/name")?;
-    let link = response.json.optional_text("/nextLink").and_then(|link| link.split_once('?'));
+    let link = response.optional_text("/nextLink").and_then(|link| link.split_once('?'));
     let next = link.and_then(|(_, query)| {
         let mut pairs = form_urlencoded::parse(query.as_bytes());
         pairs
@@ -206,7 +205,7 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let properties = response.json.pointer("/properties").ok_or("there is no record set")?;
+    let properties = response.pointer("/properties").ok_or("there is no record set")?;
     if properties.optional_text("/targetResource/id").is_some() {
         return Ok(ListPage::last(vec![ApiRecord::exclusive("")]));
     }
@@ -214,7 +213,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         return Ok(ListPage::last(vec![ApiRecord::new(properties.text("/CNAMERecord/cname")?)]));
     }
     let (list, member) = (list_member(query.key.rtype), value_member(query.key.rtype));
-    let (id, json) = (response.json.text("/etag")?.to_owned(), properties["metadata"].clone());
+    let (id, json) = (response.text("/etag")?.to_owned(), properties["metadata"].clone());
     let set = ApiRecord { id, ttl: properties.ttl("/TTL"), json, ..ApiRecord::default() };
     let mut items = Vec::new();
     for record in properties.items(&format!("/{list}"))? {

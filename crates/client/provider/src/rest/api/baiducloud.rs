@@ -84,8 +84,8 @@ fn body(new: &NewRecord<'_>) -> Value {
 }
 
 fn next(response: &ApiResponse) -> Option<String> {
-    let is_cut = response.json.flag("/isTruncated") == Some(true);
-    response.json.optional_text("/nextMarker").filter(|_| is_cut).map(str::to_owned)
+    let is_cut = response.is_true("/isTruncated");
+    response.optional_text("/nextMarker").filter(|_| is_cut).map(str::to_owned)
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {

@@ -44,11 +44,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         },
         read: ZoneListReader::Custom(|query, response| {
             let zones = json_list::zones(response.items("/Items")?, "/Id", "/Domain")?;
-            Ok(ListPage::numbered(
-                zones,
-                query.page,
-                response.json.flag("/HasMoreItems") == Some(true),
-            ))
+            Ok(ListPage::numbered(zones, query.page, response.is_true("/HasMoreItems")))
         }),
     }),
     list_records: |query| ApiRequest::get(format!("/dnszone/{}", query.zone.id)),
@@ -122,12 +118,12 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let mut items = Vec::new();
     for record in response.items("/Records")? {
         if record.number("/Type").is_some_and(|current| Some(current) == number(query.key.rtype))
-            && query.has_relative_name(record.optional_text("/Name").unwrap_or_default())
+            && query.has_relative_name(record.text_or_empty("/Name"))
         {
             let (id, value) = (record.id("/Id")?, record.text("/Value")?.to_owned());
             let (ttl, line, json) = (record.ttl("/Ttl"), line(record), record.clone());
             let item = ApiRecord { id, value, ttl, line, json, ..ApiRecord::default() };
-            items.push(item.disabled_if(record.flag("/Disabled") == Some(true)));
+            items.push(item.disabled_if(record.is_true("/Disabled")));
         }
     }
     Ok(ListPage::last(items))

@@ -60,11 +60,10 @@ fn slug(text: &str) -> String {
 /// The refusal in a response, with the message and code from the envelope. A response with a
 /// successful status may still contain `"success": false`.
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let code = response.json.pointer("/errors/0/code").map(Value::to_string);
+    let code = response.pointer("/errors/0/code").map(Value::to_string);
     let refusal = ApiRefusal::from_status(response).or_else(|| {
-        let output = response.json.optional_text("/errors/0/message").unwrap_or_default();
-        (response.json.flag("/success") == Some(false))
-            .then(|| ApiRefusal::new(FaultClass::Invalid, output))
+        let output = response.text_or_empty("/errors/0/message");
+        (response.is_false("/success")).then(|| ApiRefusal::new(FaultClass::Invalid, output))
     })?;
     Some(refusal.with_optional_code(code))
 }
@@ -85,7 +84,7 @@ fn read_things(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
         zones.extend(name.ok().map(|name| ProviderZone { name, id }));
     }
     // Responses without pagination do not contain the number of pages.
-    let pages = response.json.number("/result_info/total_pages").unwrap_or(1);
+    let pages = response.number("/result_info/total_pages").unwrap_or(1);
     Ok(ListPage::numbered(zones, query.page, page_number(query.page) < pages))
 }
 

@@ -120,10 +120,10 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         let strange = || ApiRefusal::new(FaultClass::Unexpected, error_message(response));
         return Some(ApiRefusal::from_status(response).unwrap_or_else(strange));
     }
-    if response.json.optional_text("/status") != Some("Failed") {
+    if response.optional_text("/status") != Some("Failed") {
         return ApiRefusal::from_status(response);
     }
-    let output = response.json.optional_text("/statusDescription").unwrap_or_default();
+    let output = response.text_or_empty("/statusDescription");
     let has = |word: &str| output.to_ascii_lowercase().contains(word);
     if has("access to the http api") {
         return Some(ApiRefusal::new(FaultClass::Denied, output).explained(

@@ -59,8 +59,8 @@ fn decoded(text: &str) -> Result<String, InvalidResponse> {
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
-    let output = response.json.optional_text("/errors/0").unwrap_or_default();
-    match response.json.number("/status") {
+    let output = response.text_or_empty("/errors/0");
+    match response.number("/status") {
         Some(1) => None,
         Some(_) if output.contains("do not control") => {
             Some(ApiRefusal::new(FaultClass::NoSuchZone, output))
@@ -75,7 +75,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let mut names = Vec::from_iter(response.json.optional_text("/data/main_domain"));
+    let mut names = Vec::from_iter(response.optional_text("/data/main_domain"));
     names.extend(json_list::texts(&response.json, "/data/addon_domains")?);
     names.extend(json_list::texts(&response.json, "/data/parked_domains")?);
     Ok(json_list::named_zones(names))

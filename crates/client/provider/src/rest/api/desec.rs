@@ -109,7 +109,7 @@ fn named_body(set: &NewRrSet<'_>) -> Value {
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
-    Some(match response.json.optional_text("/detail") {
+    Some(match response.optional_text("/detail") {
         Some("Invalid token.") => refusal.explained(
             "deSEC rejected the credentials; the token may have expired, or only allow certain \
              addresses",

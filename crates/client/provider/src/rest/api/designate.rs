@@ -92,7 +92,7 @@ const RRSET: RecordPointers = RecordPointers {
 
 /// The next page starts after the last item of this one.
 fn next(response: &ApiResponse) -> Option<String> {
-    response.json.optional_text("/links/next")?;
+    response.optional_text("/links/next")?;
     let items = response.items("/recordsets").or_else(|_| response.items("/zones"));
     items.ok()?.last()?.id("/id").ok()
 }

@@ -67,7 +67,7 @@ fn path(query: &RecordQuery<'_>) -> String {
 
 /// The number of the next page, from the links in the response.
 fn next(response: &ApiResponse) -> Option<String> {
-    query_parameter(response.json.optional_text("/links/pages/next")?, "page")
+    query_parameter(response.optional_text("/links/pages/next")?, "page")
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {

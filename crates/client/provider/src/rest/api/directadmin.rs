@@ -76,12 +76,11 @@ fn write(action: &str, new: &NewRecord<'_>) -> ApiRequest {
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
-    match response.json.pointer("/error") {
+    match response.pointer("/error") {
         None | Some(Value::Null) => None,
         Some(Value::String(none)) if none.is_empty() || none == "0" => None,
         Some(error) => {
-            let result =
-                response.json.optional_text("/result").or(response.json.optional_text("/details"));
+            let result = response.optional_text("/result").or(response.optional_text("/details"));
             Some(ApiRefusal::new(
                 FaultClass::Invalid,
                 format!("{error} {}", result.unwrap_or_default()),
@@ -91,7 +90,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let text = response.text();
+    let text = response.body_text();
     let pairs = form_urlencoded::parse(text.trim().as_bytes());
     // If the response is a web page instead of the list, it looks like a key without a value.
     let names: Option<Vec<_>> =

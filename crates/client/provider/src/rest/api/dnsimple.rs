@@ -73,7 +73,7 @@ const RECORD: RecordPointers = RecordPointers {
         let regions = json.items("/regions").unwrap_or_default();
         let regions: Vec<&str> = regions.iter().filter_map(Value::as_str).collect();
         // DNSimple manages the records of its services.
-        let is_foreign = json.flag("/system_record") == Some(true);
+        let is_foreign = json.is_true("/system_record");
         record.on_line(Some(&regions.join(", ")), "global").foreign_if(is_foreign)
     },
     ..RecordPointers::DEFAULT
@@ -93,7 +93,7 @@ fn login_request(account: &ProviderAccount, _signing: &SigningContext<'_>) -> Op
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    let account = response.json.id("/data/account/id")?;
+    let account = response.id("/data/account/id")?;
     Ok(Session { token: Secret::new(account), lifetime: None })
 }
 

@@ -81,7 +81,7 @@ fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
-    let code = response.json.number("/code");
+    let code = response.number("/code");
     let class = match code {
         Some(200) => return None,
         Some(401 | 403) => FaultClass::Denied,
@@ -90,7 +90,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
         Some(_) => FaultClass::Invalid,
         None => FaultClass::Unexpected,
     };
-    let message = response.json.optional_text("/msg").unwrap_or_default();
+    let message = response.text_or_empty("/msg");
     Some(ApiRefusal::new(class, message).with_optional_code(code))
 }
 
@@ -105,7 +105,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             let (ttl, json) = (record.ttl("/ttl"), record.clone());
             let item = ApiRecord { id, value, ttl, json, ..ApiRecord::default() };
             let item = item.on_line(record.id("/lineId").ok().as_deref(), DEFAULT_LINE);
-            items.push(item.disabled_if(record.flag("/disable") == Some(true)));
+            items.push(item.disabled_if(record.is_true("/disable")));
         }
     }
     Ok(NextPage::ByNumber(PAGE).page(items, all.len(), query.page, response))

@@ -115,7 +115,7 @@ fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
 const LOGIN_BLOCK: Duration = Duration::from_secs(60 * 60);
 
 fn code(response: &ApiResponse) -> Option<&str> {
-    response.json.optional_text("/status/code")
+    response.optional_text("/status/code")
 }
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, _signing: &SigningContext<'_>) {
@@ -144,7 +144,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         "3" | "-99" => FaultClass::Unavailable,
         _ => FaultClass::Invalid,
     };
-    let output = response.json.optional_text("/status/message").unwrap_or_default();
+    let output = response.text_or_empty("/status/message");
     Some(ApiRefusal::new(class, output).with_code(code))
 }
 

@@ -61,7 +61,7 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    Ok(Session { token: Secret::new(response.json.text("/token")?), lifetime: None })
+    Ok(Session { token: Secret::new(response.text("/token")?), lifetime: None })
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
@@ -75,7 +75,7 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     // If the indices of the list have a gap, the API returns an object.
-    let records: Vec<&Value> = match response.json.pointer("/records") {
+    let records: Vec<&Value> = match response.pointer("/records") {
         Some(Value::Array(records)) => records.iter().collect(),
         Some(Value::Object(records)) => records.values().collect(),
         _ => return Err("there is no list at `/records`".into()),

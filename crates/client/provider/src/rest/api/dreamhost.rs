@@ -72,12 +72,11 @@ fn change(name: &str, key: &RrSetKey, value: &str) -> ApiRequest {
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
-    let result = response.json.optional_text("/result");
+    let result = response.optional_text("/result");
     if result == Some("success") {
         return None;
     }
-    let (code, reason) =
-        (response.json.optional_text("/data"), response.json.optional_text("/reason"));
+    let (code, reason) = (response.optional_text("/data"), response.optional_text("/reason"));
     let output = [code, reason].into_iter().flatten().collect::<Vec<_>>().join(": ");
     // Details may follow after a tab.
     let code = code.and_then(|code| code.split('\t').next()).unwrap_or_default();

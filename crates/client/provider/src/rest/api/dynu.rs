@@ -89,7 +89,7 @@ fn record(new: &NewRecord<'_>) -> Value {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let code = response.json.number("/statusCode");
+    let code = response.number("/statusCode");
     let class = match code {
         Some(200) if response.status == 200 => return None,
         None | Some(200) => return ApiRefusal::from_status(response),
@@ -101,7 +101,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         Some(500..) => FaultClass::Unavailable,
         Some(_) => FaultClass::Unexpected,
     };
-    let exception = response.json.optional_text("/type").unwrap_or_default();
+    let exception = response.text_or_empty("/type");
     Some(ApiRefusal::new(class, format!("{exception}: {}", error_message(response))))
 }
 
@@ -114,9 +114,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             let (id, value, ttl) = (record.id("/id")?, data.to_owned(), record.ttl("/ttl"));
             let item = ApiRecord { id, value, ttl, json: record.clone(), ..ApiRecord::default() };
             let location = record.optional_text("/location");
-            items.push(
-                item.on_line(location, "").disabled_if(record["state"] == Value::Bool(false)),
-            );
+            items.push(item.on_line(location, "").disabled_if(record.is_false("/state")));
         }
     }
     Ok(ListPage::last(items))

@@ -76,7 +76,7 @@ fn record(new: &NewRecord<'_>) -> Value {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = match (ApiRefusal::from_status(response), response.json.pointer("/error")) {
+    let refusal = match (ApiRefusal::from_status(response), response.pointer("/error")) {
         (None, None) => return None,
         (Some(refusal), _) => refusal,
         (None, Some(_)) => ApiRefusal::new(FaultClass::Unexpected, error_message(response)),
@@ -103,8 +103,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(item.on_line(record.optional_text("/geozone_id"), "0"));
         }
     }
-    let total = response.json.number("/total").unwrap_or(0);
-    let end = response.json.number("/start").unwrap_or(0) + all.len() as u64;
+    let total = response.number("/total").unwrap_or(0);
+    let end = response.number("/start").unwrap_or(0) + all.len() as u64;
     Ok(ListPage { items, next: (end < total && !all.is_empty()).then(|| end.to_string()) })
 }
 

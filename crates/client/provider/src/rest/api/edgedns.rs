@@ -127,13 +127,10 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &Sign
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let one = std::slice::from_ref(&response.json);
-    let all = if response.json.optional_text("/zone").is_some() {
-        one
-    } else {
-        response.items("/zones")?
-    };
+    let all =
+        if response.optional_text("/zone").is_some() { one } else { response.items("/zones")? };
     let zones = json_list::zones(all, "/zone", "/zone")?;
-    let of = |member: &str| response.json.number(&format!("/metadata/{member}"));
+    let of = |member: &str| response.number(&format!("/metadata/{member}"));
     let numbers = of("page").zip(of("pageSize")).zip(of("totalElements"));
     let next = numbers.filter(|((page, size), total)| page * size < *total);
     Ok(ListPage { items: zones, next: next.map(|((page, _), _)| (page + 1).to_string()) })

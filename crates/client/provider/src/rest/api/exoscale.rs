@@ -60,9 +60,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::OptionalRelative("/name"),
-    details: |record, json| {
-        record.without_zero_ttl().foreign_if(json.flag("/system-record") == Some(true))
-    },
+    details: |record, json| record.without_zero_ttl().foreign_if(json.is_true("/system-record")),
     ..RecordPointers::DEFAULT
 };
 

@@ -107,7 +107,7 @@ fn settings_error(account: &ProviderAccount) -> Option<String> {
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
-    let reason = response.json.optional_text("/reason").unwrap_or_default();
+    let reason = response.text_or_empty("/reason");
     let causes = response.items("/details/causes").unwrap_or_default();
     let managed = causes.iter().any(|cause| cause["reason"] == "FieldManagerConflict");
     let class = match (response.status, managed) {
@@ -120,8 +120,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     // resource type, it does not.
     let missing =
         |hint| ApiRefusal { class: FaultClass::Invalid, ..refusal.clone() }.with_hint(hint);
-    let kind = response.json.optional_text("/details/kind");
-    Some(match (response.status, response.json.optional_text("/details/name")) {
+    let kind = response.optional_text("/details/kind");
+    Some(match (response.status, response.optional_text("/details/name")) {
         (404, None) => missing(
             "install external-dns' CustomResourceDefinition: the cluster has no DNSEndpoint \
              resources",
@@ -135,8 +135,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let metadata = json!({
-        "uid": response.json.text("/metadata/uid")?,
-        "resourceVersion": response.json.text("/metadata/resourceVersion")?,
+        "uid": response.text("/metadata/uid")?,
+        "resourceVersion": response.text("/metadata/resourceVersion")?,
     });
     let records = read_endpoints(query, response.items("/spec/endpoints").unwrap_or_default())?;
     let with_metadata = |record: ApiRecord| ApiRecord {

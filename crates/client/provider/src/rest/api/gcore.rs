@@ -83,7 +83,7 @@ fn line(record: &Value) -> Option<String> {
 }
 
 fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let ttl = response.json.ttl("/ttl");
+    let ttl = response.ttl("/ttl");
     let records = response.items("/resource_records")?;
     let set = json!({ "filters": response.json["filters"], "meta": response.json["meta"] });
     let items = records.iter().map(|record| {
@@ -91,7 +91,7 @@ fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<
         let (value, line) = (strings.collect::<Result<String, _>>()?, line(record));
         let json = json!({ "record": record, "set": set });
         let item = ApiRecord { value, ttl, line, json, ..ApiRecord::default() };
-        Ok(item.disabled_if(record.flag("/enabled") == Some(false)))
+        Ok(item.disabled_if(record.is_false("/enabled")))
     });
     let items = items.collect::<Result<_, InvalidResponse>>()?;
     Ok(ApiRecord { ttl, json: json!({ "set": set }), ..ApiRecord::default() }.with_records(items))

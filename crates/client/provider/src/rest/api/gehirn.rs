@@ -98,7 +98,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         return Ok(ListPage { items, next: Some(path) });
     };
     for set in query.select(response.items("")?, "/type", JsonNamePointer::Absolute("/name"))? {
-        if set.flag("/enable_alias") == Some(true) {
+        if set.is_true("/enable_alias") {
             items.push(ApiRecord::exclusive(""));
             continue;
         }

@@ -83,9 +83,7 @@ const CLASSIC: RestProvider = RestProvider {
             request.header("authorization", format!("sso-key {key}:{secret}"));
         }),
         refusal: classic_refusal,
-        rate_limit_delay: |response, _| {
-            response.json.number("/retryAfterSec").map(Duration::from_secs)
-        },
+        rate_limit_delay: |response, _| response.number("/retryAfterSec").map(Duration::from_secs),
         extras: &Extras,
         ..RestApi::DEFAULT
     },
@@ -146,7 +144,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         return Some(refusal.with_code("DUPLICATE_RECORD"));
     }
 
-    let refusal = refusal.with_optional_code(response.json.optional_text("/name"));
+    let refusal = refusal.with_optional_code(response.optional_text("/name"));
     if response.status != 401 {
         return Some(refusal);
     }

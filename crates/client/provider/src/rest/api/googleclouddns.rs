@@ -193,7 +193,7 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     if !response.json.is_object() {
         return Err("the list of zones is not a JSON object".into());
     }
-    Ok(ListPage { items, next: response.json.optional_text("/nextPageToken").map(str::to_owned) })
+    Ok(ListPage { items, next: response.optional_text("/nextPageToken").map(str::to_owned) })
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {

@@ -87,7 +87,7 @@ fn entries(response: &ApiResponse) -> Result<&Map<String, Value>, InvalidRespons
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let Some(code) = response.header("hestia-exit-code").and_then(|code| code.parse::<u32>().ok())
     else {
-        let unexpected = || ApiRefusal::new(FaultClass::Unexpected, response.text().trim());
+        let unexpected = || ApiRefusal::new(FaultClass::Unexpected, response.body_text().trim());
         return Some(ApiRefusal::from_status(response).unwrap_or_else(unexpected));
     };
     // <https://hestiacp.com/docs/server-administration/rest-api.html#return-codes>
@@ -101,7 +101,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         _ => FaultClass::Invalid,
     };
     let refusal =
-        ApiRefusal::new(class, response.text().trim()).with_code(format!("exit code {code}"));
+        ApiRefusal::new(class, response.body_text().trim()).with_code(format!("exit code {code}"));
     Some(if class == FaultClass::Denied { refusal.with_hint(DENIED_HINT) } else { refusal })
 }
 

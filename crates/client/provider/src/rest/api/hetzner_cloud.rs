@@ -37,8 +37,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         auth: ApiAuth::Bearer("token"),
         refusal,
         progress: |_, _, response| {
-            let running = response.json.optional_text("/action/status") == Some("running");
-            let id = running.then(|| response.json.id("/action/id").ok()).flatten()?;
+            let running = response.optional_text("/action/status") == Some("running");
+            let id = running.then(|| response.id("/action/id").ok()).flatten()?;
             Some(ApiRequest::get(format!("/zones/actions/{id}")))
         },
         extras: &Extras,
@@ -92,13 +92,13 @@ fn change_ttl(set: &NewRrSet<'_>) -> ApiRequest {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let action = response.json.optional_text("/action/status") == Some("error");
+    let action = response.optional_text("/action/status") == Some("error");
     let at = if action { "/action/error/code" } else { "/error/code" };
-    let code = response.json.optional_text(at);
+    let code = response.optional_text(at);
     let refusal = match (action, ApiRefusal::from_status(response)) {
         (true, _) => {
             let output =
-                response.json.optional_text("/action/error/message").unwrap_or("the action failed");
+                response.optional_text("/action/error/message").unwrap_or("the action failed");
             ApiRefusal::new(FaultClass::Invalid, output)
         }
         (false, refusal) => refusal?,
@@ -127,11 +127,11 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    if let Some(one) = response.json.pointer("/zone") {
+    if let Some(one) = response.pointer("/zone") {
         return json_list::zones([one], "/id", "/name").map(ListPage::last);
     }
     let zones = json_list::zones(response.items("/zones")?, "/id", "/name")?;
-    let next = response.json.number("/meta/pagination/next_page").map(|next| next.to_string());
+    let next = response.number("/meta/pagination/next_page").map(|next| next.to_string());
     Ok(ListPage { items: zones, next })
 }
 

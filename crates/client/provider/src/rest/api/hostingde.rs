@@ -62,12 +62,12 @@ fn configs(filter: &Value, page: Option<&str>) -> ApiRequest {
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     // The status of a change in progress is `pending`.
-    if matches!(response.json.optional_text("/status"), Some("success" | "pending")) {
+    if matches!(response.optional_text("/status"), Some("success" | "pending")) {
         return None;
     }
-    let text = response.json.optional_text("/errors/0/text").unwrap_or_default();
+    let text = response.text_or_empty("/errors/0/text");
     let lower = text.to_ascii_lowercase();
-    let code = response.json.number("/errors/0/code");
+    let code = response.number("/errors/0/code");
     let class = match code {
         None => FaultClass::Unexpected,
         // The previous change still locks the zone.

@@ -79,7 +79,7 @@ const FOREIGN_DOMAIN: &str = "[DNS:4002]";
 const RRSET: RecordPointers = RecordPointers {
     id: None,
     records: Some("/records"),
-    details: |record, json| record.disabled_if(json.flag("/is_disabled") == Some(true)),
+    details: |record, json| record.disabled_if(json.is_true("/is_disabled")),
     ..RecordPointers::DEFAULT
 };
 

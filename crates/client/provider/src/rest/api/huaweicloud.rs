@@ -103,7 +103,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let all = response.items("/recordsets")?;
     let mut items = Vec::new();
     for set in query.select(all, "/type", JsonNamePointer::Absolute("/name"))? {
-        let alias = set.optional_text("/alias_target/resource_domain_name").unwrap_or_default();
+        let alias = set.text_or_empty("/alias_target/resource_domain_name");
         if !alias.is_empty() {
             items.push(ApiRecord::exclusive(alias));
             continue;

@@ -127,20 +127,17 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
         if response.json.is_array() { response.items("")? } else { response.items("/result")? };
     // The name of a reverse zone is a network, which is skipped.
     let zones = json_list::zones(all, "/fqdn", "/fqdn")?;
-    Ok(ListPage {
-        items: zones,
-        next: response.json.optional_text("/next_page_id").map(str::to_owned),
-    })
+    Ok(ListPage { items: zones, next: response.optional_text("/next_page_id").map(str::to_owned) })
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
     for record in response.items("")? {
         let value = record.text(&format!("/{}", value_member(query.key)))?.to_owned();
-        let own = record.flag("/use_ttl") == Some(true);
+        let own = record.is_true("/use_ttl");
         let ttl = record.ttl("/ttl").filter(|_| own);
         let id = record.text("/_ref")?.to_owned();
-        let is_disabled = record.flag("/disable") == Some(true);
+        let is_disabled = record.is_true("/disable");
         items.push(ApiRecord { id, value, ttl, ..ApiRecord::default() }.disabled_if(is_disabled));
     }
     Ok(ListPage::last(items))

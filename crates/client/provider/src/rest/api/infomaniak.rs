@@ -44,23 +44,23 @@ fn path(query: &RecordQuery<'_>) -> String {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let code = response.json.optional_text("/error/code");
+    let code = response.optional_text("/error/code");
     let class = match (ApiRefusal::from_status(response), code) {
-        (None, None) if response.json.optional_text("/result") != Some("error") => return None,
+        (None, None) if response.optional_text("/result") != Some("error") => return None,
         (_, Some("object_not_found")) => FaultClass::NoSuchName,
         (_, Some("not_authorized" | "unauthorized" | "access_denied")) => FaultClass::Denied,
         (Some(refusal), _) => refusal.class,
         (None, _) => FaultClass::Invalid,
     };
-    let text = response.text();
-    let output = response.json.optional_text("/error/description").unwrap_or(text.trim());
+    let text = response.body_text();
+    let output = response.optional_text("/error/description").unwrap_or(text.trim());
     Some(ApiRefusal::new(class, output).with_optional_code(code))
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let (all, mut items) = (response.items("/data")?, Vec::new());
     for record in all {
-        let name = record.optional_text("/source").unwrap_or_default().trim_matches('.');
+        let name = record.text_or_empty("/source").trim_matches('.');
         if query.has_type(record.text("/type")?) && query.has_relative_name(name) {
             let (id, value) = (record.id("/id")?, record.text("/target")?.to_owned());
             items.push(ApiRecord { id, value, ttl: record.ttl("/ttl"), ..ApiRecord::default() });

@@ -77,22 +77,18 @@ fn change(action: &str, query: &RecordQuery<'_>) -> ApiRequest {
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
-    let json = &response.json;
-    let code = json.number("/code");
-    let class = match (json.optional_text("/status"), code) {
+    let code = response.number("/code");
+    let class = match (response.optional_text("/status"), code) {
         (Some("SUCCESS"), _) => return None,
         (Some("FAILURE"), Some(107_000..=107_999)) => FaultClass::Denied,
         (Some("FAILURE"), _) => FaultClass::Invalid,
         _ => FaultClass::Unexpected,
     };
-    Some(
-        ApiRefusal::new(class, json.optional_text("/message").unwrap_or_default())
-            .with_optional_code(code),
-    )
+    Some(ApiRefusal::new(class, response.text_or_empty("/message")).with_optional_code(code))
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.json.number("/total_records") == Some(0) {
+    if response.number("/total_records") == Some(0) {
         return Ok(ListPage::last(Vec::new()));
     }
     RECORD.read_records(response.items("/records")?, query).map(ListPage::last)

@@ -120,7 +120,7 @@ fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let Some(code) = response.json.number("/code") else {
+    let Some(code) = response.number("/code") else {
         return Some(ApiRefusal::from_unknown_format(response));
     };
     let class = match code {
@@ -133,32 +133,25 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         2400 | 2500..=2502 => FaultClass::Unavailable,
         _ => FaultClass::Unexpected,
     };
-    let output = ["/reason", "/msg"]
-        .iter()
-        .find_map(|at| response.json.optional_text(at))
-        .unwrap_or_default();
+    let output =
+        ["/reason", "/msg"].iter().find_map(|at| response.optional_text(at)).unwrap_or_default();
     let refusal = ApiRefusal::new(class, output).with_code(code.to_string());
-    Some(
-        match (
-            response.json.optional_text("/reasonCode"),
-            response.json.optional_text("/details/0/code"),
-        ) {
-            (Some("Error_AccountUnlockRequired"), _) => refusal.explained(
-                "the INWX account uses two-factor authentication",
-                "set `totp_secret` to the secret in the QR code that INWX shows \
+    Some(match (response.optional_text("/reasonCode"), response.optional_text("/details/0/code")) {
+        (Some("Error_AccountUnlockRequired"), _) => refusal.explained(
+            "the INWX account uses two-factor authentication",
+            "set `totp_secret` to the secret in the QR code that INWX shows \
              when you enable two-factor authentication",
-            ),
-            (_, Some("ACCOUNT_UNLOCK_FAILED")) => refusal.explained(
-                "INWX rejected the one-time password",
-                "check `totp_secret` and this machine's clock",
-            ),
-            _ => refusal,
-        },
-    )
+        ),
+        (_, Some("ACCOUNT_UNLOCK_FAILED")) => refusal.explained(
+            "INWX rejected the one-time password",
+            "check `totp_secret` and this machine's clock",
+        ),
+        _ => refusal,
+    })
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    response.json.text("/resData/domain")?;
+    response.text("/resData/domain")?;
     // The field is missing if no record matches.
     let records = response.items("/resData/record").unwrap_or_default();
     RECORD.read_records(records, query).map(ListPage::last)
@@ -182,7 +175,7 @@ impl ApiExtras for Extras {
         response: &ApiResponse,
         signing: &SigningContext<'_>,
     ) -> Option<ApiRequest> {
-        let factor = response.json.optional_text("/resData/tfa").unwrap_or("0");
+        let factor = response.optional_text("/resData/tfa").unwrap_or("0");
         let code = totp::code(account.find_value("totp_secret")?, signing.now)?;
         (factor != "0").then(|| method("account.unlock", &json!({ "tan": code })))
     }

@@ -69,12 +69,12 @@ pub(in crate::rest) const UNITED_DOMAINS: RestProvider = RestProvider {
 
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/name"),
-    details: |record, json| record.disabled_if(json.flag("/disabled") == Some(true)),
+    details: |record, json| record.disabled_if(json.is_true("/disabled")),
     ..RecordPointers::DEFAULT
 };
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    response.json.id("/id")?;
+    response.id("/id")?;
 
     // The documentation does not promise an empty list if there are no records.
     RECORD.read_records(response.items("/records").unwrap_or_default(), query).map(ListPage::last)

@@ -60,7 +60,7 @@ const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Relative("/properties/name"),
     value: "/properties/content",
     ttl: Some("/properties/ttl"),
-    details: |record, json| record.disabled_if(json.flag("/properties/enabled") == Some(false)),
+    details: |record, json| record.disabled_if(json.is_false("/properties/enabled")),
     ..RecordPointers::DEFAULT
 };
 

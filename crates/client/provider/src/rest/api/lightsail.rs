@@ -52,7 +52,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             list: "/domains",
             name: "/name",
             next: NextPage::InResponse(|response| {
-                response.json.optional_text("/nextPageToken").map(str::to_owned)
+                response.optional_text("/nextPageToken").map(str::to_owned)
             }),
         },
     }),
@@ -89,9 +89,12 @@ const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/name"),
     value: "/target",
     ttl: None,
-    details: |record, json| match json.flag("/isAlias") {
-        Some(true) => ApiRecord { state: RecordWritability::Exclusive, ..record },
-        _ => record,
+    details: |record, json| {
+        if json.is_true("/isAlias") {
+            ApiRecord { state: RecordWritability::Exclusive, ..record }
+        } else {
+            record
+        }
     },
     ..RecordPointers::DEFAULT
 };
@@ -114,7 +117,7 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &Sign
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
-    let name = response.json.optional_text("/__type").and_then(|name| name.rsplit('#').next());
+    let name = response.optional_text("/__type").and_then(|name| name.rsplit('#').next());
     let class = match name {
         Some("NotFoundException") => FaultClass::NoSuchName,
         Some(

@@ -54,7 +54,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/name"),
-    details: |record, json| record.foreign_if(json.flag("/generated") == Some(true)),
+    details: |record, json| record.foreign_if(json.is_true("/generated")),
     ..RecordPointers::DEFAULT
 };
 

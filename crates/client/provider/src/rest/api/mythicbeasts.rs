@@ -71,8 +71,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         if is_here && query.has_type(record.text("/type")?) {
             let value = record.text("/data")?.to_owned();
             let item = ApiRecord { value, ttl: record.ttl("/ttl"), ..ApiRecord::default() };
-            let is = |member: &str| record.flag(member) == Some(true);
-            items.push(item.foreign_if(is("/_template") || is("/_generated")));
+            items.push(
+                item.foreign_if(record.is_true("/_template") || record.is_true("/_generated")),
+            );
         }
     }
     Ok(ListPage::last(items))

@@ -230,8 +230,7 @@ struct Extras;
 
 impl ApiExtras for Extras {
     fn zone_obstacle(&self, rest: &[Value]) -> Option<Fault> {
-        let hosts =
-            rest.first()?.optional_text("/dynamic_hosts").filter(|hosts| !hosts.is_empty())?;
+        let hosts = rest.first()?.non_empty_text("/dynamic_hosts")?;
         let description = format!(
             "writing the zone would turn off Namecheap's dynamic DNS for these hosts: {hosts}"
         );

@@ -81,11 +81,11 @@ fn listed<'a>(
     response: &'a ApiResponse,
     at: &str,
 ) -> Result<(&'a [Value], Option<String>), InvalidResponse> {
-    let items = match response.json.pointer(at) {
+    let items = match response.pointer(at) {
         None if response.status == 200 && response.json.is_object() => &[],
         _ => response.items(at)?,
     };
-    let next = response.json.number("/nextPage").filter(|page| *page > 0);
+    let next = response.number("/nextPage").filter(|page| *page > 0);
     Ok((items, next.map(|page| page.to_string())))
 }
 
@@ -102,8 +102,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let mut refusal = ApiRefusal::from_status(response)?;
-    if let Some(details) = response.json.optional_text("/details") {
-        let parts = [response.json.optional_text("/message"), Some(details)];
+    if let Some(details) = response.optional_text("/details") {
+        let parts = [response.optional_text("/message"), Some(details)];
         refusal.message = parts.into_iter().flatten().collect::<Vec<_>>().join(": ");
     }
     let text = refusal.message.to_ascii_lowercase();

@@ -110,25 +110,25 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    let token = Secret::new(response.json.text("/responsedata/apisessionid")?);
+    let token = Secret::new(response.text("/responsedata/apisessionid")?);
     Ok(Session { token, lifetime: Some(SESSION_LIFETIME) })
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if response.json.optional_text("/status") == Some("success") {
-        let is_empty = response.json.optional_text("/action") == Some("infoDnsRecords")
+    if response.optional_text("/status") == Some("success") {
+        let is_empty = response.optional_text("/action") == Some("infoDnsRecords")
             && response.items("/responsedata/dnsrecords").is_ok_and(<[Value]>::is_empty);
         return is_empty.then(|| missing_zone(""));
     }
-    let Some(code) = response.json.number("/statuscode") else {
+    let Some(code) = response.number("/statuscode") else {
         return Some(ApiRefusal::from_unknown_format(response));
     };
-    let output = response.json.optional_text("/longmessage").unwrap_or_default();
+    let output = response.text_or_empty("/longmessage");
     let about_credentials = ["customernumber", "apikey", "apipassword", "apisessionid"];
     let class = match code {
         _ if output.contains("requests per minute") => FaultClass::RateLimited,
         4001 => FaultClass::Denied,
-        _ if response.json.optional_text("/action") == Some("login") => FaultClass::Denied,
+        _ if response.optional_text("/action") == Some("login") => FaultClass::Denied,
         _ if about_credentials.iter().any(|field| output.contains(field)) => FaultClass::Denied,
         5029 => FaultClass::NoSuchZone,
         5028 if output.contains("not") && output.contains("found") => FaultClass::NoSuchZone,

@@ -37,7 +37,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get("/domain").query("fqdn", name)),
         request: |query| paged("/domain".to_owned(), query.page.unwrap_or("1")),
         read: ZoneListReader::Custom(|_, response| {
-            let uses_cloud_dns = |domain: &&Value| domain.flag("/isDnsManaged") != Some(false);
+            let uses_cloud_dns = |domain: &&Value| !domain.is_false("/isDnsManaged");
             let domains = response.items("/result")?.iter().filter(uses_cloud_dns);
             Ok(ListPage { items: json_list::zones(domains, "/id", "/fqdn")?, next: next(response) })
         }),
@@ -61,7 +61,7 @@ const RECORD: RecordPointers = RecordPointers {
     value: "/rdata",
     details: |record, json| {
         // The identifier belongs to a single record, not to the RRset.
-        ApiRecord { id: String::new(), ..record }.foreign_if(json.flag("/immutable") == Some(true))
+        ApiRecord { id: String::new(), ..record }.foreign_if(json.is_true("/immutable"))
     },
     ..RecordPointers::DEFAULT
 };

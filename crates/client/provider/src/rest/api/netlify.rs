@@ -63,6 +63,6 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/hostname"),
     value: "/value",
-    details: |record, json| record.foreign_if(json.flag("/managed") == Some(true)),
+    details: |record, json| record.foreign_if(json.is_true("/managed")),
     ..RecordPointers::DEFAULT
 };

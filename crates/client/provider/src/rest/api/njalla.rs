@@ -74,7 +74,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     if response.json.get("result").is_some() {
         return None;
     }
-    let error = ["/error", "/Error"].iter().find_map(|at| response.json.pointer(at));
+    let error = ["/error", "/Error"].iter().find_map(|at| response.pointer(at));
     let Some(code) = error.and_then(|error| error.number("/code")) else {
         return Some(ApiRefusal::from_unknown_format(response));
     };

@@ -56,8 +56,7 @@ const CLIENT_SELECTORS: [&str; 9] = [
 
 /// The clients that get an answer; `None` if it is for all.
 fn line(answer: &Value) -> Option<String> {
-    let region =
-        answer.optional_text("/region").filter(|region| !region.is_empty()).map(str::to_owned);
+    let region = answer.non_empty_text("/region").map(str::to_owned);
     let selectors = CLIENT_SELECTORS.iter().filter_map(|name| {
         let value = answer.get("meta")?.get(*name).filter(|value| !value.is_null())?;
         Some(format!("{name} {value}"))
@@ -76,20 +75,19 @@ fn path(query: &RecordQuery<'_>) -> String {
 }
 
 fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.status == 404 && response.json.optional_text("/message") == Some("record not found")
-    {
+    if response.status == 404 && response.optional_text("/message") == Some("record not found") {
         return Ok(ListPage::last(Vec::new()));
     }
-    if let Some(target) = response.json.optional_text("/link").filter(|target| !target.is_empty()) {
+    if let Some(target) = response.non_empty_text("/link") {
         return Ok(ListPage::last(vec![ApiRecord::exclusive(target)]));
     }
-    let ttl = response.json.ttl("/ttl");
+    let ttl = response.ttl("/ttl");
     let is_used = |filter: &Value| filter["filter"] == "up" && filter["disabled"] != true;
     let has_up_filter = response.items("/filters").unwrap_or_default().iter().any(is_used);
     let answers = response.items("/answers")?.iter().map(|one| {
         let (value, line, json) = (one.text("/answer/0")?.to_owned(), line(one), one.clone());
         let item = ApiRecord { value, ttl, line, json, ..ApiRecord::default() };
-        Ok(item.disabled_if(has_up_filter && one.flag("/meta/up") == Some(false)))
+        Ok(item.disabled_if(has_up_filter && one.is_false("/meta/up")))
     });
     Ok(ApiRecord { ttl, ..ApiRecord::default() }
         .with_records(answers.collect::<Result<_, InvalidResponse>>()?))

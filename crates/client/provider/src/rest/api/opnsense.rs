@@ -72,14 +72,13 @@ fn halves(name: &DomainName) -> (&str, &str) {
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
-    let class =
-        match response.json.optional_text("/result").or(response.json.optional_text("/status")) {
-            Some("saved" | "deleted" | "ok") | None => return None,
-            Some("not found") => FaultClass::NoSuchName,
-            Some(_) => FaultClass::Invalid,
-        };
-    let output = response.json.pointer("/validations").map(ToString::to_string);
-    Some(ApiRefusal::new(class, output.unwrap_or_else(|| response.text())))
+    let class = match response.optional_text("/result").or(response.optional_text("/status")) {
+        Some("saved" | "deleted" | "ok") | None => return None,
+        Some("not found") => FaultClass::NoSuchName,
+        Some(_) => FaultClass::Invalid,
+    };
+    let output = response.pointer("/validations").map(ToString::to_string);
+    Some(ApiRefusal::new(class, output.unwrap_or_else(|| response.body_text())))
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {

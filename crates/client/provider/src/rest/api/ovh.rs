@@ -109,7 +109,7 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &Sign
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
-    let code = response.json.optional_text("/errorCode").unwrap_or_default();
+    let code = response.text_or_empty("/errorCode");
     let signed_wrongly =
         code == "INVALID_SIGNATURE" || error_message(response).starts_with("Invalid signature");
     let class = if signed_wrongly { FaultClass::Denied } else { refusal.class };
@@ -163,7 +163,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     if response.status != 404 {
         let record = &response.json;
         // The filter also matches names that contain the text.
-        let sub = record.optional_text("/subDomain").unwrap_or_default();
+        let sub = record.text_or_empty("/subDomain");
         if query.has_relative_name(sub) && query.has_type(record.text("/fieldType")?) {
             let (id, value) = (record.id("/id")?, record.text("/target")?.to_owned());
             let ttl = record.ttl("/ttl").filter(|ttl| *ttl > 0);

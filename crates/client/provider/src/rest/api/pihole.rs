@@ -106,19 +106,19 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    let session = response.json.pointer("/session").ok_or("there is no session")?;
+    let session = response.pointer("/session").ok_or("there is no session")?;
     // A Pi-hole without a password accepts all requests and returns no session ID.
-    let token = Secret::new(session.optional_text("/sid").unwrap_or_default());
+    let token = Secret::new(session.text_or_empty("/sid"));
     Ok(Session { token, lifetime: session.number("/validity") })
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
-    let reason = response.json.optional_text("/error/hint").unwrap_or_default();
+    let reason = response.text_or_empty("/error/hint");
     let hint = if reason.contains("app_sudo") {
         "app passwords can only change records if the Pi-hole setting `webserver.api.app_sudo` is \
          on: enable it under Settings, All settings"
-    } else if response.json.optional_text("/error/key") == Some("api_seats_exceeded") {
+    } else if response.optional_text("/error/key") == Some("api_seats_exceeded") {
         "Pi-hole has too many open sessions: wait half an hour, or increase its setting \
          `webserver.api.max_sessions`"
     } else {

@@ -144,13 +144,13 @@ fn restriction(code: &str) -> Option<(&'static str, &'static str)> {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let status = response.json.optional_text("/status");
+    let status = response.optional_text("/status");
     let refusal = match ApiRefusal::from_status(response) {
         None if status == Some("SUCCESS") => return None,
         None => ApiRefusal::new(FaultClass::Unexpected, error_message(response)),
         Some(refusal) => refusal,
     };
-    let code = response.json.optional_text("/code").unwrap_or_default();
+    let code = response.text_or_empty("/code");
     if let Some((cause, hint)) = restriction(code) {
         return Some(
             ApiRefusal { class: FaultClass::Denied, ..refusal }
@@ -159,7 +159,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         );
     }
 
-    let class = match (code, response.json.optional_text("/next_action/type")) {
+    let class = match (code, response.optional_text("/next_action/type")) {
         ("DOMAIN_NOT_FOUND" | "INVALID_DOMAIN", _) => FaultClass::NoSuchZone,
         ("RATE_LIMIT_EXCEEDED", _) => FaultClass::RateLimited,
         ("DUPLICATE_RECORD", _) => FaultClass::Unconfirmed,

@@ -64,7 +64,7 @@ pub(super) const RRSET: RecordPointers = RecordPointers {
     id: None,
     name: JsonNamePointer::Absolute("/name"),
     records: Some("/records"),
-    details: |record, json| record.disabled_if(json.flag("/disabled") == Some(true)),
+    details: |record, json| record.disabled_if(json.is_true("/disabled")),
     ..RecordPointers::DEFAULT
 };
 

@@ -33,8 +33,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         bulk: Some(change),
         // The published schema allows this with HTTP status 200.
         refusal_in_body: |response| {
-            let message = response.json.optional_text("/message").unwrap_or_default();
-            (response.json.optional_text("/status") == Some("failed"))
+            let message = response.text_or_empty("/message");
+            (response.optional_text("/status") == Some("failed"))
                 .then(|| ApiRefusal::new(FaultClass::Invalid, message))
         },
         ..RestApi::DEFAULT
@@ -75,11 +75,8 @@ fn rrset_change(set: &NewRrSet<'_>) -> Value {
 
 fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let one = from_ref(&response.json);
-    let all = if response.json.optional_text("/domain").is_some() {
-        one
-    } else {
-        response.items("/data")?
-    };
+    let all =
+        if response.optional_text("/domain").is_some() { one } else { response.items("/data")? };
     Ok(PAGES.next.page(
         json_list::zones(all, "/domain", "/domain")?,
         all.len(),

@@ -42,7 +42,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/name"),
     value: "/data",
-    details: |record, json| record.disabled_if(json.flag("/active") == Some(false)),
+    details: |record, json| record.disabled_if(json.is_false("/active")),
     ..RecordPointers::DEFAULT
 };
 

@@ -86,7 +86,7 @@ fn replace_address(rules: &mut Value, old: &str, new: &str) {
 /// Whether another page follows one with `shown` items, according to the total count.
 fn has_next(response: &ApiResponse, page: Option<&str>, shown: usize) -> bool {
     let so_far = (page_number(page) - 1) * PAGE as u64 + shown as u64;
-    shown > 0 && response.json.number("/total_count").is_some_and(|total| so_far < total)
+    shown > 0 && response.number("/total_count").is_some_and(|total| so_far < total)
 }
 
 fn change(zone: &ProviderZone, change: &Value) -> ApiRequest {

@@ -85,11 +85,7 @@ fn sets(zone: &ProviderZone) -> String {
 
 /// The offset of the next page. After the last page, it is 0.
 fn next(response: &ApiResponse) -> Option<String> {
-    response
-        .json
-        .number("/next_offset")
-        .filter(|offset| *offset > 0)
-        .map(|offset| offset.to_string())
+    response.number("/next_offset").filter(|offset| *offset > 0).map(|offset| offset.to_string())
 }
 
 fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> LoginRequest {
@@ -128,7 +124,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             let (id, value) = (set.id("/id")?, record.text("/content")?.to_owned());
             let json = json!({ "set": set, "record": record });
             let item = ApiRecord { id, value, ttl: set.ttl("/ttl"), json, ..ApiRecord::default() };
-            items.push(item.disabled_if(record.flag("/disabled") == Some(true)));
+            items.push(item.disabled_if(record.is_true("/disabled")));
         }
     }
     Ok(ListPage { items, next: next(response) })

@@ -47,7 +47,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 };
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
-    let output = response.json.optional_text("/error")?;
+    let output = response.optional_text("/error")?;
     let is_denied = output.to_ascii_lowercase().contains("auth");
     Some(ApiRefusal::new(if is_denied { FaultClass::Denied } else { FaultClass::Invalid }, output))
 }

@@ -107,7 +107,7 @@ fn list_page<T>(items: Vec<T>, page: Option<&str>, response: &ApiResponse) -> Li
     ListPage::numbered(
         items,
         page,
-        response.json.number("/totalPages").is_some_and(|last| page_number(page) < last),
+        response.number("/totalPages").is_some_and(|last| page_number(page) < last),
     )
 }
 
@@ -127,7 +127,7 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Opt
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     if let Some(refusal) = ApiRefusal::from_status(response) {
         // A rejected login (RFC 6749 §5.2).
-        let login = response.json.optional_text("/error").is_some() && response.status == 400;
+        let login = response.optional_text("/error").is_some() && response.status == 400;
         return Some(if login {
             ApiRefusal { class: FaultClass::Denied, ..refusal }
         } else {
@@ -135,8 +135,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         });
     }
     let state =
-        response.json.optional_text("/rrset/state").filter(|state| state.ends_with("_FAILED"))?;
-    let output = response.json.optional_text("/rrset/error").unwrap_or("the change failed");
+        response.optional_text("/rrset/state").filter(|state| state.ends_with("_FAILED"))?;
+    let output = response.optional_text("/rrset/error").unwrap_or("the change failed");
     Some(ApiRefusal::new(FaultClass::Invalid, output).with_code(state))
 }
 
@@ -145,11 +145,11 @@ fn progress_request(
     request: &ApiRequest,
     response: &ApiResponse,
 ) -> Option<ApiRequest> {
-    let state = response.json.optional_text("/rrset/state").unwrap_or_default();
+    let state = response.text_or_empty("/rrset/state");
     let running = matches!(state, "CREATING" | "UPDATING");
     match request.method {
         Method::POST if running => {
-            let id = response.json.id("/rrset/id").ok()?;
+            let id = response.id("/rrset/id").ok()?;
             Some(ApiRequest::get(format!("{}/{id}", request.path)))
         }
         Method::PATCH => Some(ApiRequest::get(request.path.clone())),
@@ -163,7 +163,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     for set in
         query.select(response.items("/rrSets")?, "/type", JsonNamePointer::Absolute("/name"))?
     {
-        let state = set.optional_text("/state").unwrap_or_default();
+        let state = set.text_or_empty("/state");
         if matches!(state, "DELETING" | "DELETE_SUCCEEDED" | "CREATE_FAILED") {
             continue;
         }

@@ -97,8 +97,8 @@ fn new_value_field(rtype: RecordType) -> &'static str {
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
-    let output = response.json.optional_text("/errorMessage").unwrap_or_default();
-    let class = match response.json.optional_text("/status") {
+    let output = response.text_or_empty("/errorMessage");
+    let class = match response.optional_text("/status") {
         Some("ok") => return None,
         Some("invalid-token" | "2fa-required") => FaultClass::Denied,
         Some("error") if output.contains("Access was denied") => FaultClass::Denied,
@@ -115,14 +115,14 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         let value = record.text(&format!("/rData/{}", value_field(query.key.rtype)))?;
         let item =
             ApiRecord { ttl: record.ttl("/ttl"), json: record.clone(), ..ApiRecord::new(value) };
-        items.push(item.disabled_if(record.flag("/disabled") == Some(true)));
+        items.push(item.disabled_if(record.is_true("/disabled")));
     }
     Ok(ListPage::last(items))
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
     write("update", new)
-        .field("comments", item.json.optional_text("/comments").unwrap_or_default())
+        .field("comments", item.json.text_or_empty("/comments"))
         .field("expiryTtl", item.json.number("/expiryTtl").unwrap_or_default())
         .field(value_field(new.key.rtype), &item.value)
         .field(new_value_field(new.key.rtype), new.value)

@@ -136,15 +136,12 @@ pub(super) fn refusal(
     } else {
         FaultClass::Invalid
     };
-    Some(
-        ApiRefusal::new(class, response.optional_text("/Error/Message").unwrap_or_default())
-            .with_code(code),
-    )
+    Some(ApiRefusal::new(class, response.text_or_empty("/Error/Message")).with_code(code))
 }
 
 fn read_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     // These codes stand for an empty list.
-    let code = response.json.optional_text("/Response/Error/Code").unwrap_or_default();
+    let code = response.text_or_empty("/Response/Error/Code");
     if ["ResourceNotFound.NoDataOfRecord", "ResourceNotFound.NoDataOfDomain"].contains(&code) {
         return None;
     }
@@ -163,7 +160,7 @@ fn read_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    if response.json.optional_text("/Response/Error/Code").is_some() {
+    if response.optional_text("/Response/Error/Code").is_some() {
         return Ok(ListPage::last(Vec::new()));
     }
     let all = response.items("/Response/DomainList")?;
@@ -181,7 +178,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.json.optional_text("/Response/Error/Code").is_some() {
+    if response.optional_text("/Response/Error/Code").is_some() {
         return Ok(ListPage::last(Vec::new()));
     }
     let all = response.items("/Response/RecordList")?;

@@ -127,8 +127,5 @@ fn login_request(account: &ProviderAccount, _signing: &SigningContext<'_>) -> Op
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    Ok(Session {
-        token: Secret::new(response.json.text("/token")?),
-        lifetime: Some(SESSION_LIFETIME),
-    })
+    Ok(Session { token: Secret::new(response.text("/token")?), lifetime: Some(SESSION_LIFETIME) })
 }

@@ -83,12 +83,12 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
     let session = Session::from_access_token(response)?;
-    Ok(Session { lifetime: response.json.number("/expiresIn").or(session.lifetime), ..session })
+    Ok(Session { lifetime: response.number("/expiresIn").or(session.lifetime), ..session })
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_members(response, &["/0/errorMessage", "/errorMessage"], &[])?;
-    let code = response.json.number("/0/errorCode").or(response.json.number("/errorCode"));
+    let code = response.number("/0/errorCode").or(response.number("/errorCode"));
     let class = match code {
         Some(60001) => FaultClass::Denied,
         Some(1801) => FaultClass::NoSuchZone,
@@ -100,15 +100,12 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let one = std::slice::from_ref(&response.json);
-    let all = if response.json.pointer("/properties").is_some() {
-        one
-    } else {
-        response.items("/zones")?
-    };
+    let all =
+        if response.pointer("/properties").is_some() { one } else { response.items("/zones")? };
     let zones = json_list::zones(all, "/properties/name", "/properties/name")?;
     Ok(ListPage {
         items: zones,
-        next: response.json.optional_text("/cursorInfo/next").map(str::to_owned),
+        next: response.optional_text("/cursorInfo/next").map(str::to_owned),
     })
 }
 

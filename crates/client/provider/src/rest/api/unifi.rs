@@ -66,8 +66,8 @@ const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/key"),
     value: "/value",
     details: |record, json| {
-        let record = record.without_zero_ttl().disabled_if(json.flag("/enabled") == Some(false));
-        record.foreign_if(json.flag("/attr_no_edit") == Some(true))
+        let record = record.without_zero_ttl().disabled_if(json.is_false("/enabled"));
+        record.foreign_if(json.is_true("/attr_no_edit"))
     },
     ..RecordPointers::DEFAULT
 };

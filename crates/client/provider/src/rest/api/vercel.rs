@@ -82,16 +82,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGES: Paging = Paging::by_cursor(("limit", 100), "until", next);
 
 fn next(response: &ApiResponse) -> Option<String> {
-    response.json.number("/pagination/next").map(|next| next.to_string())
+    response.number("/pagination/next").map(|next| next.to_string())
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let mut items = Vec::new();
     for record in response.items("/records")? {
-        let kind = record
-            .optional_text("/type")
-            .or_else(|| record.optional_text("/recordType"))
-            .unwrap_or_default();
+        let kind = record.optional_text("/type").unwrap_or(record.text_or_empty("/recordType"));
         let is_system = record.optional_text("/creator") == Some("system");
         // Vercel's own alias, such as that of `*`, does not prevent other records.
         if is_system && kind == "CNAME" {

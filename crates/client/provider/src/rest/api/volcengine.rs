@@ -62,9 +62,7 @@ const RECORD: RecordPointers = RecordPointers {
     value: "/Value",
     ttl: Some("/TTL"),
     details: |record, json| {
-        record
-            .on_line(json.optional_text("/Line"), "default")
-            .disabled_if(json.flag("/Enable") == Some(false))
+        record.on_line(json.optional_text("/Line"), "default").disabled_if(json.is_false("/Enable"))
     },
     ..RecordPointers::DEFAULT
 };
@@ -84,7 +82,7 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &Sign
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let Some(code) = response.json.optional_text("/ResponseMetadata/Error/Code") else {
+    let Some(code) = response.optional_text("/ResponseMetadata/Error/Code") else {
         return ApiRefusal::from_status(response);
     };
     let by_status =
@@ -99,7 +97,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     } else {
         by_status
     };
-    let output = response.json.optional_text("/ResponseMetadata/Error/Message").unwrap_or_default();
+    let output = response.text_or_empty("/ResponseMetadata/Error/Message");
     Some(ApiRefusal::new(class, output).with_code(code))
 }
 

@@ -64,11 +64,7 @@ fn path(query: &RecordQuery<'_>) -> String {
 }
 
 fn next(response: &ApiResponse) -> Option<String> {
-    response
-        .json
-        .optional_text("/meta/links/next")
-        .filter(|next| !next.is_empty())
-        .map(str::to_owned)
+    response.non_empty_text("/meta/links/next").map(str::to_owned)
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {

@@ -95,9 +95,9 @@ const MEDIA: &str = "application/external.dns.webhook+json;version=1";
 /// The records with this name and type in the list of all endpoints.
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     // Go encodes an empty list as `null`.
-    let all = if response.text().trim() == "null" { &[] } else { response.items("")? };
+    let all = if response.body_text().trim() == "null" { &[] } else { response.items("")? };
     let on_its_line = |record: ApiRecord| {
-        let id = record.json.optional_text("/setIdentifier").unwrap_or_default().to_owned();
+        let id = record.json.text_or_empty("/setIdentifier").to_owned();
         ApiRecord { id: id.clone(), ..record }.on_line(Some(&id), "")
     };
     Ok(ListPage::last(read_endpoints(query, all)?.into_iter().map(on_its_line).collect()))
@@ -182,8 +182,7 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
         return Err(InvalidResponse(format!("the media type is `{media}` instead of `{MEDIA}`")));
     }
     // Older providers call the list `filters`, and so does the published API description.
-    let include =
-        ["/include", "/filters"].iter().find_map(|at| response.json.pointer(at)?.as_array());
+    let include = ["/include", "/filters"].iter().find_map(|at| response.pointer(at)?.as_array());
     let names = include.into_iter().flatten().filter_map(Value::as_str);
     let names = names.filter_map(|text| parse_name(text.trim_start_matches(['.', '*'])));
     Ok(ListPage::last(names.map(|name| ProviderZone::named(&name)).collect()))

@@ -88,12 +88,12 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         }
     }
     let asked = page_number(query.page);
-    if response.json.number("/currentPage").is_some_and(|shown| shown > 0 && shown != asked) {
+    if response.number("/currentPage").is_some_and(|shown| shown > 0 && shown != asked) {
         return Err("it is not the requested page".into());
     }
     Ok(ListPage::numbered(
         items,
         query.page,
-        response.json.number("/totalPages").is_some_and(|pages| asked < pages),
+        response.number("/totalPages").is_some_and(|pages| asked < pages),
     ))
 }

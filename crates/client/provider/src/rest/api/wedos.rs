@@ -110,7 +110,7 @@ fn authorize(
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
-    let code = response.json.number("/response/code");
+    let code = response.number("/response/code");
     let class = match code {
         Some(1000..=1999) => return None,
         Some(2006) => FaultClass::RateLimited,
@@ -121,8 +121,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
         Some(4000..=5999) => FaultClass::Unavailable,
         _ => FaultClass::Unexpected,
     };
-    let refusal =
-        ApiRefusal::new(class, response.json.optional_text("/response/result").unwrap_or_default());
+    let refusal = ApiRefusal::new(class, response.text_or_empty("/response/result"));
     Some(refusal.with_optional_code(code))
 }
 

@@ -112,15 +112,12 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Opt
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    Ok(Session {
-        token: Secret::new(response.json.text("/iamToken")?),
-        lifetime: Some(TOKEN_LIFETIME),
-    })
+    Ok(Session { token: Secret::new(response.text("/iamToken")?), lifetime: Some(TOKEN_LIFETIME) })
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     // An operation that has failed.
-    if let Some(output) = response.json.optional_text("/error/message") {
+    if let Some(output) = response.optional_text("/error/message") {
         return Some(ApiRefusal::new(FaultClass::Invalid, output));
     }
     ApiRefusal::from_status(response)
@@ -134,7 +131,7 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     let mut all: Vec<&Value> = response.items("/dnsZones").unwrap_or_default().iter().collect();
     all.sort_by_key(|zone| zone.get("publicVisibility").is_none());
     let items = json_list::zones(all, "/id", "/zone")?;
-    let next = response.json.optional_text("/nextPageToken").filter(|next| !next.is_empty());
+    let next = response.non_empty_text("/nextPageToken");
     Ok(ListPage { items, next: next.map(str::to_owned) })
 }
 

@@ -51,7 +51,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     for record in response.items("")? {
         if query.has_name(record.text("/name")?) {
             let (id, value) = (record.id("/id")?, record.text("/destination")?.to_owned());
-            let is_read_only = record.flag("/modify") == Some(false);
+            let is_read_only = record.is_false("/modify");
             items.push(ApiRecord { id, value, ..ApiRecord::default() }.foreign_if(is_read_only));
         }
     }

@@ -83,9 +83,9 @@ fn comment(account: &ProviderAccount) -> &str {
 }
 
 fn read_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let failed = response.json.optional_text("/result/status") == Some("failed");
+    let failed = response.optional_text("/result/status") == Some("failed");
     refusal(response).or_else(|| {
-        let output = response.json.optional_text("/result/error").unwrap_or("the operation failed");
+        let output = response.optional_text("/result/error").unwrap_or("the operation failed");
         failed.then(|| ApiRefusal::new(FaultClass::Invalid, output))
     })
 }
@@ -96,12 +96,11 @@ fn progress_request(
     response: &ApiResponse,
 ) -> Option<ApiRequest> {
     let ask = |id: &str| Some(ApiRequest::get(path(account, &format!("/bulk_operations/{id}"))));
-    if let Some(id) = response.json.optional_text("/result/operation_id") {
+    if let Some(id) = response.optional_text("/result/operation_id") {
         return ask(id);
     }
-    let is_open =
-        matches!(response.json.optional_text("/result/status"), Some("pending" | "running"));
-    ask(response.json.optional_text("/result/id").filter(|_| is_open)?)
+    let is_open = matches!(response.optional_text("/result/status"), Some("pending" | "running"));
+    ask(response.optional_text("/result/id").filter(|_| is_open)?)
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
@@ -114,8 +113,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         let record = ApiRecord { id: item.id("/id")?, ..ApiRecord::new(address.to_string()) };
         items.push(record.foreign_if(is_foreign));
     }
-    let next =
-        response.json.optional_text("/result_info/cursors/after").filter(|next| !next.is_empty());
+    let next = response.non_empty_text("/result_info/cursors/after");
     Ok(ListPage { items, next: next.map(str::to_owned) })
 }
 
