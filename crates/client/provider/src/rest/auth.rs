@@ -133,9 +133,27 @@ pub(super) struct Session {
 }
 
 impl Session {
+    /// Reads the token at a JSON Pointer.
+    pub(super) fn from_json(
+        response: &ApiResponse,
+        at: &str,
+        lifetime: Option<u64>,
+    ) -> Result<Self, InvalidResponse> {
+        Ok(Self { token: Secret::new(response.text(at)?), lifetime })
+    }
+
     /// Reads the response to a request for an access token (RFC 6749 §5.1).
     pub(super) fn from_access_token(response: &ApiResponse) -> Result<Self, InvalidResponse> {
-        let token = Secret::new(response.text("/access_token")?);
-        Ok(Self { token, lifetime: response.number("/expires_in") })
+        Self::from_json(response, "/access_token", response.number("/expires_in"))
+    }
+
+    /// Reads the response to a login at OpenStack's Keystone.
+    pub(super) fn from_keystone(
+        response: &ApiResponse,
+        lifetime: u64,
+    ) -> Result<Self, InvalidResponse> {
+        let token = response.header("x-subject-token");
+        let token = token.ok_or("there is no header `X-Subject-Token`")?;
+        Ok(Self { token: Secret::new(token), lifetime: Some(lifetime) })
     }
 }

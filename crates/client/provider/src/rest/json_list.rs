@@ -59,6 +59,12 @@ impl JsonNamePointer {
     }
 }
 
+/// Reads the members `id` and `ttl` of a record, and its value at a pointer.
+pub(super) fn record(item: &Value, value: &str) -> Result<ApiRecord, InvalidResponse> {
+    let id = item.id("/id")?;
+    Ok(ApiRecord { id, ttl: item.ttl("/ttl"), ..ApiRecord::new(item.text(value)?) })
+}
+
 impl RecordQuery<'_> {
     /// The items of a list that have the requested type at the JSON Pointer `rtype`, and the
     /// requested name.

@@ -23,7 +23,7 @@ pub(super) use crate::rest::row::{
     ApiExtras, ApiWrites, PreparedWrite, RecordWrites, RestApi, RestProvider,
 };
 pub(super) use crate::rest::text::{
-    character_strings, name_segment, nearest, percent_encode, server_base_url,
+    character_strings, name_segment, nearest, percent_encode, server_base_url, server_url,
 };
 pub(super) use crate::{ProviderAccount, ProviderZone, RequestRate};
 pub(super) use dynflare_core::fault::{Fault, FaultClass};
@@ -31,4 +31,5 @@ pub(super) use dynflare_core::name::DomainName;
 pub(super) use dynflare_core::record::{RecordType, RrSetKey};
 pub(super) use dynflare_net::http::Method;
 pub(super) use dynflare_net::secret::Secret;
+pub(super) use itertools::Itertools;
 pub(super) use serde_json::{Value, json};

@@ -34,6 +34,11 @@ impl<'a> RecordQuery<'a> {
         name_segment(self.relative_name("@"))
     }
 
+    /// The full name without a trailing dot.
+    pub(super) fn full_name(&self) -> &'a str {
+        self.key.name.as_str()
+    }
+
     /// The full name with a trailing dot.
     pub(super) fn absolute_name(&self) -> String {
         format!("{}.", self.key.name)

@@ -23,8 +23,8 @@ use jiff::Timestamp;
 use ring::{digest, hmac};
 
 /// HMAC-SHA-256 (RFC 2104).
-pub(super) fn hmac_sha256(key: &[u8], text: &[u8]) -> Vec<u8> {
-    hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), text).as_ref().to_vec()
+pub(super) fn hmac_sha256(key: impl AsRef<[u8]>, text: impl AsRef<[u8]>) -> Vec<u8> {
+    hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key.as_ref()), text.as_ref()).as_ref().to_vec()
 }
 
 /// Signs a text with a key that is derived from the secret and from each part of the scope, such as
@@ -32,9 +32,9 @@ pub(super) fn hmac_sha256(key: &[u8], text: &[u8]) -> Vec<u8> {
 fn scoped_signature(secret: &str, scope: &str, text: &str) -> String {
     let mut key = secret.as_bytes().to_vec();
     for part in scope.split('/') {
-        key = hmac_sha256(&key, part.as_bytes());
+        key = hmac_sha256(&key, part);
     }
-    hex(&hmac_sha256(&key, text.as_bytes()))
+    hex(&hmac_sha256(&key, text))
 }
 
 /// SHA-256 in lower-case hexadecimal.

@@ -1,5 +1,6 @@
 //! Conversions that several APIs need.
 
+use crate::ProviderAccount;
 use dynflare_core::name::DomainName;
 pub(super) use dynflare_net::encoding::{hex, percent as percent_encode};
 
@@ -31,6 +32,11 @@ pub(super) fn server_base_url(server: &str, path: &str) -> String {
     let (scheme, rest) = server.split_once("://").unwrap_or(("https", server));
     let path = if rest.contains('/') { "" } else { path };
     format!("{scheme}://{rest}{path}")
+}
+
+/// The [`server_base_url`] of the account's field `server`, if it is set.
+pub(super) fn server_url(account: &ProviderAccount, path: &str) -> Option<String> {
+    Some(server_base_url(account.find_value("server")?, path))
 }
 
 /// The allowed number of seconds that is nearest to `ttl`.

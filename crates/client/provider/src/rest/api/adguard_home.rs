@@ -30,12 +30,12 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost/control",
     api: RestApi {
         texts: TextFormat::Unused,
-        base_url: |account| Some(server_base_url(account.find_value("server")?, "/control")),
+        base_url: |account| server_url(account, "/control"),
         auth: ApiAuth::Basic("username", "password"),
         ..RestApi::DEFAULT
     },
@@ -46,7 +46,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         create: |new| {
             ApiRequest::post(
                 "/rewrite/add",
-                json!({ "domain": new.key.name.as_str(), "answer": new.value }),
+                json!({ "domain": new.full_name(), "answer": new.value }),
             )
         },
         update: |new, item| {

@@ -35,7 +35,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://alidns.aliyuncs.com",
     api: RestApi { auth: ApiAuth::Custom(authorize), refusal, ..RestApi::DEFAULT },
@@ -114,7 +114,6 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         "InvalidSecurityToken",
         "Signature",
         "IncompleteSignature",
-    ]) || starts(&[
         "Forbidden",
         "NoPermission",
         "InvalidTimeStamp",

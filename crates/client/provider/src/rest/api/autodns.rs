@@ -25,7 +25,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.autodns.com/v1",
     api: RestApi {
@@ -76,8 +76,8 @@ fn change(set: &NewRrSet<'_>) -> ApiRequest {
         record.with("value", &*member.value).with_optional("ttl", set.ttl)
     });
     let body = json!({
-        "resourceRecordsAdd": added.collect::<Vec<_>>(),
-        "resourceRecordsRem": set.removed().map(|item| item.json.clone()).collect::<Vec<_>>(),
+        "resourceRecordsAdd": added.collect_vec(),
+        "resourceRecordsRem": set.removed().map(|item| item.json.clone()).collect_vec(),
     });
     ApiRequest::patch(&*set.zone.id, body)
 }

@@ -49,7 +49,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: CLOUDS[0].0,
     api: RestApi {
@@ -229,7 +229,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let rtype = set.key.rtype;
-    let records: Vec<Value> = set.values().into_iter().map(|value| shown(rtype, value)).collect();
+    let records = set.values().into_iter().map(|value| shown(rtype, value)).collect_vec();
     let metadata = set.first().map(|item| item.json.clone());
     let properties =
         json!({ "TTL": set.ttl, list_member(rtype): records }).with_optional("metadata", metadata);

@@ -25,7 +25,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns-service.c3j1.conoha.io",
     api: RestApi {
@@ -33,7 +33,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         auth: ApiAuth::SessionHeader("x-auth-token"),
         login: Some(ApiLogin {
             request: |account, _| Some(login_request(account)),
-            read: read_session,
+            read: |response| Session::from_keystone(response, SESSION_LIFETIME),
         }),
         ..RestApi::DEFAULT
     },
@@ -94,10 +94,4 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
     let place = format!("https://identity.{}.conoha.io", region(account));
     let base = if account.base.is_some() { None } else { place.parse().ok() };
     LoginRequest { request, base }
-}
-
-fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    let token = response.header("x-subject-token");
-    let token = token.ok_or("there is no header `X-Subject-Token`")?;
-    Ok(Session { token: Secret::new(token), lifetime: Some(SESSION_LIFETIME) })
 }

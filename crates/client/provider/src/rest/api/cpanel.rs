@@ -29,11 +29,11 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:2083/execute",
     api: RestApi {
-        base_url: |account| Some(server_base_url(account.find_value("server")?, "/execute")),
+        base_url: |account| server_url(account, "/execute"),
         auth: ApiAuth::Custom(|account, request, _| {
             let (user, token) = (account.value("username"), account.value("token"));
             request.header("authorization", format!("cpanel {user}:{token}"));

@@ -38,7 +38,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:9001",
     api: RestApi {
@@ -52,7 +52,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         auth: ApiAuth::SessionHeader("x-auth-token"),
         login: Some(ApiLogin {
             request: |account, _| Some(login_request(account)),
-            read: read_session,
+            read: |response| Session::from_keystone(response, SESSION_LIFETIME),
         }),
         ..RestApi::DEFAULT
     },
@@ -113,12 +113,6 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
     let base =
         if account.base.is_some() { None } else { server_base_url(auth_url, "").parse().ok() };
     LoginRequest { request, base }
-}
-
-fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    let token = response.header("x-subject-token");
-    let token = token.ok_or("there is no header `X-Subject-Token`")?;
-    Ok(Session { token: Secret::new(token), lifetime: Some(SESSION_LIFETIME) })
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -30,11 +30,11 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:2222",
     api: RestApi {
-        base_url: |account| Some(server_base_url(account.find_value("server")?, "")),
+        base_url: |account| server_url(account, ""),
         auth: ApiAuth::Basic("username", "password"),
         refusal_in_body,
         ..RestApi::DEFAULT

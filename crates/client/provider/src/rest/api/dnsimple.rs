@@ -30,7 +30,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.dnsimple.com/v2",
     api: RestApi {
@@ -71,7 +71,7 @@ const PAGES: Paging = Paging::by_number(("per_page", 100), "page")
 const RECORD: RecordPointers = RecordPointers {
     details: |record, json| {
         let regions = json.items("/regions").unwrap_or_default();
-        let regions: Vec<&str> = regions.iter().filter_map(Value::as_str).collect();
+        let regions = regions.iter().filter_map(Value::as_str).collect_vec();
         // DNSimple manages the records of its services.
         let is_foreign = json.is_true("/system_record");
         record.on_line(Some(&regions.join(", ")), "global").foreign_if(is_foreign)

@@ -22,7 +22,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.dns.la/api",
     api: RestApi {
@@ -101,9 +101,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         if record.number("/type") == Some(number(query.key.rtype))
             && query.has_relative_name(record.text("/host")?)
         {
-            let (id, value) = (record.id("/id")?, record.text("/data")?.to_owned());
-            let (ttl, json) = (record.ttl("/ttl"), record.clone());
-            let item = ApiRecord { id, value, ttl, json, ..ApiRecord::default() };
+            let json = record.clone();
+            let item = ApiRecord { json, ..json_list::record(record, "/data")? };
             let item = item.on_line(record.id("/lineId").ok().as_deref(), DEFAULT_LINE);
             items.push(item.disabled_if(record.is_true("/disable")));
         }

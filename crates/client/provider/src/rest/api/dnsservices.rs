@@ -21,14 +21,14 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns.services/api",
     api: RestApi {
         auth: ApiAuth::SessionBearer,
         login: Some(ApiLogin {
             request: |account, _| Some(login_request(account)),
-            read: read_session,
+            read: |response| Session::from_json(response, "/token", None),
         }),
         ..RestApi::DEFAULT
     },
@@ -58,10 +58,6 @@ fn record(new: &NewRecord<'_>) -> Value {
 fn login_request(account: &ProviderAccount) -> LoginRequest {
     let request = ApiRequest::post_form("/login").field("username", account.value("username"));
     LoginRequest::new(request.field("password", account.value("password")))
-}
-
-fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    Ok(Session { token: Secret::new(response.text("/token")?), lifetime: None })
 }
 
 fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {

@@ -22,7 +22,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.dreamhost.com",
     api: RestApi {
@@ -77,7 +77,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
         return None;
     }
     let (code, reason) = (response.optional_text("/data"), response.optional_text("/reason"));
-    let output = [code, reason].into_iter().flatten().collect::<Vec<_>>().join(": ");
+    let output = [code, reason].into_iter().flatten().join(": ");
     // Details may follow after a tab.
     let code = code.and_then(|code| code.split('\t').next()).unwrap_or_default();
     let class = match code {

@@ -37,7 +37,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://rest.easydns.net",
     api: RestApi {
@@ -97,9 +97,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     for record in all {
         let is_here = query.has_relative_name(record.text("/host")?);
         if is_here && query.has_type(record.text("/type")?) {
-            let (id, value) = (record.id("/id")?, record.text("/rdata")?.to_owned());
-            let (ttl, json) = (record.ttl("/ttl"), record["geozone_id"].clone());
-            let item = ApiRecord { id, value, ttl, json, ..ApiRecord::default() };
+            let json = record["geozone_id"].clone();
+            let item = ApiRecord { json, ..json_list::record(record, "/rdata")? };
             items.push(item.on_line(record.optional_text("/geozone_id"), "0"));
         }
     }

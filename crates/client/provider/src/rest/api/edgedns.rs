@@ -37,7 +37,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://akab.luna.akamaiapis.net/config-dns/v2",
     api: RestApi {
@@ -79,7 +79,7 @@ struct Stamp {
 }
 
 fn keyed(key: &str, text: &str) -> String {
-    base64(&hmac_sha256(key.as_bytes(), text.as_bytes()))
+    base64(&hmac_sha256(key, text))
 }
 
 /// The value of the `Authorization` header. `target` consists of method, scheme, host, and path
@@ -111,7 +111,7 @@ fn path(query: &RecordQuery<'_>) -> String {
     format!(
         "/zones/{}/names/{}/types/{}",
         query.zone.id,
-        percent_encode(query.key.name.as_str()),
+        percent_encode(query.full_name()),
         query.key.rtype
     )
 }
@@ -138,7 +138,7 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let body = json!({
-        "name": set.key.name.as_str(), "type": set.rtype(), "ttl": set.ttl, "rdata": set.values(),
+        "name": set.full_name(), "type": set.rtype(), "ttl": set.ttl, "rdata": set.values(),
     });
     if set.current.is_empty() {
         ApiRequest::post(path(set), body)

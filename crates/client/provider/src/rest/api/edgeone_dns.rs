@@ -20,7 +20,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://teo.tencentcloudapi.com",
     api: RestApi {
@@ -91,7 +91,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     let body = json!({
         "ZoneId": query.zone.id, "Offset": page_offset(query.page), "Limit": RECORDS,
         "Filters": [
-            { "Name": "name", "Values": [query.key.name.as_str()] },
+            { "Name": "name", "Values": [query.full_name()] },
             { "Name": "type", "Values": [query.rtype()] },
         ],
     });
@@ -100,7 +100,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {
     let body = json!({
-        "ZoneId": new.zone.id, "Name": new.key.name.as_str(), "Type": new.rtype(),
+        "ZoneId": new.zone.id, "Name": new.full_name(), "Type": new.rtype(),
         "Content": new.value,
         "TTL": new.ttl,
     });

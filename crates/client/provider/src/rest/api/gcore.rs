@@ -29,7 +29,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.gcore.com/dns/v2",
     api: RestApi {
@@ -54,19 +54,15 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 const PAGES: Paging = Paging::by_offset(("limit", 100), "offset");
 
 fn path(query: &RecordQuery<'_>) -> String {
-    format!(
-        "/zones/{}/{}/{}",
-        query.zone.id,
-        name_segment(query.key.name.as_str()),
-        query.key.rtype
-    )
+    format!("/zones/{}/{}/{}", query.zone.id, name_segment(query.full_name()), query.key.rtype)
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
-    let class =
-        if refusal.message == "zone is not found" { FaultClass::NoSuchZone } else { refusal.class };
-    Some(ApiRefusal { class, ..refusal })
+    let mut refusal = ApiRefusal::from_status(response)?;
+    if refusal.message == "zone is not found" {
+        refusal.class = FaultClass::NoSuchZone;
+    }
+    Some(refusal)
 }
 
 /// The metadata that selects clients.
@@ -74,11 +70,11 @@ const CLIENT_SELECTORS: [&str; 5] = ["asn", "continents", "countries", "ip", "la
 
 /// The clients that get a record; `None` if it is for all.
 fn line(record: &Value) -> Option<String> {
-    let selectors = CLIENT_SELECTORS.iter().filter_map(|name| {
+    let mut selectors = CLIENT_SELECTORS.iter().filter_map(|name| {
         let value = record.get("meta")?.get(*name).filter(|value| !value.is_null())?;
         Some(format!("{name} {value}"))
     });
-    let line = selectors.collect::<Vec<_>>().join(", ");
+    let line = selectors.join(", ");
     (!line.is_empty()).then_some(line)
 }
 
@@ -103,7 +99,7 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
             member.previous.map_or(json!({ "enabled": true }), |item| item.json["record"].clone());
         record.with("content", json!([member.value]))
     });
-    let body = json!({ "ttl": set.ttl, "resource_records": records.collect::<Vec<_>>() });
+    let body = json!({ "ttl": set.ttl, "resource_records": records.collect_vec() });
     let Some(first) = set.first() else {
         return ApiRequest::post(path(set), body);
     };

@@ -35,7 +35,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.godaddy.com/v3",
     api: RestApi {
@@ -102,7 +102,7 @@ const CLASSIC: RestProvider = RestProvider {
     writes: ApiWrites::RrSets {
         replace: |set| {
             let record = |value: &str| json!({ "data": value, "ttl": set.ttl });
-            let records: Vec<Value> = set.values().into_iter().map(record).collect();
+            let records = set.values().into_iter().map(record).collect_vec();
             ApiRequest::put(path(set), Value::Array(records))
         },
         delete: |set| ApiRequest::delete(path(set)),

@@ -44,7 +44,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: DEFAULT_BASE,
     api: RestApi {
@@ -111,14 +111,14 @@ fn zones_path(account: &ProviderAccount) -> String {
 
 fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
     // A deletion contains the RRset exactly as it was read.
-    let deletions: Vec<&Value> = sets.iter().filter_map(|set| Some(&set.first()?.json)).collect();
+    let deletions = sets.iter().filter_map(|set| Some(&set.first()?.json)).collect_vec();
     let additions = sets.iter().filter(|set| !set.records.is_empty()).map(|set| {
         json!({
             "name": set.absolute_name(), "type": set.rtype(), "ttl": set.ttl,
             "rrdatas": set.values()
         })
     });
-    let body = json!({ "deletions": deletions, "additions": additions.collect::<Vec<_>>() });
+    let body = json!({ "deletions": deletions, "additions": additions.collect_vec() });
     ApiRequest::post(format!("{}/{}/changes", zones_path(sets[0].account), sets[0].zone.id), body)
 }
 

@@ -32,12 +32,12 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:8083/api",
     api: RestApi {
         texts: TextFormat::Quoted,
-        base_url: |account| Some(server_base_url(account.find_value("server")?, "/api")),
+        base_url: |account| server_url(account, "/api"),
         auth: ApiAuth::Custom(|account, request, _| {
             let key = account.value("access_key");
             let secret = account.value("secret_key");

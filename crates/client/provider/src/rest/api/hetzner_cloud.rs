@@ -28,7 +28,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.hetzner.cloud/v1",
     api: RestApi {
@@ -143,7 +143,7 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
         let comment = member.previous.and_then(|item| item.json.optional_text("/comment"));
         json!({ "value": member.value }).with_optional("comment", comment)
     });
-    let body = json!({ "records": records.collect::<Vec<_>>() });
+    let body = json!({ "records": records.collect_vec() });
     if set.current.is_empty() {
         return ApiRequest::post(path(set, "/actions/add_records"), body.with("ttl", set.ttl));
     }

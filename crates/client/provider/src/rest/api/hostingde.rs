@@ -20,7 +20,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://secure.hosting.de/api/dns/v1/json",
     api: RestApi {
@@ -92,7 +92,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     let expected = json!([
         { "field": "ZoneConfigId", "value": query.zone.id },
         { "field": "RecordType", "value": query.rtype() },
-        { "field": "RecordName", "value": query.key.name.as_str() },
+        { "field": "RecordName", "value": query.full_name() },
     ]);
     let filter = json!({ "subFilterConnective": "AND", "subFilter": expected });
     ApiRequest::post(
@@ -118,15 +118,15 @@ fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageRes
 fn write_request(set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {
     let added = set.added().map(|member| {
         let record = json!({
-            "name": set.key.name.as_str(), "type": set.rtype(), "content": member.value,
+            "name": set.full_name(), "type": set.rtype(), "content": member.value,
             "ttl": set.ttl
         });
         record.with_members_of(&member.json_or(Value::Null), &["comments"])
     });
     let body = json!({
         "zoneConfig": rest.first(),
-        "recordsToAdd": added.collect::<Vec<_>>(),
-        "recordsToDelete": set.removed().map(|item| json!({ "id": item.id })).collect::<Vec<_>>(),
+        "recordsToAdd": added.collect_vec(),
+        "recordsToDelete": set.removed().map(|item| json!({ "id": item.id })).collect_vec(),
     });
     ApiRequest::post("/zoneUpdate", body)
 }

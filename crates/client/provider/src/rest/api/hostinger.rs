@@ -32,7 +32,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://developers.hostinger.com/api",
     api: RestApi {
@@ -59,8 +59,8 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Json { list: "", item: RRSET, next: NextPage::None },
     writes: ApiWrites::RrSets {
         replace: |set| {
-            let records: Vec<Value> =
-                set.values().into_iter().map(|value| json!({ "content": value })).collect();
+            let records =
+                set.values().into_iter().map(|value| json!({ "content": value })).collect_vec();
             let name = set.relative_name("@");
             let new =
                 json!({ "name": name, "type": set.rtype(), "ttl": set.ttl, "records": records });

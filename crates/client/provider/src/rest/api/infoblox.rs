@@ -34,14 +34,14 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://infoblox.localdomain/wapi/v2.10",
     api: RestApi {
         texts: TextFormat::Quoted,
         base_url: |account| {
             let version = account.find_value("version").unwrap_or("2.10");
-            Some(server_base_url(account.find_value("server")?, &format!("/wapi/v{version}")))
+            server_url(account, &format!("/wapi/v{version}"))
         },
         auth: ApiAuth::Basic("username", "password"),
         refusal,
@@ -63,8 +63,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
-            let record =
-                data(new).with("name", new.key.name.as_str()).with("view", view(new.account));
+            let record = data(new).with("name", new.full_name()).with("view", view(new.account));
             ApiRequest::post(path(new.key), record)
         },
         update: |new, item| Some(ApiRequest::put(format!("/{}", item.id), data(new))),
@@ -107,10 +106,13 @@ fn view(account: &ProviderAccount) -> &str {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_members(response, &["/text"], &["/code"])?;
+    let mut refusal = ApiRefusal::from_members(response, &["/text"], &["/code"])?;
     // An outdated reference results in status 404, and an invalid request in status 400.
     let is_invalid = refusal.code.as_deref() == Some("Client.Ibap.Proto");
-    Some(if is_invalid { ApiRefusal { class: FaultClass::Invalid, ..refusal } } else { refusal })
+    if is_invalid {
+        refusal.class = FaultClass::Invalid;
+    }
+    Some(refusal)
 }
 
 fn zones_request(query: &ZoneListQuery<'_>) -> ApiRequest {

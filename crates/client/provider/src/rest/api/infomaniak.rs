@@ -21,7 +21,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.infomaniak.com/2",
     api: RestApi { auth: ApiAuth::Bearer("token"), refusal, ..RestApi::DEFAULT },
@@ -62,8 +62,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     for record in all {
         let name = record.text_or_empty("/source").trim_matches('.');
         if query.has_type(record.text("/type")?) && query.has_relative_name(name) {
-            let (id, value) = (record.id("/id")?, record.text("/target")?.to_owned());
-            items.push(ApiRecord { id, value, ttl: record.ttl("/ttl"), ..ApiRecord::default() });
+            items.push(json_list::record(record, "/target")?);
         }
     }
     Ok(PAGES.next.page(items, all.len(), query.page, response))

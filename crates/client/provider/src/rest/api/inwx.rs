@@ -38,7 +38,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.domrobot.com",
     api: RestApi {
@@ -71,7 +71,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| {
         let params = json!({
-            "domain": query.zone.id, "name": query.key.name.as_str(), "type": query.rtype(),
+            "domain": query.zone.id, "name": query.full_name(), "type": query.rtype(),
         });
         method("nameserver.info", &params)
     },
@@ -159,7 +159,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {
     let params = json!({
-        "domain": new.zone.id, "name": new.key.name.as_str(), "type": new.rtype(),
+        "domain": new.zone.id, "name": new.full_name(), "type": new.rtype(),
         "content": new.value,
         "ttl": new.ttl,
     });

@@ -22,7 +22,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.hosting.ionos.com/dns/v1",
     api: RestApi {
@@ -53,7 +53,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
 
 /// A brand of IONOS. It has the same API (<https://www.united-domains.de/dns-apidoc/>) at another
 /// URL.
-pub(in crate::rest) const UNITED_DOMAINS: RestProvider = RestProvider {
+pub(super) const UNITED_DOMAINS: RestProvider = RestProvider {
     info: &ProviderInfo {
         id: "united-domains",
         name: "united-domains",
@@ -82,7 +82,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn create_body(new: &NewRecord<'_>) -> Value {
     let record = json!({
-        "name": new.key.name.as_str(), "type": new.rtype(), "content": new.value, "ttl": new.ttl,
+        "name": new.full_name(), "type": new.rtype(), "content": new.value, "ttl": new.ttl,
         "prio": 0, "disabled": false,
     });
     json!([record])

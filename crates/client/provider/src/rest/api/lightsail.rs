@@ -34,7 +34,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://lightsail.us-east-1.amazonaws.com",
     api: RestApi {
@@ -107,7 +107,7 @@ fn call(action: &str, body: &Value) -> ApiRequest {
 
 fn entry(new: &NewRecord<'_>) -> Value {
     json!({
-        "name": new.key.name.as_str(), "type": new.rtype(), "target": new.value, "isAlias": false
+        "name": new.full_name(), "type": new.rtype(), "target": new.value, "isAlias": false
     })
 }
 

@@ -34,11 +34,11 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://router.lan/rest",
     api: RestApi {
-        base_url: |account| Some(server_base_url(account.find_value("server")?, "/rest")),
+        base_url: |account| server_url(account, "/rest"),
         auth: ApiAuth::Basic("username", "password"),
         ..RestApi::DEFAULT
     },
@@ -49,7 +49,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         create: |new| {
             ApiRequest::put(
                 ENTRIES,
-                entry(new).with("name", new.key.name.as_str()).with("type", new.rtype()),
+                entry(new).with("name", new.full_name()).with("type", new.rtype()),
             )
         },
         update: |new, item| Some(ApiRequest::patch(format!("{ENTRIES}/{}", item.id), entry(new))),

@@ -22,7 +22,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.mythic-beasts.com/dns/v2",
     api: RestApi {
@@ -84,8 +84,8 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
         member.previous.is_none_or(|record| record.state != RecordWritability::Foreign)
     };
     let records = set.records.iter().filter(is_own);
-    let records: Vec<Value> =
-        records.map(|member| json!({ "data": member.value, "ttl": set.ttl })).collect();
+    let records =
+        records.map(|member| json!({ "data": member.value, "ttl": set.ttl })).collect_vec();
     if records.is_empty() {
         return ApiRequest::delete(path(set));
     }

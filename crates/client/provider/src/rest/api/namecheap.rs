@@ -48,7 +48,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.namecheap.com",
     api: RestApi {
@@ -212,7 +212,7 @@ fn write_request(set: &NewRrSet<'_>, rest: &[Value]) -> ApiRequest {
         let host = member.json_or(json!({ "HostName": name, "RecordType": set.rtype() }));
         host.with("Address", &*member.value).with("TTL", set.ttl.map(|ttl| ttl.to_string()))
     });
-    let hosts: Vec<Value> = rest.iter().skip(1).cloned().chain(new_hosts).collect();
+    let hosts = rest.iter().skip(1).cloned().chain(new_hosts).collect_vec();
     let email = rest
         .first()
         .and_then(|first| first["EmailType"].as_str())

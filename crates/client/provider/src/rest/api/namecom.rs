@@ -35,7 +35,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.name.com/core/v1",
     api: RestApi {
@@ -104,7 +104,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let mut refusal = ApiRefusal::from_status(response)?;
     if let Some(details) = response.optional_text("/details") {
         let parts = [response.optional_text("/message"), Some(details)];
-        refusal.message = parts.into_iter().flatten().collect::<Vec<_>>().join(": ");
+        refusal.message = parts.into_iter().flatten().join(": ");
     }
     let text = refusal.message.to_ascii_lowercase();
     Some(match refusal.class {

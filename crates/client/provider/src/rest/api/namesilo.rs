@@ -21,7 +21,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     // The terms forbid `/api` for automated calls
     // (<https://www.namesilo.com/support/v2/articles/account-options/api-automated-batch>).

@@ -45,7 +45,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://ccp.netcup.net/run/webservice/servers",
     api: RestApi {
@@ -55,14 +55,20 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         }),
         login: Some(ApiLogin {
             request: |account, _| Some(login_request(account)),
-            read: read_session,
+            read: |response| {
+                Session::from_json(response, "/responsedata/apisessionid", Some(SESSION_LIFETIME))
+            },
         }),
         refusal,
         ..RestApi::DEFAULT
     },
     zones: None,
     list_records: |query| action("infoDnsRecords", &json!({ "domainname": query.zone.id })),
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::Json {
+        list: "/responsedata/dnsrecords",
+        item: RECORD,
+        next: NextPage::None,
+    },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| {
@@ -109,11 +115,6 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
     LoginRequest::new(request)
 }
 
-fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    let token = Secret::new(response.text("/responsedata/apisessionid")?);
-    Ok(Session { token, lifetime: Some(SESSION_LIFETIME) })
-}
-
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     if response.optional_text("/status") == Some("success") {
         let is_empty = response.optional_text("/action") == Some("infoDnsRecords")
@@ -154,10 +155,6 @@ fn missing_zone(message: &str) -> ApiRefusal {
         "use `netcup-clouddns` as the provider; if the domain does not use CloudDNS, check its \
          spelling, and create any record in it first",
     )
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    RECORD.read_records(response.items("/responsedata/dnsrecords")?, query).map(ListPage::last)
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

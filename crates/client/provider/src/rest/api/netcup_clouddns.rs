@@ -24,7 +24,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.netcup.com/v1",
     api: RestApi {
@@ -103,8 +103,8 @@ fn changeset(set: &NewRrSet<'_>) -> ApiRequest {
             "ttl": ttl.unwrap_or(DEFAULT_TTL),
         })
     };
-    let created: Vec<Value> = set.added().map(|member| record(&member.value, set.ttl)).collect();
-    let deleted: Vec<Value> = set.removed().map(|item| record(&item.value, item.ttl)).collect();
+    let created = set.added().map(|member| record(&member.value, set.ttl)).collect_vec();
+    let deleted = set.removed().map(|item| record(&item.value, item.ttl)).collect_vec();
     let body = json!({ "autoCommit": true, "strict": true, "create": created, "delete": deleted });
     ApiRequest::post(format!("/domain/{}/changeset", set.zone.id), body)
 }

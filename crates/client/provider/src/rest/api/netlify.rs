@@ -26,7 +26,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.netlify.com/api/v1",
     api: RestApi { auth: ApiAuth::Bearer("token"), ..RestApi::DEFAULT },
@@ -47,7 +47,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::InLink("page") },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
-            let name = new.key.name.as_str();
+            let name = new.full_name();
             let body = json!({
                 "type": new.rtype(), "hostname": name, "value": new.value, "ttl": new.ttl
             });

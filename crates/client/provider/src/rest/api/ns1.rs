@@ -21,7 +21,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.nsone.net/v1",
     api: RestApi {
@@ -61,17 +61,12 @@ fn line(answer: &Value) -> Option<String> {
         let value = answer.get("meta")?.get(*name).filter(|value| !value.is_null())?;
         Some(format!("{name} {value}"))
     });
-    let line = region.into_iter().chain(selectors).collect::<Vec<_>>().join(", ");
+    let line = region.into_iter().chain(selectors).join(", ");
     (!line.is_empty()).then_some(line)
 }
 
 fn path(query: &RecordQuery<'_>) -> String {
-    format!(
-        "/zones/{}/{}/{}",
-        query.zone.id,
-        name_segment(query.key.name.as_str()),
-        query.key.rtype
-    )
+    format!("/zones/{}/{}/{}", query.zone.id, name_segment(query.full_name()), query.key.rtype)
 }
 
 fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
@@ -98,10 +93,10 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
         .records
         .iter()
         .map(|member| member.json_or(json!({})).with("answer", json!([member.value])));
-    let body = json!({ "ttl": set.ttl, "answers": answers.collect::<Vec<_>>() });
+    let body = json!({ "ttl": set.ttl, "answers": answers.collect_vec() });
     if !set.current.is_empty() {
         return ApiRequest::post(path(set), body);
     }
-    let body = body.with("zone", &*set.zone.id).with("domain", set.key.name.as_str());
+    let body = body.with("zone", &*set.zone.id).with("domain", set.full_name());
     ApiRequest::put(path(set), body.with("type", set.rtype()))
 }

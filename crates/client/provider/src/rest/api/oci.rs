@@ -36,7 +36,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://dns.us-ashburn-1.oci.oraclecloud.com",
     api: RestApi {
@@ -79,13 +79,13 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Json { list: "/items", item: RECORD, next: PAGES.next },
     writes: ApiWrites::RrSets {
         replace: |set| {
-            let (name, rtype) = (set.key.name.as_str(), set.rtype());
+            let (name, rtype) = (set.full_name(), set.rtype());
             let record = |rdata: &str| {
                 json!({
                     "domain": name, "rtype": rtype, "ttl": set.ttl, "rdata": rdata
                 })
             };
-            let items: Vec<Value> = set.values().into_iter().map(record).collect();
+            let items = set.values().into_iter().map(record).collect_vec();
             ApiRequest::put(format!("{}/{rtype}", domain(set)), json!({ "items": items }))
         },
         delete: |set| ApiRequest::delete(format!("{}/{}", domain(set), set.rtype())),
@@ -103,7 +103,7 @@ const RECORD: RecordPointers = RecordPointers {
 };
 
 fn domain(query: &RecordQuery<'_>) -> String {
-    format!("/20180115/zones/{}/records/{}", query.zone.id, percent_encode(query.key.name.as_str()))
+    format!("/20180115/zones/{}/records/{}", query.zone.id, percent_encode(query.full_name()))
 }
 
 fn next(response: &ApiResponse) -> Option<String> {

@@ -36,12 +36,12 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://opnsense.localdomain/api/unbound",
     api: RestApi {
         texts: TextFormat::Unused,
-        base_url: |account| Some(server_base_url(account.find_value("server")?, "/api/unbound")),
+        base_url: |account| server_url(account, "/api/unbound"),
         auth: ApiAuth::Basic("api_key", "api_secret"),
         refusal_in_body,
         // An alias of a host override has the same addresses as the host, and allows other ones.

@@ -9,6 +9,7 @@
 //! <https://github.com/ovh/php-ovh/issues/56> and <https://github.com/ovh/python-ovh/issues/86>.
 
 use crate::rest::prelude::*;
+use crate::rest::sign::body_bytes;
 use crate::rest::sign::hmac_sha1::sha1_hex;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -48,7 +49,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://eu.api.ovh.com/1.0",
     api: RestApi {
@@ -96,7 +97,7 @@ fn base_url(account: &ProviderAccount) -> Option<String> {
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
     let (secret, consumer) = (account.value("application_secret"), account.value("consumer_key"));
-    let body = request.payload().map(|(_, body)| body).unwrap_or_default();
+    let body = body_bytes(request);
     let body = String::from_utf8_lossy(&body);
     let (method, now) = (&request.method, signing.now);
     let text =
@@ -165,9 +166,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         // The filter also matches names that contain the text.
         let sub = record.text_or_empty("/subDomain");
         if query.has_relative_name(sub) && query.has_type(record.text("/fieldType")?) {
-            let (id, value) = (record.id("/id")?, record.text("/target")?.to_owned());
-            let ttl = record.ttl("/ttl").filter(|ttl| *ttl > 0);
-            items.push(ApiRecord { id, value, ttl, ..ApiRecord::default() });
+            items.push(json_list::record(record, "/target")?.without_zero_ttl());
         }
     }
     Ok(ListPage { items, next })

@@ -38,7 +38,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://pi.hole/api",
     api: RestApi {
@@ -139,7 +139,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         let Some(address) = words.next().and_then(|word| word.parse::<IpAddr>().ok()) else {
             continue;
         };
-        let names: Vec<&str> = words.collect();
+        let names = words.collect_vec();
         let has_type = query.key.rtype.family() == Some(Family::of(address));
         if !has_type || !names.iter().any(|name| query.has_name(name)) {
             continue;

@@ -27,11 +27,11 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:8443/api/v2",
     api: RestApi {
-        base_url: |account| Some(server_base_url(account.find_value("server")?, "/api/v2")),
+        base_url: |account| server_url(account, "/api/v2"),
         auth: ApiAuth::Header { name: "x-api-key", field: "api_key" },
         ..RestApi::DEFAULT
     },

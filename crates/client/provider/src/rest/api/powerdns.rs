@@ -31,15 +31,13 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:8081/api/v1",
     api: RestApi {
         texts: TextFormat::Quoted,
         host_names: HostNameFormat::TrailingDot,
-        base_url: |account| {
-            account.find_value("server").map(|server| server_base_url(server, "/api/v1"))
-        },
+        base_url: |account| server_url(account, "/api/v1"),
         auth: ApiAuth::Header { name: "x-api-key", field: "api_key" },
         refusal,
         bulk: Some(change),
@@ -78,15 +76,18 @@ fn path(query: &RecordQuery<'_>) -> String {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
+    let mut refusal = ApiRefusal::from_status(response)?;
     // Servers before version 4.3 report an unknown zone with status 422.
     let unknown =
         response.status == 422 && error_message(response).starts_with("Could not find domain");
-    Some(if unknown { ApiRefusal { class: FaultClass::NoSuchZone, ..refusal } } else { refusal })
+    if unknown {
+        refusal.class = FaultClass::NoSuchZone;
+    }
+    Some(refusal)
 }
 
 fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
-    let changes: Vec<Value> = sets.iter().map(rrset_change).collect();
+    let changes = sets.iter().map(rrset_change).collect_vec();
     ApiRequest::patch(path(&sets[0]), json!({ "rrsets": changes }))
 }
 
@@ -104,6 +105,6 @@ pub(super) fn whole_rrset(set: &NewRrSet<'_>, change_type: &str) -> Value {
     };
     json!({
         "name": set.absolute_name(), "type": set.rtype(), "ttl": set.ttl, "changetype": change_type,
-        "records": set.records.iter().map(record).collect::<Vec<_>>(),
+        "records": set.records.iter().map(record).collect_vec(),
     })
 }

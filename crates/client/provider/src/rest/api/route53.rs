@@ -62,7 +62,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://route53.amazonaws.com",
     api: RestApi {
@@ -120,7 +120,7 @@ fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
     let mut changes = String::new();
     for new in sets {
         if let Some(first) = new.first() {
-            let values: Vec<&str> = new.current.iter().map(|item| item.value.as_str()).collect();
+            let values = new.current.iter().map(|item| item.value.as_str()).collect_vec();
             changes += &set("DELETE", new, first.ttl, &values);
         }
         if !new.records.is_empty() {

@@ -16,7 +16,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.ukfast.io/safedns/v1",
     api: RestApi {
@@ -52,6 +52,6 @@ fn path(query: &RecordQuery<'_>) -> String {
 
 fn record(new: &NewRecord<'_>) -> Value {
     json!({
-        "name": new.key.name.as_str(), "type": new.rtype(), "content": new.value, "ttl": new.ttl
+        "name": new.full_name(), "type": new.rtype(), "content": new.value, "ttl": new.ttl
     })
 }

@@ -28,7 +28,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.scaleway.com/domain/v2beta1",
     api: RestApi {
@@ -138,8 +138,10 @@ fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
+    let mut refusal = ApiRefusal::from_status(response)?;
     let is_missing = matches!(refusal.message.as_str(), "domain not found" | "subdomain not found");
-    let class = if is_missing { FaultClass::NoSuchZone } else { refusal.class };
-    Some(ApiRefusal { class, ..refusal })
+    if is_missing {
+        refusal.class = FaultClass::NoSuchZone;
+    }
+    Some(refusal)
 }

@@ -27,7 +27,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: DEFAULT_BASE,
     api: RestApi {
@@ -137,7 +137,7 @@ fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
             .map_or(json!({ "disabled": false }), |item| item.json["record"].clone());
         record.with("content", &*member.value)
     });
-    let body = json!({ "ttl": set.ttl, "records": records.collect::<Vec<_>>() });
+    let body = json!({ "ttl": set.ttl, "records": records.collect_vec() });
     let Some(item) = set.first() else {
         return ApiRequest::post(
             sets(set.zone),

@@ -28,7 +28,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.simply.com/2",
     api: RestApi { auth: ApiAuth::Basic("account", "api_key"), refusal, ..RestApi::DEFAULT },
@@ -50,9 +50,12 @@ fn path(zone: &ProviderZone) -> String {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
+    let mut refusal = ApiRefusal::from_status(response)?;
     let is_denied = refusal.message.starts_with("Invalid account authorization");
-    Some(if is_denied { ApiRefusal { class: FaultClass::Denied, ..refusal } } else { refusal })
+    if is_denied {
+        refusal.class = FaultClass::Denied;
+    }
+    Some(refusal)
 }
 
 fn record(new: &NewRecord<'_>) -> Value {

@@ -29,7 +29,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: DEFAULT_BASE,
     api: RestApi {
@@ -183,7 +183,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let records = set.values().into_iter().map(|value| json!({ "content": value }));
-    let body = json!({ "ttl": set.ttl, "records": records.collect::<Vec<_>>() });
+    let body = json!({ "ttl": set.ttl, "records": records.collect_vec() });
     if !set.current.is_empty() {
         return ApiRequest::patch(set_path(set), body);
     }

@@ -28,11 +28,11 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://localhost:53443/api",
     api: RestApi {
-        base_url: |account| Some(server_base_url(account.find_value("server")?, "/api")),
+        base_url: |account| server_url(account, "/api"),
         auth: ApiAuth::Parameters(&[("token", "token")]),
         refusal_in_body,
         ..RestApi::DEFAULT

@@ -37,7 +37,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.transip.nl/v6",
     api: RestApi {
@@ -46,7 +46,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             key.is_none().then_some("`private_key` is not an RSA key in PEM format")
         },
         auth: ApiAuth::SessionBearer,
-        login: Some(ApiLogin { request: login_request, read: read_session }),
+        login: Some(ApiLogin {
+            request: login_request,
+            read: |response| Session::from_json(response, "/token", Some(SESSION_LIFETIME)),
+        }),
         refusal,
         ..RestApi::DEFAULT
     },
@@ -124,8 +127,4 @@ fn login_request(account: &ProviderAccount, _signing: &SigningContext<'_>) -> Op
     let request =
         ApiRequest::new(Method::POST, "/auth").body(RequestBody::Text("application/json", body));
     Some(LoginRequest::new(request.with_header("signature", signature)))
-}
-
-fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    Ok(Session { token: Secret::new(response.text("/token")?), lifetime: Some(SESSION_LIFETIME) })
 }

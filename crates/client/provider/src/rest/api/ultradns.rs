@@ -25,7 +25,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.ultradns.com",
     api: RestApi {
@@ -61,7 +61,7 @@ fn path(query: &RecordQuery<'_>) -> String {
         "/v2/zones/{}/rrsets/{}/{}.",
         query.zone.id,
         query.key.rtype,
-        name_segment(query.key.name.as_str())
+        name_segment(query.full_name())
     )
 }
 

@@ -34,11 +34,11 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://unifi/proxy/network",
     api: RestApi {
-        base_url: |account| Some(server_base_url(account.find_value("server")?, "/proxy/network")),
+        base_url: |account| server_url(account, "/proxy/network"),
         auth: ApiAuth::Header { name: "x-api-key", field: "api_key" },
         ..RestApi::DEFAULT
     },
@@ -48,7 +48,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let record = json!({
-                "enabled": true, "key": new.key.name.as_str(), "record_type": new.rtype()
+                "enabled": true, "key": new.full_name(), "record_type": new.rtype()
             });
             ApiRequest::post(records(new.account), changed(record, new))
         },

@@ -38,7 +38,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.vercel.com",
     api: RestApi {
@@ -95,9 +95,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             continue;
         }
         if query.has_type(kind) && query.has_relative_name(record.text("/name")?) {
-            let (id, value) = (record.id("/id")?, record.text("/value")?.to_owned());
-            let (ttl, json) = (record.ttl("/ttl"), record["comment"].clone());
-            let item = ApiRecord { id, value, ttl, json, ..ApiRecord::default() };
+            let json = record["comment"].clone();
+            let item = ApiRecord { json, ..json_list::record(record, "/value")? };
             items.push(item.foreign_if(is_system));
         }
     }

@@ -35,7 +35,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "http://localhost:8888",
     api: RestApi {
@@ -127,7 +127,7 @@ pub(super) fn read_endpoints(
 
 /// The endpoint for an RRset. Other fields of the current endpoint are kept.
 pub(super) fn endpoint(set: &NewRrSet<'_>, current: Option<&Value>) -> Value {
-    let new = json!({ "dnsName": set.key.name.as_str(), "recordType": set.rtype() });
+    let new = json!({ "dnsName": set.full_name(), "recordType": set.rtype() });
     current
         .cloned()
         .unwrap_or(new)

@@ -26,7 +26,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://rest.websupport.sk",
     api: RestApi {
@@ -82,9 +82,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         // Some records in the list have no type.
         let is_ours = record.optional_text("/type").is_some_and(|rtype| query.has_type(rtype));
         if is_ours && query.has_name(record.text("/name")?) {
-            let (id, value) = (record.id("/id")?, record.text("/content")?.to_owned());
-            let (ttl, json) = (record.ttl("/ttl"), record["note"].clone());
-            items.push(ApiRecord { id, value, ttl, json, ..ApiRecord::default() });
+            let json = record["note"].clone();
+            items.push(ApiRecord { json, ..json_list::record(record, "/content")? });
         }
     }
     let asked = page_number(query.page);

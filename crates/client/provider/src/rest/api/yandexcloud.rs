@@ -30,7 +30,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: DEFAULT_BASE,
     api: RestApi {
@@ -40,7 +40,10 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
             Some(session) => request.bearer(session.token.expose()),
             None => request.bearer(account.value("iam_token")),
         }),
-        login: Some(ApiLogin { request: login_request, read: read_session }),
+        login: Some(ApiLogin {
+            request: login_request,
+            read: |response| Session::from_json(response, "/iamToken", Some(TOKEN_LIFETIME)),
+        }),
         refusal,
         ..RestApi::DEFAULT
     },
@@ -63,7 +66,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| {
-            let sets: Vec<Value> = set.first().map(|item| item.json.clone()).into_iter().collect();
+            let sets = set.first().map(|item| item.json.clone()).into_iter().collect_vec();
             upsert(set.zone, json!({ "deletions": sets }))
         },
     },
@@ -109,10 +112,6 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Opt
     let token = rsa::jwt(&key, rsa::RsaScheme::PssSha256, header, &claims);
     let request = ApiRequest::post("/iam/v1/tokens", json!({ "jwt": token }));
     Some(LoginRequest::at_url(LOGIN_BASE, request, DEFAULT_BASE, signing))
-}
-
-fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    Ok(Session { token: Secret::new(response.text("/iamToken")?), lifetime: Some(TOKEN_LIFETIME) })
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {

@@ -23,7 +23,7 @@ const INFO: ProviderInfo = ProviderInfo {
     ..ProviderInfo::DEFAULT
 };
 
-pub(in crate::rest) const ROW: RestProvider = RestProvider {
+pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.zone.eu/v2",
     api: RestApi { auth: ApiAuth::Basic("user", "api_key"), ..RestApi::DEFAULT },
@@ -43,7 +43,7 @@ fn path(query: &RecordQuery<'_>) -> String {
 }
 
 fn body(new: &NewRecord<'_>) -> Value {
-    json!({ "name": new.key.name.as_str(), "destination": new.value })
+    json!({ "name": new.full_name(), "destination": new.value })
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {

@@ -23,7 +23,7 @@ pub(in crate::rest) fn sign(
     let CanonicalRequest { digest, headers } =
         canonical_request(request, &request.path, signing.base);
     let text = format!("ACS3-HMAC-SHA256\n{digest}");
-    let signature = hex(&hmac_sha256(secret.as_bytes(), text.as_bytes()));
+    let signature = hex(&hmac_sha256(secret, text));
 
     let header =
         format!("ACS3-HMAC-SHA256 Credential={id},SignedHeaders={headers},Signature={signature}");

@@ -33,8 +33,8 @@ pub(in crate::rest) fn sign(
     );
 
     let scope = format!("bce-auth-v1/{id}/{date}/{LIFETIME}");
-    let key = hex(&hmac_sha256(secret.as_bytes(), scope.as_bytes()));
-    let signature = hex(&hmac_sha256(key.as_bytes(), text.as_bytes()));
+    let key = hex(&hmac_sha256(secret, &scope));
+    let signature = hex(&hmac_sha256(key, text));
     request.header("authorization", format!("{scope}/{names}/{signature}"));
 }
 

@@ -18,7 +18,7 @@ pub(in crate::rest) fn sign(
     let path = format!("{}{}/", signing.base.prefix(), request.path.trim_end_matches('/'));
     let CanonicalRequest { digest, headers } = canonical_request(request, &path, signing.base);
     let text = format!("SDK-HMAC-SHA256\n{date}\n{digest}");
-    let signature = hex(&hmac_sha256(secret.as_bytes(), text.as_bytes()));
+    let signature = hex(&hmac_sha256(secret, text));
 
     let header =
         format!("SDK-HMAC-SHA256 Access={id}, SignedHeaders={headers}, Signature={signature}");
