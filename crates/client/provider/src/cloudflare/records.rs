@@ -81,13 +81,7 @@ fn list_request<'a>(
     }
 }
 
-/// A record that prevents another one at its name. It may have a type that core does not support.
-pub(super) struct ConflictingRecord {
-    rtype: String,
-    content: Option<String>,
-}
-
-impl ConflictingRecord {
+impl CloudflareRecord {
     /// Whether the record delegates the name to other name servers.
     pub(super) fn is_delegation(&self) -> bool {
         self.rtype == "NS"
@@ -95,7 +89,7 @@ impl ConflictingRecord {
 
     /// The record in words: "a CNAME record to www.example.net".
     pub(super) fn description(&self) -> String {
-        let Self { rtype, content } = self;
+        let Self { rtype, content, .. } = self;
         let article = if rtype.starts_with('A') || rtype == "NS" { "an" } else { "a" };
         match content {
             Some(content) => format!("{article} {rtype} record to {content}"),
@@ -109,7 +103,7 @@ pub(super) async fn conflicting_record(
     api: &CloudflareClient,
     zone: &ProviderZone,
     key: &RrSetKey,
-) -> Option<ConflictingRecord> {
+) -> Option<CloudflareRecord> {
     let found =
         api.page::<CloudflareRecord>(&list_request(zone, Some(&key.name)), 1).await.ok()?.items;
 
@@ -117,8 +111,7 @@ pub(super) async fn conflicting_record(
         matches!(rtype, "CNAME" | "NS")
             || (key.rtype == RecordType::Cname && matches!(rtype, "A" | "AAAA"))
     };
-    let other = found.into_iter().find(|record| conflicts(&record.rtype))?;
-    Some(ConflictingRecord { rtype: other.rtype, content: other.content })
+    found.into_iter().find(|record| conflicts(&record.rtype))
 }
 
 /// The path of a zone's records.

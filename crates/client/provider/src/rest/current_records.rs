@@ -149,8 +149,7 @@ impl CurrentRecords {
     /// The records for a listing: those that the rest of the program sees, and the disabled ones.
     pub(super) fn listing(&self) -> Result<Vec<ListedRecord>, Fault> {
         self.check_for_alias()?;
-        let disabled =
-            self.records.iter().filter(|one| one.record.state == RecordWritability::Disabled);
+        let disabled = self.with_state(RecordWritability::Disabled);
 
         let mut listing = Vec::new();
         for one in self.visible().into_iter().chain(disabled) {
@@ -178,13 +177,15 @@ impl CurrentRecords {
 
     /// Whether an active record is on a line other than the default one.
     pub(super) fn has_routing_lines(&self) -> bool {
-        self.records
-            .iter()
-            .any(|one| one.record.state == RecordWritability::Active && one.record.line.is_some())
+        self.with_state(RecordWritability::Active).any(|one| one.record.line.is_some())
     }
 
     pub(super) fn first(&self, state: RecordWritability) -> Option<&CurrentRecord> {
-        self.records.iter().find(|one| one.record.state == state)
+        self.with_state(state).next()
+    }
+
+    fn with_state(&self, state: RecordWritability) -> impl Iterator<Item = &CurrentRecord> {
+        self.records.iter().filter(move |one| one.record.state == state)
     }
 
     fn check_for_alias(&self) -> Result<(), Fault> {
@@ -306,25 +307,21 @@ impl CurrentRecords {
     }
 
     fn has_foreign_record(&self, value: &str) -> bool {
-        self.records.iter().any(|one| {
-            one.record.state == RecordWritability::Foreign
-                && self.comparison_form(&one.value) == self.comparison_form(value)
-        })
+        self.with_state(RecordWritability::Foreign)
+            .any(|one| self.comparison_form(&one.value) == self.comparison_form(value))
     }
 
     /// Whether an active record on the same line has this value.
     fn line_has(&self, record: &ApiRecord, value: &str) -> bool {
-        self.records.iter().any(|one| {
-            one.record.state == RecordWritability::Active
-                && one.record.line == record.line
+        self.with_state(RecordWritability::Active).any(|one| {
+            one.record.line == record.line
                 && self.comparison_form(&one.value) == self.comparison_form(value)
         })
     }
 
     /// The active records on the default line; if there are none, those on all lines.
     fn visible(&self) -> Vec<&CurrentRecord> {
-        let active =
-            || self.records.iter().filter(|one| one.record.state == RecordWritability::Active);
+        let active = || self.with_state(RecordWritability::Active);
         let on_default_line: Vec<&CurrentRecord> =
             active().filter(|one| one.record.line.is_none()).collect();
         if on_default_line.is_empty() { active().collect() } else { on_default_line }

@@ -54,7 +54,7 @@ impl Rfc2136 {
             }
             // One RRset made the whole message fail. Single messages show which.
             Ok(_) => one_by_one().await,
-            Err(fault) => steps.iter().map(|_| Err(fault.clone())).collect(),
+            Err(fault) => vec![Err(fault); steps.len()],
         }
     }
 }
