@@ -20,6 +20,7 @@ use dynflare_net::BoxFuture;
 use futures_util::future::join_all;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice::from_ref;
 
 /// The maximum number of names and types in one request. All of them are read first, which must not
 /// take long.
@@ -311,6 +312,9 @@ impl RrSetAdapter for RestAdapter {
                     if set.records.is_empty() { delete(set) } else { replace(set) }
                 };
                 write_rrsets(client, request, &query, &edits, &mut done).await
+            }
+            ApiWrites::Changes(write) => {
+                write_rrsets(client, |set| write(from_ref(set)), &query, &edits, &mut done).await
             }
             ApiWrites::WholeZone(write) => {
                 write_rrsets(client, |set| write(set, &other_data), &query, &edits, &mut done).await

@@ -128,6 +128,8 @@ pub(super) enum ApiWrites {
         /// Deletes an RRset. The new one has no records.
         delete: fn(&NewRrSet<'_>) -> ApiRequest,
     },
+    /// Whole RRsets, with the same request for replacing and deleting as [`RestApi::bulk`].
+    Changes(BulkRequest),
     /// An RRset, which may have no records, together with the other data that was read
     /// ([`ZoneEntry::Other`](crate::rest::lists::ZoneEntry::Other)): the whole zone, or its
     /// settings.

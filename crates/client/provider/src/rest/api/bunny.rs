@@ -120,9 +120,13 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         if record.number("/Type").is_some_and(|current| Some(current) == number(query.key.rtype))
             && query.has_relative_name(record.text_or_empty("/Name"))
         {
-            let (id, value) = (record.id("/Id")?, record.text("/Value")?.to_owned());
-            let (ttl, line, json) = (record.ttl("/Ttl"), line(record), record.clone());
-            let item = ApiRecord { id, value, ttl, line, json, ..ApiRecord::default() };
+            let item = ApiRecord {
+                id: record.id("/Id")?,
+                ttl: record.ttl("/Ttl"),
+                line: line(record),
+                json: record.clone(),
+                ..ApiRecord::new(record.text("/Value")?)
+            };
             items.push(item.disabled_if(record.is_true("/Disabled")));
         }
     }

@@ -111,8 +111,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         let is_here = query.has_name(record.text("/hostname")?);
         if is_here && query.has_type(record.text("/recordType")?) {
             let data = record.text(&format!("/{}", member(query.key.rtype)))?;
-            let (id, value, ttl) = (record.id("/id")?, data.to_owned(), record.ttl("/ttl"));
-            let item = ApiRecord { id, value, ttl, json: record.clone(), ..ApiRecord::default() };
+            let id = record.id("/id")?;
+            let ttl = record.ttl("/ttl");
+            let item = ApiRecord { id, ttl, json: record.clone(), ..ApiRecord::new(data) };
             let location = record.optional_text("/location");
             items.push(item.on_line(location, "").disabled_if(record.is_false("/state")));
         }

@@ -104,9 +104,13 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         }
         let id = format!("{page}/{}", set.id("/id")?);
         for record in set.items("/records")? {
-            let value = record.text(&format!("/{}", member(query.key.rtype)))?.to_owned();
-            let (id, ttl, json) = (id.clone(), set.ttl("/ttl"), set.clone());
-            items.push(ApiRecord { id, value, ttl, json, ..ApiRecord::default() });
+            let value = record.text(&format!("/{}", member(query.key.rtype)))?;
+            items.push(ApiRecord {
+                id: id.clone(),
+                ttl: set.ttl("/ttl"),
+                json: set.clone(),
+                ..ApiRecord::new(value)
+            });
         }
     }
     Ok(ListPage::last(items))

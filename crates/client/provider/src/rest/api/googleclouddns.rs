@@ -12,7 +12,6 @@
 use crate::rest::auth::jwt_grant;
 use crate::rest::prelude::*;
 use crate::rest::sign::rsa;
-use std::slice::from_ref;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "googleclouddns",
@@ -72,10 +71,7 @@ pub(super) const ROW: RestProvider = RestProvider {
             .query("type", query.key.rtype)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::RrSets {
-        replace: |set| change(from_ref(set)),
-        delete: |set| change(from_ref(set)),
-    },
+    writes: ApiWrites::Changes(change),
 };
 
 const DEFAULT_BASE: &str = "https://dns.googleapis.com/dns/v1";

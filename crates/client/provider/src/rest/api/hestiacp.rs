@@ -110,8 +110,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     for (id, record) in entries(response)? {
         if query.has_type(record.text("/TYPE")?) && query.has_relative_name(record.text("/RECORD")?)
         {
-            let (id, value) = (id.clone(), record.text("/VALUE")?.to_owned());
-            let item = ApiRecord { id, value, ttl: record.ttl("/TTL"), ..ApiRecord::default() };
+            let value = record.text("/VALUE")?;
+            let item =
+                ApiRecord { id: id.clone(), ttl: record.ttl("/TTL"), ..ApiRecord::new(value) };
             items.push(item.disabled_if(record.optional_text("/SUSPENDED") == Some("yes")));
         }
     }

@@ -69,11 +69,10 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     for record in response.items("/records")? {
         let is_here = query.has_relative_name(record.text("/host")?);
         if is_here && query.has_type(record.text("/type")?) {
-            let value = record.text("/data")?.to_owned();
-            let item = ApiRecord { value, ttl: record.ttl("/ttl"), ..ApiRecord::default() };
-            items.push(
-                item.foreign_if(record.is_true("/_template") || record.is_true("/_generated")),
-            );
+            let item =
+                ApiRecord { ttl: record.ttl("/ttl"), ..ApiRecord::new(record.text("/data")?) };
+            let is_foreign = record.is_true("/_template") || record.is_true("/_generated");
+            items.push(item.foreign_if(is_foreign));
         }
     }
     Ok(ListPage::last(items))

@@ -123,10 +123,10 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         if query.has_type(record.text_at("type")?)
             && (query.has_name(host) || query.has_relative_name(host))
         {
-            let (id, value) =
-                (record.text_at("record_id")?.to_owned(), record.text_at("value")?.to_owned());
+            let id = record.text_at("record_id")?.to_owned();
+            let value = record.text_at("value")?;
             let ttl = record.text_at("ttl")?.parse().ok();
-            items.push(ApiRecord { id, value, ttl, ..ApiRecord::default() });
+            items.push(ApiRecord { id, ttl, ..ApiRecord::new(value) });
         }
     }
     Ok(ListPage::last(items))

@@ -80,8 +80,8 @@ fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<
     let is_used = |filter: &Value| filter["filter"] == "up" && filter["disabled"] != true;
     let has_up_filter = response.items("/filters").unwrap_or_default().iter().any(is_used);
     let answers = response.items("/answers")?.iter().map(|one| {
-        let (value, line, json) = (one.text("/answer/0")?.to_owned(), line(one), one.clone());
-        let item = ApiRecord { value, ttl, line, json, ..ApiRecord::default() };
+        let value = one.text("/answer/0")?;
+        let item = ApiRecord { ttl, line: line(one), json: one.clone(), ..ApiRecord::new(value) };
         Ok(item.disabled_if(has_up_filter && one.is_false("/meta/up")))
     });
     Ok(ApiRecord { ttl, ..ApiRecord::default() }

@@ -88,9 +88,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         let name = if host.is_empty() { domain.to_owned() } else { format!("{host}.{domain}") };
         let rtype = row.text("/rr")?.split_whitespace().next().unwrap_or_default();
         if query.has_type(rtype) && query.has_name(&name) {
-            let (id, value) = (row.id("/uuid")?, row.text("/server")?.to_owned());
+            let item = ApiRecord { id: row.id("/uuid")?, ..ApiRecord::new(row.text("/server")?) };
             let is_disabled = row.optional_text("/enabled") == Some("0");
-            items.push(ApiRecord { id, value, ..ApiRecord::default() }.disabled_if(is_disabled));
+            items.push(item.disabled_if(is_disabled));
         }
     }
     Ok(ListPage::last(items))

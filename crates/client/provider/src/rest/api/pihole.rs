@@ -152,11 +152,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             );
             return Err(InvalidResponse(description));
         }
-        items.push(ApiRecord {
-            id: entry.to_owned(),
-            value: address.to_string(),
-            ..ApiRecord::default()
-        });
+        items.push(ApiRecord { id: entry.to_owned(), ..ApiRecord::new(address.to_string()) });
     }
     Ok(ListPage::last(items))
 }

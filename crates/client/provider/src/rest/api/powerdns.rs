@@ -5,7 +5,6 @@
 //! whole zone is read. Names are absolute with a trailing dot.
 
 use crate::rest::prelude::*;
-use std::slice::from_ref;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "powerdns",
@@ -52,10 +51,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     }),
     list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
-    writes: ApiWrites::RrSets {
-        replace: |set| change(from_ref(set)),
-        delete: |set| change(from_ref(set)),
-    },
+    writes: ApiWrites::Changes(change),
 };
 
 pub(super) const RRSET: RecordPointers = RecordPointers {

@@ -48,10 +48,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         ApiRequest::get(format!("/zones/{}/rrsets", query.zone.id)).paged(PAGES, query.page)
     },
     read_records: RecordListReader::Json { list: "/data", item: RRSET, next: PAGES.next },
-    writes: ApiWrites::RrSets {
-        replace: |set| change(from_ref(set)),
-        delete: |set| change(from_ref(set)),
-    },
+    writes: ApiWrites::Changes(change),
 };
 
 const PAGES: Paging = Paging::by_number(("page_size", 100), "page")

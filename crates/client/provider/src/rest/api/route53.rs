@@ -15,7 +15,6 @@
 use crate::rest::prelude::*;
 use crate::rest::sign::{body_bytes, sha256_hex, sigv4};
 use dynflare_net::xml::{Element, escaped};
-use std::slice::from_ref;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "route53",
@@ -84,10 +83,7 @@ pub(super) const ROW: RestProvider = RestProvider {
             .optional_query("identifier", query.page)
     },
     read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::RrSets {
-        replace: |set| change(from_ref(set)),
-        delete: |set| change(from_ref(set)),
-    },
+    writes: ApiWrites::Changes(change),
 };
 
 const ZONES: ZoneList = ZoneList {

@@ -121,9 +121,10 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         query.select(response.items("/result")?, "/type", JsonNamePointer::Absolute("/name"))?
     {
         for record in set.items("/records")? {
-            let (id, value) = (set.id("/id")?, record.text("/content")?.to_owned());
+            let id = set.id("/id")?;
+            let value = record.text("/content")?;
             let json = json!({ "set": set, "record": record });
-            let item = ApiRecord { id, value, ttl: set.ttl("/ttl"), json, ..ApiRecord::default() };
+            let item = ApiRecord { id, ttl: set.ttl("/ttl"), json, ..ApiRecord::new(value) };
             items.push(item.disabled_if(record.is_true("/disabled")));
         }
     }

@@ -50,9 +50,10 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let mut items = Vec::new();
     for record in response.items("")? {
         if query.has_name(record.text("/name")?) {
-            let (id, value) = (record.id("/id")?, record.text("/destination")?.to_owned());
+            let item =
+                ApiRecord { id: record.id("/id")?, ..ApiRecord::new(record.text("/destination")?) };
             let is_read_only = record.is_false("/modify");
-            items.push(ApiRecord { id, value, ..ApiRecord::default() }.foreign_if(is_read_only));
+            items.push(item.foreign_if(is_read_only));
         }
     }
     Ok(ListPage::last(items))
