@@ -19,11 +19,8 @@ pub struct Cleaner {
 
 impl Cleaner {
     /// Creates a cleaner for these secrets.
-    pub fn new(secrets: Vec<Secret>) -> Self {
-        let mut secrets: Vec<Secret> = secrets
-            .into_iter()
-            .filter(|secret| secret.expose().len() >= MIN_SECRET_LENGTH)
-            .collect();
+    pub fn new(mut secrets: Vec<Secret>) -> Self {
+        secrets.retain(|secret| secret.expose().len() >= MIN_SECRET_LENGTH);
         // Longer secrets come first, so that one that contains another is masked completely.
         secrets.sort_by_key(|secret| std::cmp::Reverse(secret.expose().len()));
         Self { secrets }

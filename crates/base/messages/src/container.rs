@@ -2,7 +2,6 @@
 //! variables, mounts and user IDs instead.
 
 use dynflare_core::address::Family;
-use std::fmt;
 use std::path::Path;
 use std::sync::OnceLock;
 
@@ -27,16 +26,11 @@ pub const MISSING_FILE: &str = "Docker has created this directory for a missing 
 static CONTAINER: OnceLock<Option<ContainerUser>> = OnceLock::new();
 
 /// The IDs with which a container runs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{user}:{group}")]
 pub struct ContainerUser {
     user: u32,
     group: u32,
-}
-
-impl fmt::Display for ContainerUser {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.user, self.group)
-    }
 }
 
 /// Finds out once for the whole process whether it runs in a container. `variable` returns the

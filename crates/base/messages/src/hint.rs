@@ -2,7 +2,7 @@
 //! button.
 
 use crate::clean::Cleaner;
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use std::fmt;
 use std::ops::Deref;
 
@@ -41,7 +41,11 @@ impl HintAction {
 
 /// Advice that starts with the one thing to do. As a string, it is the complete sentence, with the
 /// details last.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, derive_more::Display, Serialize,
+)]
+#[display("{sentence}")]
+#[serde(into = "String")]
 pub struct Hint {
     sentence: String,
     /// The clauses that say what to do.
@@ -161,18 +165,6 @@ impl Deref for Hint {
 
     fn deref(&self) -> &str {
         &self.sentence
-    }
-}
-
-impl fmt::Display for Hint {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.sentence)
-    }
-}
-
-impl Serialize for Hint {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&self.sentence)
     }
 }
 

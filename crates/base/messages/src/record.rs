@@ -1,11 +1,14 @@
 //! The record that a message is about.
 
+use derive_more::Display;
 use dynflare_core::record::AccountRrSetKey;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 /// A record as identified in events.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Display, Serialize, Deserialize,
+)]
+#[display("{name} {rtype} at {account}")]
 pub struct RecordIdentity {
     /// The account name in the configuration.
     pub account: String,
@@ -26,11 +29,5 @@ impl RecordIdentity {
 impl From<&AccountRrSetKey> for RecordIdentity {
     fn from(AccountRrSetKey { account, key }: &AccountRrSetKey) -> Self {
         Self { account: account.clone(), name: key.name.to_string(), rtype: key.rtype.to_string() }
-    }
-}
-
-impl fmt::Display for RecordIdentity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {} at {}", self.name, self.rtype, self.account)
     }
 }
