@@ -24,7 +24,6 @@ use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::state::{StateHandle, StateStore};
-use dynflare_net::BoxFuture;
 use dynflare_net::{Network, NetworkSettings, SocketBinding};
 use dynflare_provider::{
     Adapter, ProviderZone, PushAdapter, RecordAdapter, RecordFilter, RrSetAdapter,
@@ -283,6 +282,7 @@ struct Scripted {
     uplinks: Vec<Says>,
 }
 
+#[async_trait]
 impl Engine for Scripted {
     fn kind(&self) -> &'static str {
         "scripted"
@@ -300,41 +300,37 @@ impl Engine for Scripted {
         true
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
         let says = match (question.route.binding.mark, question.family) {
             (Some(mark), _) => self.uplinks[usize::try_from(mark).expect("small")],
             (None, Family::V4) => self.v4,
             (None, Family::V6) => self.v6,
         };
-        Box::pin(async move {
-            match says {
-                Says::Address(text) => Ok(Opinion::Address(text.parse().expect("an address"))),
-                Says::Late(text) => {
-                    tokio::time::sleep(Duration::from_secs(1)).await;
-                    Ok(Opinion::Address(text.parse().expect("an address")))
-                }
-                Says::Both(text, other) => {
-                    question.note_additional_addresses(vec![other.parse().expect("an address")]);
-                    Ok(Opinion::Address(text.parse().expect("an address")))
-                }
-                Says::FromServer(text, server) => {
-                    question.network.note_connection(
-                        std::net::SocketAddr::new(server.parse().expect("an address"), 443),
-                        None,
-                    );
-                    Ok(Opinion::Address(text.parse().expect("an address")))
-                }
-                Says::NoAddress => Ok(Opinion::NoAddress),
-                Says::NoRoute => {
-                    let fault = Fault::new(FaultClass::Unavailable, "this machine has no way out");
-                    Err(SourceError { fault, no_route: true })
-                }
-                Says::Nothing | Says::Unasked => pending().await,
+        match says {
+            Says::Address(text) => Ok(Opinion::Address(text.parse().expect("an address"))),
+            Says::Late(text) => {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                Ok(Opinion::Address(text.parse().expect("an address")))
             }
-        })
+            Says::Both(text, other) => {
+                question.details.lock().expect("not poisoned").additional_addresses =
+                    vec![other.parse().expect("an address")];
+                Ok(Opinion::Address(text.parse().expect("an address")))
+            }
+            Says::FromServer(text, server) => {
+                question.network.note_connection(
+                    std::net::SocketAddr::new(server.parse().expect("an address"), 443),
+                    None,
+                );
+                Ok(Opinion::Address(text.parse().expect("an address")))
+            }
+            Says::NoAddress => Ok(Opinion::NoAddress),
+            Says::NoRoute => {
+                let fault = Fault::new(FaultClass::Unavailable, "this machine has no way out");
+                Err(SourceError { fault, no_route: true })
+            }
+            Says::Nothing | Says::Unasked => pending().await,
+        }
     }
 }
 

@@ -1,10 +1,10 @@
 //! The control of a detection, with scripted sources and a paused clock.
 
 use crate::source::{TRUE, detect, filters, network, opinion, panel};
+use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{Opinion, PoolError, QuorumOutcome, VotingRight};
-use dynflare_net::BoxFuture;
 use dynflare_source::{DetectionContext, Engine, Source, SourceError, SourceQuestion};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -42,6 +42,7 @@ impl Drop for Open<'_> {
     }
 }
 
+#[async_trait]
 impl Engine for Scripted {
     fn kind(&self) -> &'static str {
         "scripted"
@@ -55,25 +56,19 @@ impl Engine for Scripted {
         true
     }
 
-    fn ask<'a>(
-        &'a self,
-        _question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-        Box::pin(async move {
-            self.tally.asked.fetch_add(1, Ordering::SeqCst);
-            let mut open = Open(&self.tally, true);
-            tokio::time::sleep(self.after).await;
-            open.1 = false;
-            match self.conduct {
-                Conduct::Says(address) => Ok(opinion(address)),
-                Conduct::NoRoute => {
-                    let fault =
-                        Fault::new(FaultClass::Unavailable, "this machine has no way there");
-                    Err(SourceError { fault, no_route: true })
-                }
-                Conduct::Panics => panic!("the plug was pulled"),
+    async fn ask(&self, _question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+        self.tally.asked.fetch_add(1, Ordering::SeqCst);
+        let mut open = Open(&self.tally, true);
+        tokio::time::sleep(self.after).await;
+        open.1 = false;
+        match self.conduct {
+            Conduct::Says(address) => Ok(opinion(address)),
+            Conduct::NoRoute => {
+                let fault = Fault::new(FaultClass::Unavailable, "this machine has no way there");
+                Err(SourceError { fault, no_route: true })
             }
-        })
+            Conduct::Panics => panic!("the plug was pulled"),
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::provider::{self, ACCOUNTS};
 use super::referee::{Referee, Situation};
+use async_trait::async_trait;
 use dynflare::daemon::trigger::{ReloadCause, Trigger};
 use dynflare::daemon::{LateResultSender, run_with_late_results};
 use dynflare::report::status::DaemonStatus;
@@ -10,7 +11,6 @@ use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
 use dynflare_core::random::Random;
-use dynflare_net::BoxFuture;
 use dynflare_source::interface::local_network::LocalNetwork;
 use dynflare_source::{Engine, Source, SourceError, SourceQuestion};
 use std::cell::Cell;
@@ -296,6 +296,7 @@ impl Home {
     }
 }
 
+#[async_trait]
 impl Engine for Home {
     fn kind(&self) -> &'static str {
         "simulated"
@@ -309,19 +310,11 @@ impl Engine for Home {
         true
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
         let no_route = || SourceError {
             fault: Fault::new(FaultClass::Unavailable, "no route"),
             no_route: true,
         };
-        Box::pin(ready(
-            self.lock()
-                .seen_from_outside(question.family)
-                .map(Opinion::Address)
-                .ok_or_else(no_route),
-        ))
+        self.lock().seen_from_outside(question.family).map(Opinion::Address).ok_or_else(no_route)
     }
 }

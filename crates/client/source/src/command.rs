@@ -5,10 +5,10 @@
 
 use crate::failure::unavailable;
 use crate::{Engine, LIMIT, SourceError, SourceQuestion, one_address};
+use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
-use dynflare_net::BoxFuture;
 use dynflare_net::program::{self, ProgramCommandError};
 use dynflare_net::resource::Resource;
 use std::sync::Arc;
@@ -24,6 +24,7 @@ pub(super) struct CommandEngine {
     pub(super) hidden_variables: Vec<String>,
 }
 
+#[async_trait]
 impl Engine for CommandEngine {
     fn kind(&self) -> &'static str {
         "command"
@@ -37,45 +38,34 @@ impl Engine for CommandEngine {
         false
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-        Box::pin(async move {
-            let digit = if question.family == Family::V4 { "4" } else { "6" };
-            let arguments =
-                self.arguments.iter().map(|argument| argument.replace("{family}", digit));
-            let argv: Vec<String> =
-                std::iter::once(self.program.clone()).chain(arguments).collect();
-            let command = program::ProgramCommand {
-                argv: &argv,
-                excluded_variables: &self.hidden_variables,
-                extra_variables: Vec::new(),
-                input: None,
-                limit: Some(LIMIT),
-                timeout: question.timeout,
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+        let digit = if question.family == Family::V4 { "4" } else { "6" };
+        let arguments = self.arguments.iter().map(|argument| argument.replace("{family}", digit));
+        let argv: Vec<String> = std::iter::once(self.program.clone()).chain(arguments).collect();
+        let command = program::ProgramCommand {
+            argv: &argv,
+            excluded_variables: &self.hidden_variables,
+            extra_variables: Vec::new(),
+            input: None,
+            limit: Some(LIMIT),
+            timeout: question.timeout,
+        };
+        let output = command.run().await.map_err(|error| {
+            let class = match error {
+                ProgramCommandError::Start(_) => FaultClass::Invalid,
+                ProgramCommandError::TimedOut => FaultClass::Unavailable,
+                ProgramCommandError::OutputTooLarge(_) | ProgramCommandError::WaitFailed(_) => {
+                    FaultClass::Unexpected
+                }
             };
-            let output = command.run().await.map_err(|error| {
-                let class = match error {
-                    ProgramCommandError::Start(_) => FaultClass::Invalid,
-                    ProgramCommandError::TimedOut => FaultClass::Unavailable,
-                    ProgramCommandError::OutputTooLarge(_) | ProgramCommandError::WaitFailed(_) => {
-                        FaultClass::Unexpected
-                    }
-                };
-                Fault::new(class, error.sentence(&command))
-            })?;
-            if !output.status.success() {
-                let fault = unavailable(format!("{} failed", self.program));
-                let fault = fault.with_status(output.status.to_string());
-                let fault = match output.last_error_line() {
-                    Some(reply) => fault.with_reply(reply),
-                    None => fault,
-                };
-                return Err(fault.into());
-            }
-            Ok(Opinion::Address(one_address(&output.stdout, question.family)?))
-        })
+            Fault::new(class, error.sentence(&command))
+        })?;
+        if !output.status.success() {
+            let fault = unavailable(format!("{} failed", self.program));
+            let fault = fault.with_status(output.status.to_string());
+            return Err(Fault { said: output.last_error_line(), ..fault }.into());
+        }
+        Ok(Opinion::Address(one_address(&output.stdout, question.family)?))
     }
 
     fn without_environment_variables(

@@ -292,8 +292,7 @@ impl<'a> DetectionRun<'a> {
     fn skip(&mut self, candidate: usize) {
         let fault = unavailable(format!("not asked: no {} route to the Internet", self.family));
         let failure = Err(SourceError::unroutable(fault));
-        let event =
-            self.note_answer((candidate, Instant::now()), failure, AnswerDetails::default());
+        let event = self.note_answer(candidate, Instant::now(), failure, AnswerDetails::default());
         self.skipped.push_back(event);
     }
 
@@ -362,7 +361,7 @@ impl<'a> DetectionRun<'a> {
 
         details.server = log.server();
         details.local_address = log.local_address();
-        Some(self.note_answer((candidate, since), result, details))
+        Some(self.note_answer(candidate, since, result, details))
     }
 
     /// Explains why an address is rejected, in the words of the source if it has a specific
@@ -380,7 +379,8 @@ impl<'a> DetectionRun<'a> {
     /// Stores the answer of a candidate after checking that its address is acceptable.
     fn note_answer(
         &mut self,
-        (candidate, since): (usize, Instant),
+        candidate: usize,
+        since: Instant,
         mut result: Result<Opinion, SourceError>,
         mut details: AnswerDetails,
     ) -> QuorumEvent {
@@ -522,10 +522,7 @@ fn panic_fault(error: JoinError) -> Fault {
     let fault = unexpected("internal error while querying this source");
     let Ok(panic) = error.try_into_panic() else { return fault };
     let message = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
-    match message.or_else(|| panic.downcast_ref::<String>().cloned()) {
-        Some(message) => fault.with_reply(message),
-        None => fault,
-    }
+    Fault { said: message.or_else(|| panic.downcast_ref::<String>().cloned()), ..fault }
 }
 
 #[cfg(test)]

@@ -18,11 +18,12 @@ pub use query::DnsSpecError;
 use crate::family_endpoints::{FamilyEndpoints, is_reachable_over};
 use crate::server::ServerTransport;
 use crate::{Engine, SourceError, SourceQuestion};
+use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::Opinion;
+use dynflare_net::BaseUrl;
 use dynflare_net::dns::CaseMatching;
 use dynflare_net::resource::Resource;
-use dynflare_net::{BaseUrl, BoxFuture};
 use message::WhoamiQuery;
 use query::{WhoamiQuestion, WhoamiServer};
 use std::sync::Arc;
@@ -64,6 +65,7 @@ impl WhoamiEngine {
     }
 }
 
+#[async_trait]
 impl Engine for WhoamiEngine {
     fn kind(&self) -> &'static str {
         match self.servers.all().next() {
@@ -85,22 +87,16 @@ impl Engine for WhoamiEngine {
         self.names_and_hosts().map(|(_, host)| Resource::host(host)).collect()
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-        Box::pin(async move {
-            let (server, query) = self.servers.get(question.family)?;
-            let case =
-                if server.is_authenticated() { CaseMatching::Any } else { CaseMatching::Exact };
-            let query = WhoamiQuery::new(query, question.family, case);
-            Ok(Opinion::Address(match server {
-                WhoamiServer::Direct(server) => server.ask(&query, question).await?,
-                WhoamiServer::Https(base, path) => {
-                    exchange::https(base, path, &query, question).await?
-                }
-            }))
-        })
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+        let (server, query) = self.servers.get(question.family)?;
+        let case = if server.is_authenticated() { CaseMatching::Any } else { CaseMatching::Exact };
+        let query = WhoamiQuery::new(query, question.family, case);
+        Ok(Opinion::Address(match server {
+            WhoamiServer::Direct(server) => server.ask(&query, question).await?,
+            WhoamiServer::Https(base, path) => {
+                exchange::https(base, path, &query, question).await?
+            }
+        }))
     }
 
     /// Only DNS over HTTPS has a base URL.

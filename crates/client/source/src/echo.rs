@@ -11,18 +11,20 @@ use crate::family_endpoints::{FamilyEndpoints, is_reachable_over};
 use crate::http::check_status;
 use crate::table::operator_of;
 use crate::{Engine, LIMIT, Source, SourceError, SourceQuestion, excerpt, one_address};
+use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{Opinion, VotingRight};
 use dynflare_net::base_url::UrlScheme;
+use dynflare_net::clock::unix_now;
 use dynflare_net::connect_back::{ConnectBackKey, ConnectBackRequest};
 use dynflare_net::echo_signature::{EchoStatement, EchoVerifier, Nonce, SigningKeyKind, WINDOW};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::resource::Resource;
-use dynflare_net::{BoxFuture, ConnectionRoute, Network, RequestEffect};
+use dynflare_net::{ConnectionRoute, Network, RequestEffect};
 use serde::Deserialize;
 use std::net::{IpAddr, SocketAddr};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 /// The URLs of the server, and the key that verifies its answers.
 #[derive(Clone, Debug)]
@@ -57,6 +59,7 @@ struct Document {
     ed25519: Option<String>,
 }
 
+#[async_trait]
 impl Engine for EchoEngine {
     fn kind(&self) -> &'static str {
         "echo"
@@ -70,26 +73,20 @@ impl Engine for EchoEngine {
         self.urls.all().map(|url| Resource::host(url.host())).collect()
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-        Box::pin(async move {
-            let SourceQuestion { family, route, network, timeout, .. } = question;
-            let client = Client::new(network, self.urls.get(family)?.clone(), route);
-            let nonce = Nonce::fresh()?;
-            let request =
-                HttpRequest::get(&format!("/json?nonce={}", nonce.as_str()), timeout, LIMIT);
-            let response = client.send(request).await?;
-            check_status(&response)?;
-            Ok(Opinion::Address(read(
-                &response.body,
-                family,
-                &nonce,
-                self.verifier.as_ref(),
-                now(),
-            )?))
-        })
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+        let SourceQuestion { family, route, network, timeout, .. } = question;
+        let client = Client::new(network, self.urls.get(family)?.clone(), route);
+        let nonce = Nonce::fresh()?;
+        let request = HttpRequest::get(&format!("/json?nonce={}", nonce.as_str()), timeout, LIMIT);
+        let response = client.send(request).await?;
+        check_status(&response)?;
+        Ok(Opinion::Address(read(
+            &response.body,
+            family,
+            &nonce,
+            self.verifier.as_ref(),
+            unix_now(),
+        )?))
     }
 
     fn connect_back_server(&self, family: Family) -> Option<ConnectBackServer> {
@@ -118,7 +115,7 @@ impl ConnectBackServer {
         let source_address = to.is_ipv6().then_some(to.ip());
         let route =
             ConnectionRoute { source_address, ..ConnectionRoute::for_family(Family::of(to.ip())) };
-        let request = ConnectBackRequest { nonce: Nonce::fresh()?, to, time: now() };
+        let request = ConnectBackRequest { nonce: Nonce::fresh()?, to, time: unix_now() };
         let client = Client::new(network, self.url.clone(), route);
         let response =
             client.send(HttpRequest::get(&request.path(&self.key), timeout, LIMIT)).await;
@@ -130,11 +127,6 @@ impl ConnectBackServer {
                 .with_reply(excerpt(answer.trim()))
         })
     }
-}
-
-/// This machine's time, in seconds since 1970.
-fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
 }
 
 /// Reads the address from the answer to a request with this nonce. `now` is this machine's time.

@@ -7,10 +7,10 @@
 
 use crate::failure::{unavailable, unexpected};
 use crate::{Engine, LIMIT, SourceError, SourceQuestion, excerpt};
+use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
-use dynflare_net::BoxFuture;
 use dynflare_net::error::os_error_text;
 use dynflare_net::resource::Resource;
 use std::io::{self, Read};
@@ -23,6 +23,7 @@ pub(super) struct FileEngine {
     pub(super) path: PathBuf,
 }
 
+#[async_trait]
 impl Engine for FileEngine {
     fn kind(&self) -> &'static str {
         "file"
@@ -36,25 +37,15 @@ impl Engine for FileEngine {
         false
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-        Box::pin(async move {
-            let path = self.path.clone();
-            // The file may be on a slow network file system, so reading it must not block other
-            // tasks.
-            let text = tokio::task::spawn_blocking(move || read(&path)).await;
-            let text = text.map_err(|_| unexpected("reading the file was interrupted"))?;
-            let text = text.map_err(|error| {
-                unavailable(format!(
-                    "cannot read {}: {}",
-                    self.path.display(),
-                    os_error_text(&error)
-                ))
-            })?;
-            Ok(first_address(&text, question.family)?)
-        })
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+        let path = self.path.clone();
+        // The file may be on a slow network file system, so reading it must not block other tasks.
+        let text = tokio::task::spawn_blocking(move || read(&path)).await;
+        let text = text.map_err(|_| unexpected("reading the file was interrupted"))?;
+        let text = text.map_err(|error| {
+            unavailable(format!("cannot read {}: {}", self.path.display(), os_error_text(&error)))
+        })?;
+        Ok(first_address(&text, question.family)?)
     }
 }
 

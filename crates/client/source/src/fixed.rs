@@ -1,9 +1,9 @@
 //! Addresses from the configuration. A family that is not configured has no address.
 
 use crate::{Engine, SourceError, SourceQuestion};
+use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::Opinion;
-use dynflare_net::BoxFuture;
 use std::net::IpAddr;
 
 /// The configured addresses, at most one of each family.
@@ -12,6 +12,7 @@ pub(super) struct StaticEngine {
     pub(super) addresses: Vec<IpAddr>,
 }
 
+#[async_trait]
 impl Engine for StaticEngine {
     fn kind(&self) -> &'static str {
         "static"
@@ -21,12 +22,9 @@ impl Engine for StaticEngine {
         false
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
         let address =
             self.addresses.iter().copied().find(|address| Family::of(*address) == question.family);
-        Box::pin(async move { Ok(address.map_or(Opinion::NoAddress, Opinion::Address)) })
+        Ok(address.map_or(Opinion::NoAddress, Opinion::Address))
     }
 }

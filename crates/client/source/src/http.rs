@@ -12,10 +12,10 @@ use crate::text::with_extraction_hint;
 use crate::{
     Engine, LIMIT, LinePattern, SourceError, SourceQuestion, excerpt, not_an_address, one_address,
 };
+use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
-use dynflare_net::BoxFuture;
 use dynflare_net::base_url::UrlScheme;
 use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http::{BaseUrl, BaseUrlError, Client, HttpRequest, HttpResponse};
@@ -31,7 +31,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 /// Where the answer contains the address.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub enum AnswerFormat {
     /// The whole body is the address.
     Text,
@@ -41,7 +41,7 @@ pub enum AnswerFormat {
     /// The address follows this prefix.
     AfterPrefix(&'static str),
     /// The address is on a line of its own, between these two texts.
-    Line(Cow<'static, str>, Cow<'static, str>),
+    Line(String, String),
     /// The address is the group of the only line that matches.
     Match(LinePattern),
     /// The address is a string in a JSON document, at this JSON pointer (RFC 6901).
@@ -122,6 +122,7 @@ impl HttpEngine {
     }
 }
 
+#[async_trait]
 impl Engine for HttpEngine {
     fn kind(&self) -> &'static str {
         if self.urls.all().any(|url| url.base.scheme() == UrlScheme::Http) {
@@ -140,15 +141,10 @@ impl Engine for HttpEngine {
         hosts.chain(self.proxy.iter().map(Resource::proxy)).collect()
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-        Box::pin(async move {
-            let url = self.urls.get(question.family)?;
-            let address = self.address(url, question).await;
-            address.map(Opinion::Address).map_err(|failure| self.mask_secrets(url, failure))
-        })
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+        let url = self.urls.get(question.family)?;
+        let address = self.address(url, question).await;
+        address.map(Opinion::Address).map_err(|failure| self.mask_secrets(url, failure))
     }
 
     fn with_base(&self, families: &[Family], base: &BaseUrl) -> Option<Arc<dyn Engine>> {

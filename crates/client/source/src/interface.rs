@@ -9,11 +9,12 @@ pub mod stale_prefix;
 
 use crate::failure::{unavailable, unexpected};
 use crate::refusal::allow_hint;
+use crate::text::{spec_excerpt, split_spec};
 use crate::{AddressFilters, Engine, SourceError, SourceQuestion};
+use async_trait::async_trait;
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{AddressRefusal, Opinion};
-use dynflare_net::BoxFuture;
 use dynflare_net::interfaces::{InterfaceAddress, NetworkLink, NetworkSnapshot};
 use dynflare_net::socket_binding::InterfaceName;
 use itertools::Itertools;
@@ -51,8 +52,7 @@ impl InterfaceEngine {
     /// Parses what follows `interface`: nothing, `:eth0`,
     /// `:eth0?prefix=2001:db8::/32&temporary=allow`, `?all`.
     pub(super) fn parse(text: &str) -> Result<Self, InterfaceSpecError> {
-        let (name, options) =
-            text.split_once('?').map_or((text, None), |(name, options)| (name, Some(options)));
+        let (name, options) = split_spec(text, '?');
         let name = match name.strip_prefix(':') {
             Some(name) if is_name(name) => Some(name.to_owned()),
             None if name.is_empty() => None,
@@ -63,17 +63,17 @@ impl InterfaceEngine {
             match option.split_once('=') {
                 None if option == "all" => criteria.selects_all = true,
                 Some(("prefix", value)) => {
-                    let prefix: Result<Prefix, _> = value.parse();
-                    criteria
-                        .prefixes
-                        .push(prefix.map_err(|_| InterfaceSpecError::Prefix(short(value)))?);
+                    let prefix = value
+                        .parse()
+                        .map_err(|_| InterfaceSpecError::Prefix(spec_excerpt(value)))?;
+                    criteria.prefixes.push(prefix);
                 }
                 Some(("temporary", "allow")) => criteria.allows_temporary = true,
                 Some(("temporary", "skip")) => criteria.allows_temporary = false,
                 Some(("temporary", other)) => {
-                    return Err(InterfaceSpecError::Temporary(short(other)));
+                    return Err(InterfaceSpecError::Temporary(spec_excerpt(other)));
                 }
-                Some(_) | None => return Err(InterfaceSpecError::Option(short(option))),
+                Some(_) | None => return Err(InterfaceSpecError::Option(spec_excerpt(option))),
             }
         }
         Ok(Self { criteria })
@@ -86,10 +86,7 @@ fn is_name(name: &str) -> bool {
     InterfaceName::new(name).is_some() || (cfg!(windows) && shown())
 }
 
-fn short(text: &str) -> String {
-    text.chars().take(60).collect()
-}
-
+#[async_trait]
 impl Engine for InterfaceEngine {
     fn kind(&self) -> &'static str {
         "interface"
@@ -104,39 +101,33 @@ impl Engine for InterfaceEngine {
         Some(Arc::new(Self { criteria }))
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-        Box::pin(async move {
-            let snapshot = snapshot().await?;
-            let mut criteria = self.criteria.clone();
-            // For a source of an uplink, the default is the uplink's interface.
-            let device = question.route.binding.device;
-            criteria.name = criteria.name.or_else(|| device.map(|device| device.name().to_owned()));
-            let selection = criteria.judge(&snapshot, question.family, question.filters)?;
-            let mut details = question.lock_details();
-            if criteria.name.is_none()
-                && snapshot.link(&selection.link).is_some_and(NetworkLink::is_vpn)
-            {
-                details.vpn_interface = Some(selection.link.clone());
-            }
-            details.notes.extend(notes(&selection));
-            if let Some(chosen) = selection.chosen {
-                let network = Prefix::covering(chosen.address, chosen.length);
-                details.network = Some(
-                    network.expect("invariant: prefix lengths are checked when they are read"),
-                );
-                details.additional_addresses =
-                    selection.additional.iter().map(|candidate| candidate.address).collect();
-                details.equivalent_addresses = selection.equivalents();
-                return Ok(Opinion::Address(chosen.address));
-            }
-            if selection.is_certainly_none() {
-                return Ok(Opinion::NoAddress);
-            }
-            Err(no_address_fault(&selection, question.family).into())
-        })
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+        let snapshot = snapshot().await?;
+        let mut criteria = self.criteria.clone();
+        // For a source of an uplink, the default is the uplink's interface.
+        let device = question.route.binding.device;
+        criteria.name = criteria.name.or_else(|| device.map(|device| device.name().to_owned()));
+        let selection = criteria.judge(&snapshot, question.family, question.filters)?;
+        let mut details = question.lock_details();
+        if criteria.name.is_none()
+            && snapshot.link(&selection.link).is_some_and(NetworkLink::is_vpn)
+        {
+            details.vpn_interface = Some(selection.link.clone());
+        }
+        details.notes.extend(notes(&selection));
+        if let Some(chosen) = selection.chosen {
+            let network = Prefix::covering(chosen.address, chosen.length);
+            details.network =
+                Some(network.expect("invariant: prefix lengths are checked when they are read"));
+            details.additional_addresses =
+                selection.additional.iter().map(|candidate| candidate.address).collect();
+            details.equivalent_addresses = selection.equivalents();
+            return Ok(Opinion::Address(chosen.address));
+        }
+        if selection.is_certainly_none() {
+            return Ok(Opinion::NoAddress);
+        }
+        Err(no_address_fault(&selection, question.family).into())
     }
 }
 

@@ -54,11 +54,11 @@ pub use table::{BuiltInSource, SOURCES, SharedRiskGroup, SourceKind};
 use text::{excerpt, not_an_address, one_address};
 pub use tunnel::TunnelSpecError;
 
+use async_trait::async_trait;
 use dynflare_core::address::{Family, Prefix, SpecialPurposeBlock};
 use dynflare_core::breaker::SourcePriority;
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{Opinion, VotingRight};
-use dynflare_net::BoxFuture;
 use dynflare_net::resource::Resource;
 use dynflare_net::{BaseUrl, ConnectionRoute, Network};
 use itertools::Itertools;
@@ -112,11 +112,6 @@ pub struct AnswerDetails {
 }
 
 impl SourceQuestion<'_> {
-    /// Sets the other addresses of this machine.
-    pub fn note_additional_addresses(&self, addresses: Vec<IpAddr>) {
-        self.lock_details().additional_addresses = addresses;
-    }
-
     /// The additional information, to add something to it.
     fn lock_details(&self) -> MutexGuard<'_, AnswerDetails> {
         self.details.lock().unwrap_or_else(PoisonError::into_inner)
@@ -124,6 +119,7 @@ impl SourceQuestion<'_> {
 }
 
 /// The protocol of one kind of source.
+#[async_trait]
 pub trait Engine: fmt::Debug + Send + Sync {
     /// The short name of the kind, by transport: `https`, `dot`, `stun`, `file`.
     fn kind(&self) -> &'static str;
@@ -144,10 +140,7 @@ pub trait Engine: fmt::Debug + Send + Sync {
     }
 
     /// Asks the service or device once.
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>>;
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError>;
 
     /// Explains why this address is rejected, if the source knows more than the general rule.
     fn explain_address_refusal(

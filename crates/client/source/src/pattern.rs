@@ -25,14 +25,6 @@ pub enum LinePatternError {
     Groups(usize),
 }
 
-impl PartialEq for LinePattern {
-    fn eq(&self, other: &Self) -> bool {
-        self.0.as_str() == other.0.as_str()
-    }
-}
-
-impl Eq for LinePattern {}
-
 impl std::str::FromStr for LinePattern {
     type Err = LinePatternError;
 

@@ -29,11 +29,12 @@ pub(super) mod fuzzing {
 }
 
 use crate::failure::{unavailable, unexpected};
+use crate::text::split_spec;
 use crate::{Engine, Source, SourceError, SourceQuestion};
+use async_trait::async_trait;
 use dynflare_core::address::{Family, SpecialPurposeBlock};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::{Opinion, VotingRight};
-use dynflare_net::BoxFuture;
 use dynflare_net::http::{BaseUrl, BaseUrlError};
 use dynflare_net::resource::Resource;
 use dynflare_net::udp::RetransmitTiming;
@@ -47,7 +48,8 @@ use tokio::time::Instant;
 const PORT: u16 = 5351;
 
 /// The protocols for asking a router.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum RouterProtocol {
     /// RFC 6887.
     Pcp,
@@ -63,11 +65,7 @@ impl RouterProtocol {
 
     /// The name in specs, tables and machine-readable output.
     pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Pcp => "pcp",
-            Self::NatPmp => "nat-pmp",
-            Self::Upnp => "upnp",
-        }
+        self.into()
     }
 }
 
@@ -78,7 +76,7 @@ pub(super) const OPERATOR: &str = "router";
 pub const DEFAULT_HOST: &str = "your router";
 
 /// What the router reported.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RouterReport {
     /// The gateway of the default route. `None` if there is no default route.
     pub gateway: Option<IpAddr>,
@@ -96,8 +94,7 @@ pub async fn query_router(
     route: ConnectionRoute,
     timeout: Duration,
 ) -> RouterReport {
-    let mut report =
-        RouterReport { gateway: None, external: None, protocol: None, faults: Vec::new() };
+    let mut report = RouterReport::default();
     let client = RouterClient::new(network, route, timeout);
     let gateway = match client.default_gateway() {
         Ok(Some(gateway)) => gateway,
@@ -213,6 +210,7 @@ struct RouterEngine {
     endpoint: Option<RouterEndpoint>,
 }
 
+#[async_trait]
 impl Engine for RouterEngine {
     fn kind(&self) -> &'static str {
         self.protocol.map_or("router", RouterProtocol::as_str)
@@ -234,26 +232,19 @@ impl Engine for RouterEngine {
         false
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-        Box::pin(async move {
-            let SourceQuestion { route, network, timeout, .. } = question;
-            let Some(protocol) = self.protocol else {
-                let report = query_router(network, route, timeout).await;
-                return external_address(report)
-                    .map(Opinion::Address)
-                    .map_err(|error| *error.failure);
-            };
-            let client = RouterClient::new(network, route, timeout);
-            let endpoint = match &self.endpoint {
-                Some(endpoint) => endpoint.clone(),
-                None => RouterEndpoint::Gateway(client.default_gateway()?.ok_or_else(no_gateway)?),
-            };
-            let answer = client.ask(protocol, &endpoint).await;
-            answer.map(|address| Opinion::Address(address.into())).map_err(|error| *error.failure)
-        })
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+        let SourceQuestion { route, network, timeout, .. } = question;
+        let Some(protocol) = self.protocol else {
+            let report = query_router(network, route, timeout).await;
+            return external_address(report).map(Opinion::Address).map_err(|error| *error.failure);
+        };
+        let client = RouterClient::new(network, route, timeout);
+        let endpoint = match &self.endpoint {
+            Some(endpoint) => endpoint.clone(),
+            None => RouterEndpoint::Gateway(client.default_gateway()?.ok_or_else(no_gateway)?),
+        };
+        let answer = client.ask(protocol, &endpoint).await;
+        answer.map(|address| Opinion::Address(address.into())).map_err(|error| *error.failure)
     }
 
     fn explain_address_refusal(
@@ -324,8 +315,8 @@ fn private_address_fault(address: Ipv4Addr, special: SpecialPurposeBlock) -> Fau
 /// Parses `router`, `pcp[:GATEWAY]`, `nat-pmp[:GATEWAY]` and `upnp[:URL]`. `None` for any other
 /// text.
 pub(super) fn parse_spec(text: &str) -> Option<Result<Source, RouterSpecError>> {
-    let (word, rest) = text.split_once(':').map_or((text, None), |(word, rest)| (word, Some(rest)));
-    let protocol = RouterProtocol::ALL.into_iter().find(|protocol| protocol.as_str() == word);
+    let (word, rest) = split_spec(text, ':');
+    let protocol = word.parse().ok();
     let endpoint = match (word, protocol, rest) {
         ("router", _, Some(_)) => Err(RouterSpecError::Router),
         ("router", _, None) | (_, Some(_), None) => Ok(None),

@@ -15,27 +15,13 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The transport of a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The transport of a request. A spec names it before `://`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString)]
+#[strum(serialize_all = "lowercase")]
 pub(super) enum ServerTransport {
     Udp,
     Tcp,
     Tls,
-}
-
-impl ServerTransport {
-    /// The transport that a spec names before `://`.
-    pub(super) fn parse(scheme: &str) -> Option<Self> {
-        [Self::Udp, Self::Tcp, Self::Tls].into_iter().find(|transport| transport.as_str() == scheme)
-    }
-
-    pub(super) fn as_str(self) -> &'static str {
-        match self {
-            Self::Udp => "udp",
-            Self::Tcp => "tcp",
-            Self::Tls => "tls",
-        }
-    }
 }
 
 /// How a message relates to a request.

@@ -5,6 +5,7 @@ use crate::http::{AnswerFormat, HttpEngine};
 use crate::settings::SourceSettings;
 use crate::stun::{StunEngine, StunSpecError};
 use crate::table::{BuiltInSource, SOURCES, default_voting_right, operator_of};
+use crate::text::{spec_excerpt, split_spec};
 use crate::tunnel::{TunnelSpecError, parse_tunnel_source};
 use crate::{InterfaceSpecError, Source, router};
 use dynflare_core::address::Family;
@@ -148,18 +149,17 @@ fn unknown(text: &str) -> SpecError {
     }
     let word = text.split_inclusive(':').next().unwrap_or_default();
     let nearest = nearest(word, SOURCES.iter().map(|row| row.id).chain(KINDS));
-    SpecError::Unknown { word: word.chars().take(60).collect(), nearest }
+    SpecError::Unknown { word: spec_excerpt(word), nearest }
 }
 
 fn of_url(text: &str, settings: &SourceSettings) -> Result<Source, SpecError> {
-    let (url, fragment) =
-        text.split_once('#').map_or((text, None), |(url, fragment)| (url, Some(fragment)));
+    let (url, fragment) = split_spec(text, '#');
     let (base, path) = BaseUrl::split(url).map_err(SpecError::Url)?;
     let format = match (fragment, settings.line.clone(), settings.pattern.clone()) {
         (Some(fragment), ..) => {
             AnswerFormat::Json(pointer(fragment).ok_or(SpecError::Pointer)?.into())
         }
-        (None, Some((before, after)), _) => AnswerFormat::Line(before.into(), after.into()),
+        (None, Some((before, after)), _) => AnswerFormat::Line(before, after),
         (None, None, Some(pattern)) => AnswerFormat::Match(pattern),
         (None, None, None) if path == TRACE => AnswerFormat::Trace,
         (None, None, None) => AnswerFormat::OwnText,
@@ -187,8 +187,7 @@ fn canonical_host(host: &str) -> String {
 
 /// Parses the part after `echo:`, a URL. The server's public key may follow as `#ed25519=DIGITS`.
 fn of_echo_server(text: &str, settings: &SourceSettings) -> Result<Source, SpecError> {
-    let (url, fragment) =
-        text.split_once('#').map_or((text, None), |(url, fragment)| (url, Some(fragment)));
+    let (url, fragment) = split_spec(text, '#');
     if url.contains('?') {
         return Err(SpecError::EchoQuery);
     }
@@ -243,7 +242,7 @@ fn of_addresses(text: &str) -> Result<Source, SpecError> {
         let duplicate = match word.parse() {
             Ok(IpAddr::V4(address)) => v4.replace(address).map(|_| Family::V4),
             Ok(IpAddr::V6(address)) => v6.replace(address).map(|_| Family::V6),
-            Err(_) => return Err(SpecError::NotAnAddress(word.chars().take(60).collect())),
+            Err(_) => return Err(SpecError::NotAnAddress(spec_excerpt(word))),
         };
         if let Some(family) = duplicate {
             return Err(SpecError::TwoAddresses(family));

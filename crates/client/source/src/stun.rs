@@ -14,10 +14,11 @@ pub use message::fuzz;
 use crate::family_endpoints::is_reachable_over;
 use crate::server::{ServerTransport, SourceServer};
 use crate::{Engine, SourceError, SourceQuestion};
+use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::quorum::Opinion;
+use dynflare_net::EndpointError;
 use dynflare_net::resource::Resource;
-use dynflare_net::{BoxFuture, EndpointError};
 use message::StunRequest;
 
 /// The default ports of STUN and of STUN over TLS (§18.6).
@@ -47,7 +48,7 @@ impl StunEngine {
     /// Parses what follows `stun:`.
     pub(super) fn parse(text: &str) -> Result<Self, StunSpecError> {
         let (scheme, server) = text.split_once("://").unwrap_or(("udp", text));
-        let transport = ServerTransport::parse(scheme).ok_or(StunSpecError::Transport)?;
+        let transport = scheme.parse().map_err(|_| StunSpecError::Transport)?;
         let server = SourceServer::parse(transport, server, PORTS)?;
         if server.endpoint.certificate_name.is_some() && !server.is_authenticated() {
             return Err(StunSpecError::Certificate);
@@ -59,11 +60,12 @@ impl StunEngine {
     pub(super) fn spec(&self) -> String {
         match self.server.transport {
             ServerTransport::Udp => format!("stun:{}", self.server.spec()),
-            transport => format!("stun:{}://{}", transport.as_str(), self.server.spec()),
+            transport => format!("stun:{transport}://{}", self.server.spec()),
         }
     }
 }
 
+#[async_trait]
 impl Engine for StunEngine {
     fn kind(&self) -> &'static str {
         match self.server.transport {
@@ -81,15 +83,7 @@ impl Engine for StunEngine {
         vec![Resource::host(&self.server.endpoint.host)]
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-        Box::pin(async move {
-            self.server
-                .ask(&StunRequest::new(question.family), question)
-                .await
-                .map(Opinion::Address)
-        })
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+        self.server.ask(&StunRequest::new(question.family), question).await.map(Opinion::Address)
     }
 }

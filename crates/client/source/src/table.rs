@@ -13,7 +13,6 @@ use crate::Source;
 use crate::dns::WhoamiEngine;
 use crate::http::{AnswerFormat, HttpEngine};
 use crate::stun::StunEngine;
-use dynflare_core::address::Family;
 use dynflare_core::quorum::{QuorumRules, VotingRight};
 
 /// One built-in source.
@@ -44,7 +43,7 @@ pub struct BuiltInSource {
 }
 
 /// The protocol of a built-in source.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub enum SourceKind {
     /// A web service, with the location of the address in the body.
     Web(&'static AnswerFormat),
@@ -117,12 +116,6 @@ impl BuiltInSource {
         };
         let vote = default_voting_right(is_authenticated);
         Source { vote, groups: self.groups, ..source.with_operator(self.operator) }
-    }
-
-    /// The families it serves.
-    pub fn families(&self) -> impl Iterator<Item = Family> {
-        let v4 = self.v4.map(|_| Family::V4);
-        v4.into_iter().chain(self.v6.map(|_| Family::V6))
     }
 
     /// Finds a row by its id.

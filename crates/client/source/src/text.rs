@@ -13,14 +13,13 @@ const MAX_SUGGESTED_LINE: usize = 80;
 /// Parses the only address in a text. It must be of the requested family.
 pub(super) fn one_address(text: &str, family: Family) -> Result<IpAddr, Fault> {
     let text = text.trim_ascii();
-    require_family(text.parse().map_err(|_| not_an_address(text))?, family)
+    require_family(text.parse().map_err(|_| not_an_address(text))?, family, "answered with")
 }
 
-/// Rejects an address of the other family.
-pub(super) fn require_family(address: IpAddr, family: Family) -> Result<IpAddr, Fault> {
+/// Rejects an address of the other family. `lead` has the first words of the message.
+pub(super) fn require_family(address: IpAddr, family: Family, lead: &str) -> Result<IpAddr, Fault> {
     if Family::of(address) != family {
-        let description =
-            format!("answered with an {} address instead of {family}", Family::of(address));
+        let description = format!("{lead} an {} address instead of {family}", Family::of(address));
         return Err(unexpected(description).with_reply(address.to_string()));
     }
     Ok(address)
@@ -43,6 +42,16 @@ pub(super) fn not_an_address(text: &str) -> Fault {
 /// The beginning of a text, for error messages.
 pub(super) fn excerpt(text: &str) -> String {
     text.chars().take(200).collect()
+}
+
+/// Shortens a part of a spec for an error message.
+pub(super) fn spec_excerpt(text: &str) -> String {
+    text.chars().take(60).collect()
+}
+
+/// Splits a spec at the first separator, if it has one.
+pub(super) fn split_spec(text: &str, separator: char) -> (&str, Option<&str>) {
+    text.split_once(separator).map_or((text, None), |(before, after)| (before, Some(after)))
 }
 
 /// Adds the setting that reads the address from a text of a user's own URL, if it contains only

@@ -21,11 +21,12 @@ pub(super) use spec::parse_tunnel_source;
 
 use crate::failure::{unavailable, unexpected};
 use crate::family_endpoints::is_reachable_over;
+use crate::text::require_family;
 use crate::{Engine, SourceError, SourceQuestion};
+use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
-use dynflare_net::BoxFuture;
 use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::http_server::client_address::ForwardingMethod;
@@ -137,39 +138,25 @@ impl TunnelEngine {
 
     /// The client address that the edge server added.
     fn read(&self, received: &[Option<IpAddr>], family: Family) -> Result<IpAddr, Fault> {
-        let TunnelSettings { method, hops, .. } = &self.settings;
+        let header = self.settings.method.as_str();
+        let hops = self.settings.hops;
         let Some(index) = received.len().checked_sub(hops.get()) else {
             return Err(unexpected(match received.len() {
-                0 => format!(
-                    "the tunnel does not send the client's address in `{}`",
-                    method.as_str()
-                ),
-                count => format!(
-                    "too few addresses in `{}`: {count}, but `hops` is {hops}",
-                    method.as_str()
-                ),
+                0 => format!("the tunnel does not send the client's address in `{header}`"),
+                count => format!("too few addresses in `{header}`: {count}, but `hops` is {hops}"),
             })
             .with_hint(
                 "set `client` and `hops` of this source to match what the tunnel service sends",
             ));
         };
         let Some(address) = received[index] else {
-            return Err(unexpected(format!(
-                "the entry in `{}` is not an address",
-                method.as_str()
-            )));
+            return Err(unexpected(format!("the entry in `{header}` is not an address")));
         };
-        if Family::of(address) != family {
-            let description = format!(
-                "the tunnel reported an {} address instead of {family}",
-                Family::of(address)
-            );
-            return Err(unexpected(description).with_reply(address.to_string()));
-        }
-        Ok(address)
+        require_family(address, family, "the tunnel reported")
     }
 }
 
+#[async_trait]
 impl Engine for TunnelEngine {
     fn kind(&self) -> &'static str {
         "tunnel"
@@ -202,15 +189,10 @@ impl Engine for TunnelEngine {
         Some(Arc::new(Self::new(TunnelSettings { hidden_variables, ..self.settings.clone() })))
     }
 
-    fn ask<'a>(
-        &'a self,
-        question: SourceQuestion<'a>,
-    ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-        Box::pin(async move {
-            let result = question.network.timeout(question.timeout, self.detect(&question)).await;
-            let late =
-                |_| unavailable(format!("the tunnel was not open within {:?}", question.timeout));
-            result.map_err(late)?.map(Opinion::Address)
-        })
+    async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+        let result = question.network.timeout(question.timeout, self.detect(&question)).await;
+        let late =
+            |_| unavailable(format!("the tunnel was not open within {:?}", question.timeout));
+        result.map_err(late)?.map(Opinion::Address)
     }
 }

@@ -273,9 +273,10 @@ pub fn sources(pool: &Setting<Vec<Source>>, privacy: AddressDisclosure) -> Vec<S
 #[cfg(test)]
 mod tests {
     use super::*;
+    use async_trait::async_trait;
     use dynflare_core::quorum::QuorumRules;
     use dynflare_engine::round::ReviewSetup;
-    use dynflare_net::{BoxFuture, NetworkSettings};
+    use dynflare_net::NetworkSettings;
     use dynflare_source::{AddressFilters, Engine, SourceError};
     use std::collections::{BTreeSet, HashMap};
 
@@ -369,6 +370,7 @@ mod tests {
     #[derive(Debug)]
     struct BehindFirewall(&'static str, u64);
 
+    #[async_trait]
     impl Engine for BehindFirewall {
         fn kind(&self) -> &'static str {
             self.0
@@ -382,19 +384,14 @@ mod tests {
             true
         }
 
-        fn ask<'a>(
-            &'a self,
-            question: SourceQuestion<'a>,
-        ) -> BoxFuture<'a, Result<Opinion, SourceError>> {
-            Box::pin(async move {
-                question.network.note_lookup("ip.example.net");
-                tokio::time::sleep(Duration::from_secs(self.1)).await;
-                question.network.note_lookup_end();
-                if matches!(self.0, "stun" | "dns-udp") {
-                    std::future::pending::<()>().await;
-                }
-                Ok(Opinion::Address(ADDRESS))
-            })
+        async fn ask(&self, question: SourceQuestion<'_>) -> Result<Opinion, SourceError> {
+            question.network.note_lookup("ip.example.net");
+            tokio::time::sleep(Duration::from_secs(self.1)).await;
+            question.network.note_lookup_end();
+            if matches!(self.0, "stun" | "dns-udp") {
+                std::future::pending::<()>().await;
+            }
+            Ok(Opinion::Address(ADDRESS))
         }
     }
 

@@ -8,7 +8,8 @@
 //! TYPE is `A`, `AAAA` or `TXT`. The default is `A` over IPv4 and `AAAA` over IPv6. CLASS is `IN`
 //! (default) or `CH`.
 
-use crate::server::{ServerTransport, SourceServer};
+use crate::server::SourceServer;
+use crate::text::spec_excerpt;
 use domain::base::iana::{Class, Rtype};
 use dynflare_core::address::Family;
 use dynflare_net::EndpointError;
@@ -78,7 +79,7 @@ impl WhoamiQuestion {
         record_type: Option<&str>,
         class: Option<&str>,
     ) -> Result<Self, DnsSpecError> {
-        let invalid = || DnsSpecError::Name(name.chars().take(60).collect());
+        let invalid = || DnsSpecError::Name(spec_excerpt(name));
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
         if name.is_empty() || !name.chars().all(is_allowed) {
             return Err(invalid());
@@ -150,7 +151,7 @@ pub(super) fn parse_spec(text: &str) -> Result<(WhoamiServer, WhoamiQuestion), D
     let transport = match scheme {
         "https" => return over_https(text),
         "http" => return Err(DnsSpecError::Http),
-        _ => ServerTransport::parse(scheme).ok_or(DnsSpecError::Transport)?,
+        _ => scheme.parse().map_err(|_| DnsSpecError::Transport)?,
     };
     let (server, question) = rest.split_once('/').ok_or(DnsSpecError::Parts)?;
     let server = SourceServer::parse(transport, server, PORTS)?;
@@ -197,7 +198,7 @@ pub(super) fn format_spec(server: &WhoamiServer, query: &WhoamiQuestion) -> Stri
                 // for the default.
                 (record_type, class) => format!("/{}/{class}", record_type.unwrap_or(Rtype::A)),
             };
-            format!("dns:{}://{}/{name}{kind}", server.transport.as_str(), server.spec())
+            format!("dns:{}://{}/{name}{kind}", server.transport, server.spec())
         }
         WhoamiServer::Https(base, path) => {
             let record_type =

@@ -15,12 +15,12 @@ use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http::{HttpRequest, HttpResponse, Method};
 use dynflare_net::{ConnectionRoute, Network};
 use itertools::Itertools;
-use std::fmt;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
 /// How Dynflare learns from the router that its external address changed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum RouterEventMode {
     /// Not at all.
     Off,
@@ -39,13 +39,6 @@ impl RouterEventMode {
     /// The default: subscribe if the router is an address source, otherwise only listen.
     pub fn default_for_sources(sources: &[Source]) -> Self {
         if sources.iter().any(Source::is_router) { Self::Subscribe } else { Self::Listen }
-    }
-}
-
-impl fmt::Display for RouterEventMode {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = Self::WORDS.iter().find(|(_, events)| events == self);
-        f.pad(name.map_or("", |(name, _)| name))
     }
 }
 

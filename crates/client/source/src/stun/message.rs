@@ -51,7 +51,7 @@ impl StunRequest {
             attributes.mapped.ok_or_else(|| unexpected("answered without XOR-MAPPED-ADDRESS"))?;
         let address =
             self.unxor(value).ok_or_else(|| unexpected("the XOR-MAPPED-ADDRESS is invalid"))?;
-        require_family(address, self.family)
+        require_family(address, self.family, "answered with")
     }
 
     /// Decodes XOR-MAPPED-ADDRESS (§14.2): an IPv4 address is combined with the magic cookie, an

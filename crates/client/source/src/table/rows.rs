@@ -3,6 +3,9 @@
 use crate::http::AnswerFormat;
 use crate::table::{BuiltInSource, SharedRiskGroup, SourceKind};
 
+const PLAIN_TEXT: SourceKind = SourceKind::Web(&AnswerFormat::Text);
+const TRACE_PAGE: SourceKind = SourceKind::Web(&AnswerFormat::Trace);
+
 /// The built-in sources, sorted by id.
 pub const SOURCES: &[BuiltInSource] = &[
     AKAMAI,
@@ -20,7 +23,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         id: "amazon-checkip",
         v4: Some("https://checkip.amazonaws.com/"),
         v6: None,
-        kind: SourceKind::Web(&AnswerFormat::Text),
+        kind: PLAIN_TEXT,
         note: "IPv4 only; no limit published",
         in_default_pool: true,
         ..AMAZON
@@ -30,7 +33,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         id: "cloudflare-client",
         v4: Some("https://connectivity.cloudflareclient.com/cdn-cgi/trace"),
         v6: Some("https://connectivity.cloudflareclient.com/cdn-cgi/trace"),
-        kind: SourceKind::Web(&AnswerFormat::Trace),
+        kind: TRACE_PAGE,
         note: "same as cloudflare, under another host name",
         in_default_pool: true,
         ..CLOUDFLARE
@@ -66,7 +69,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         id: "cloudflare-www",
         v4: Some("https://www.cloudflare.com/cdn-cgi/trace"),
         v6: Some("https://www.cloudflare.com/cdn-cgi/trace"),
-        kind: SourceKind::Web(&AnswerFormat::Trace),
+        kind: TRACE_PAGE,
         note: "same as cloudflare, under another host name",
         in_default_pool: true,
         ..CLOUDFLARE
@@ -79,7 +82,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         groups: &[SharedRiskGroup::AtHetzner, SharedRiskGroup::Germany],
         v4: Some("https://checkipv4.dedyn.io/"),
         v6: Some("https://checkipv6.dedyn.io/"),
-        kind: SourceKind::Web(&AnswerFormat::Text),
+        kind: PLAIN_TEXT,
         privacy: Some("https://desec.io/privacy-policy"),
         note: "at most 3 requests per minute from one address",
         in_default_pool: true,
@@ -110,7 +113,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         ],
         v4: Some("https://ip.hetzner.com/"),
         v6: Some("https://ip.hetzner.com/"),
-        kind: SourceKind::Web(&AnswerFormat::Text),
+        kind: PLAIN_TEXT,
         privacy: Some("https://www.hetzner.com/legal/privacy-policy"),
         note: "no limit published",
         in_default_pool: true,
@@ -119,7 +122,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         id: "icanhazip",
         v4: Some("https://ipv4.icanhazip.com/"),
         v6: Some("https://ipv6.icanhazip.com/"),
-        kind: SourceKind::Web(&AnswerFormat::Text),
+        kind: PLAIN_TEXT,
         note: "run by Cloudflare since 2021, shares its vote with cloudflare",
         in_default_pool: false,
         ..CLOUDFLARE
@@ -133,7 +136,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         groups: &[SharedRiskGroup::BehindCloudflare, SharedRiskGroup::UnitedStates],
         v4: Some("https://api.ipify.org/"),
         v6: Some("https://api6.ipify.org/"),
-        kind: SourceKind::Web(&AnswerFormat::Text),
+        kind: PLAIN_TEXT,
         privacy: Some("https://www.ipify.org"),
         note: "no limit according to its website",
         in_default_pool: true,
@@ -146,7 +149,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         groups: &[SharedRiskGroup::OftenTunnelled, SharedRiskGroup::UnitedStates],
         v4: Some("https://ipinfo.io/ip"),
         v6: Some("https://v6.ipinfo.io/ip"),
-        kind: SourceKind::Web(&AnswerFormat::Text),
+        kind: PLAIN_TEXT,
         privacy: Some("https://ipinfo.io/privacy-policy"),
         note: "at most 1000 requests per day from one address; sells address data",
         in_default_pool: true,
@@ -185,7 +188,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         groups: &[SharedRiskGroup::AtHetzner, SharedRiskGroup::Germany],
         v4: Some("https://ipv4.nsupdate.info/myip"),
         v6: Some("https://ipv6.nsupdate.info/myip"),
-        kind: SourceKind::Web(&AnswerFormat::Text),
+        kind: PLAIN_TEXT,
         privacy: None,
         note: "no limit published; a small service",
         in_default_pool: true,
@@ -248,7 +251,7 @@ pub const SOURCES: &[BuiltInSource] = &[
         id: "tnedi.me",
         v4: Some("https://4.tnedi.me/"),
         v6: Some("https://6.tnedi.me/"),
-        kind: SourceKind::Web(&AnswerFormat::Text),
+        kind: PLAIN_TEXT,
         note: "mirror of ident.me",
         in_default_pool: true,
         ..IDENT_ME
@@ -266,7 +269,7 @@ const AKAMAI: BuiltInSource = BuiltInSource {
     groups: &[SharedRiskGroup::OftenTunnelled, SharedRiskGroup::UnitedStates],
     v4: Some("https://ipv4.whatismyip.akamai.com/"),
     v6: Some("https://ipv6.whatismyip.akamai.com/"),
-    kind: SourceKind::Web(&AnswerFormat::Text),
+    kind: PLAIN_TEXT,
     privacy: Some("https://www.akamai.com/legal/privacy-statement"),
     note: "no limit published",
     in_default_pool: true,
@@ -280,7 +283,7 @@ const AMAZON: BuiltInSource = BuiltInSource {
     groups: &[SharedRiskGroup::OftenTunnelled, SharedRiskGroup::UnitedStates],
     v4: Some("https://checkip.global.api.aws/"),
     v6: Some("https://checkip.global.api.aws/"),
-    kind: SourceKind::Web(&AnswerFormat::Text),
+    kind: PLAIN_TEXT,
     privacy: Some("https://aws.amazon.com/privacy/"),
     note: "no limit published",
     in_default_pool: true,
@@ -294,7 +297,7 @@ const CLOUDFLARE: BuiltInSource = BuiltInSource {
     groups: &[SharedRiskGroup::BehindCloudflare, SharedRiskGroup::UnitedStates],
     v4: Some("https://api.cloudflare.com/cdn-cgi/trace"),
     v6: Some("https://api.cloudflare.com/cdn-cgi/trace"),
-    kind: SourceKind::Web(&AnswerFormat::Trace),
+    kind: TRACE_PAGE,
     privacy: Some("https://www.cloudflare.com/privacypolicy/"),
     note: "no limit published; rejected while WARP is on",
     in_default_pool: true,
@@ -322,7 +325,7 @@ const IDENT_ME: BuiltInSource = BuiltInSource {
     groups: &[SharedRiskGroup::AtHetzner, SharedRiskGroup::OftenTunnelled],
     v4: Some("https://4.ident.me/"),
     v6: Some("https://6.ident.me/"),
-    kind: SourceKind::Web(&AnswerFormat::Text),
+    kind: PLAIN_TEXT,
     privacy: Some("https://api.ident.me"),
     note: "any use is welcome",
     in_default_pool: true,

@@ -1,6 +1,7 @@
 //! Checks the rules for the table: independence, order and transports.
 
 use super::*;
+use dynflare_core::address::Family;
 use dynflare_net::BaseUrl;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,18 +36,17 @@ fn rows_and_operator_domains_are_sorted_and_unique() {
     );
 }
 
+fn has_endpoint(row: &BuiltInSource, family: Family) -> bool {
+    if family == Family::V4 { row.v4.is_some() } else { row.v6.is_some() }
+}
+
 #[test]
 fn every_voting_row_uses_tls_and_every_row_serves_a_family() {
     for row in SOURCES {
         let source = row.source();
-        assert!(row.families().count() > 0, "{}", row.id);
+        assert!(row.v4.is_some() || row.v6.is_some(), "{}", row.id);
         for family in Family::BOTH {
-            assert_eq!(
-                row.families().any(|found| found == family),
-                source.supports_family(family),
-                "{}",
-                row.id
-            );
+            assert_eq!(has_endpoint(row, family), source.supports_family(family), "{}", row.id);
         }
         let texts = || [row.v4, row.v6].into_iter().flatten();
         let is_authenticated =
@@ -57,7 +57,7 @@ fn every_voting_row_uses_tls_and_every_row_serves_a_family() {
             "{}: a source that can be forged is not in the default pool",
             row.id
         );
-        assert!(row.kind != SourceKind::Stun || row.v4 == row.v6, "{}", row.id);
+        assert!(!matches!(row.kind, SourceKind::Stun) || row.v4 == row.v6, "{}", row.id);
         assert!(row.privacy.is_none_or(|page| page.starts_with("https://")));
         assert!(!row.note.is_empty());
     }
@@ -66,8 +66,7 @@ fn every_voting_row_uses_tls_and_every_row_serves_a_family() {
 #[test]
 fn the_pool_has_enough_operators_for_both_families() {
     let operators = |family: Family| {
-        let rows =
-            SOURCES.iter().filter(|row| row.in_default_pool && row.families().any(|f| f == family));
+        let rows = SOURCES.iter().filter(|row| row.in_default_pool && has_endpoint(row, family));
         rows.map(|row| row.operator).collect::<BTreeSet<_>>().len()
     };
     assert!(operators(Family::V4) >= 10, "{}", operators(Family::V4));

@@ -119,14 +119,13 @@ async fn drain(mut output: impl AsyncRead + Unpin) {
 /// The first URL in a line that has no path and contains `url_part`. Links to terms and manuals
 /// have a path.
 fn url(line: &str, url_part: &str) -> Option<BaseUrl> {
-    let candidates = line.match_indices("http").map(|(at, _)| &line[at..]);
-    let mut found = candidates.filter_map(|text| {
+    let mut candidates = line.match_indices("http").map(|(at, _)| &line[at..]);
+    candidates.find_map(|text| {
         let end = text.find(|c: char| !c.is_ascii_graphic() || "\"'<>|)(,;\\".contains(c));
         let text = text[..end.unwrap_or(text.len())].trim_end_matches(['.', '!']);
         let url: BaseUrl = text.parse().ok()?;
         (url.prefix().is_empty() && text.contains(url_part)).then_some(url)
-    });
-    found.next()
+    })
 }
 
 #[cfg(test)]
