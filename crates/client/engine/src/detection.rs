@@ -89,7 +89,7 @@ pub struct SourceReport<'a> {
     /// The answer, or why there is none.
     pub outcome: SourceOutcome<'a>,
     /// The response time in milliseconds. `None` without an answer.
-    pub took_ms: Option<u128>,
+    pub took_ms: Option<u64>,
 }
 
 impl DetectionReport {
@@ -255,18 +255,18 @@ impl DetectionReport {
                 Ok(opinion) => SourceOutcome::Answered(*opinion),
                 Err(failure) => SourceOutcome::Failed(&failure.fault),
             };
-            (answer.source, outcome, Some(answer.duration.as_millis()))
+            let took_ms = u64::try_from(answer.duration.as_millis()).ok();
+            SourceReport { source: self.source(answer.source), outcome, took_ms }
         });
         let has_no_answer =
             |index: &&usize| self.detection.answers.iter().all(|answer| answer.source != **index);
         let dropped = self.verdict().dropped.iter().filter(has_no_answer);
-        let all = answered.chain(dropped.map(|index| (*index, SourceOutcome::NotNeeded, None)));
-        all.map(|(index, outcome, took_ms)| SourceReport {
-            source: self.source(index),
-            outcome,
-            took_ms,
-        })
-        .collect()
+        let dropped = dropped.map(|index| SourceReport {
+            source: self.source(*index),
+            outcome: SourceOutcome::NotNeeded,
+            took_ms: None,
+        });
+        answered.chain(dropped).collect()
     }
 
     /// The additional information from a source, if it answered.
@@ -277,18 +277,18 @@ impl DetectionReport {
 
     /// The messages of all sources, each with the name of its source, and about a replaced address.
     pub fn notes(&self) -> Vec<String> {
-        let answers = self.detection.answers.iter();
-        let notes_of = |answer: &SourceAnswer| {
-            let id = self.source(answer.source).id.clone();
-            answer.details.notes.clone().into_iter().map(move |note| format!("{id}: {note}"))
-        };
-        let replaced = match self.temporary {
-            Some(TemporaryAddress::Replaced(seen)) => Some(format!(
+        let mut notes = Vec::new();
+        for answer in &self.detection.answers {
+            let id = &self.source(answer.source).id;
+            notes.extend(answer.details.notes.iter().map(|note| format!("{id}: {note}")));
+        }
+
+        if let Some(TemporaryAddress::Replaced(seen)) = self.temporary {
+            notes.push(format!(
                 "the services see the temporary address {seen}; the permanent one is used instead"
-            )),
-            Some(TemporaryAddress::Chosen | TemporaryAddress::WithoutPermanent) | None => None,
-        };
-        answers.flat_map(notes_of).chain(replaced).collect()
+            ));
+        }
+        notes
     }
 
     fn operators(&self, indexes: impl Iterator<Item = usize>) -> Vec<&str> {

@@ -218,7 +218,8 @@ pub enum KnowledgeOrigin {
 }
 
 /// The outcome of a record.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum RecordOutcome {
     /// It was already up to date. Contains the values.
     Unchanged(Vec<String>),
@@ -259,17 +260,8 @@ impl RecordOutcome {
     /// The identifier for machine-readable output.
     pub fn as_str(&self) -> &'static str {
         match self {
-            Self::Unchanged(_) => "unchanged",
-            Self::Changed(..) => "changed",
-            Self::Pending(..) => "pending",
-            Self::Absent(_) | Self::LeftOver(_, _, GraceState::NotYet) => "absent",
-            Self::LeftOver(..) => "left-over",
-            Self::Grace(..) => "grace",
-            Self::NotAgreed(_) => "not-agreed",
-            Self::Refused(_) => "refused",
-            Self::Guarded(_) => "guarded",
-            Self::Failed(..) => "failed",
-            Self::Unconfirmed(_) => "unconfirmed",
+            Self::LeftOver(_, _, GraceState::NotYet) => "absent",
+            outcome => outcome.into(),
         }
     }
 

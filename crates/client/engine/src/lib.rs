@@ -15,4 +15,5 @@ pub mod state;
 pub mod state_file;
 mod system;
 
-pub use system::{now, seed};
+pub use dynflare_net::clock::unix_now as now;
+pub use system::seed;

@@ -1,11 +1,6 @@
-//! The clock and the randomness of the system.
+//! The randomness of the system.
 
 use std::time::{SystemTime, UNIX_EPOCH};
-
-/// The time in seconds since 1970. An earlier time counts as 1970.
-pub fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |elapsed| elapsed.as_secs())
-}
 
 /// A random number for drawing a panel. Without a source of randomness, the fraction of the current
 /// second is sufficient, because a predictable panel still works.

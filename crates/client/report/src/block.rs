@@ -2,6 +2,7 @@
 //! of the terminal.
 
 use dynflare_messages::problem::Problem;
+use itertools::Itertools;
 
 /// A part of the output.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,7 +31,7 @@ impl Block {
             Self::Problem(problem) => problem.to_string(),
             Self::Table(headings, rows) => {
                 let headings = Some(headings.join(" | ")).filter(|headings| !headings.is_empty());
-                headings.into_iter().chain(rows.iter().map(row)).collect::<Vec<_>>().join("\n")
+                headings.into_iter().chain(rows.iter().map(row)).join("\n")
             }
         })
     }
@@ -38,5 +39,5 @@ impl Block {
 
 /// Blocks as lines without colours.
 pub fn plain_text(blocks: &[Block]) -> String {
-    blocks.iter().map(Block::plain).collect::<Vec<_>>().join("\n")
+    blocks.iter().map(Block::plain).join("\n")
 }

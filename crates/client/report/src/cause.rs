@@ -245,8 +245,7 @@ pub fn hold_reason(report: &DetectionReport) -> Option<Explanation> {
         .address()
         .map_or_else(|| format!("the {family} network"), |address| address.to_string());
     let hint = format!("{remedy}, or set `allow_vpn = true` if visitors should come through it");
-    let hint = Hint::from(hint).with_detail(uplink_advice(detour));
-    Some(Explanation::new(detour_cause(&subject, detour), hint))
+    Some(explain_detour(&subject, detour, hint))
 }
 
 /// Why the user may not want the result that is published. The text stays the same as long as the
@@ -261,8 +260,7 @@ pub fn address_warning(report: &DetectionReport) -> Option<Explanation> {
         let remedy = detour_remedy(&finding.detour);
         let hint =
             format!("if you want to publish it, set `allow_vpn = true`; otherwise, {remedy}");
-        let hint = Hint::from(hint).with_detail(uplink_advice(&finding.detour));
-        return Some(Explanation::new(detour_cause(&subject, &finding.detour), hint));
+        return Some(explain_detour(&subject, &finding.detour, hint));
     }
     if let Some(reason) = several_networks(report) {
         return Some(reason);
@@ -299,14 +297,19 @@ fn several_networks(report: &DetectionReport) -> Option<Explanation> {
     ))
 }
 
-fn detour_cause(subject: &str, detour: &Detour) -> String {
+fn explain_detour(subject: &str, detour: &Detour, hint: String) -> Explanation {
     match detour {
-        Detour::Vpn(interface) => {
-            format!("{subject} probably belongs to your VPN on the interface `{interface}`")
-        }
-        Detour::TransparentProxy(block) => format!(
-            "{subject} probably belongs to a transparent proxy, because services are reached at \
-             addresses in {block}"
+        Detour::Vpn(interface) => Explanation::new(
+            format!("{subject} probably belongs to your VPN on the interface `{interface}`"),
+            Hint::from(hint)
+                .with_detail("to keep the VPN, define an uplink for the normal interface"),
+        ),
+        Detour::TransparentProxy(block) => Explanation::new(
+            format!(
+                "{subject} probably belongs to a transparent proxy, because services are reached \
+                 at addresses in {block}"
+            ),
+            hint,
         ),
     }
 }
@@ -317,13 +320,6 @@ fn detour_remedy(detour: &Detour) -> &'static str {
         Detour::TransparentProxy(_) => {
             "exclude this machine from the proxy and from its name server"
         }
-    }
-}
-
-fn uplink_advice(detour: &Detour) -> &'static str {
-    match detour {
-        Detour::Vpn(_) => "to keep the VPN, define an uplink for the normal interface",
-        Detour::TransparentProxy(_) => "",
     }
 }
 

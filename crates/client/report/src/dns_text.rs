@@ -99,10 +99,10 @@ fn explain_warning(
                 "check that the name exists at the provider, and that the domain uses its name \
                  servers; {force}"
             ))
-            .and(Hint::command(
+            .and_command(
                 format!("if public DNS should not show this name, {stop_comparing}"),
                 HintAction::set(name, "confirm", "false"),
-            )),
+            ),
         ),
         DnsWarningKind::OnlyIpv4Seen => (
             format!(
@@ -111,10 +111,10 @@ fn explain_warning(
             Hint::from(format!(
                 "add an AAAA record at the provider, because some ignore IPv6 without one; {force}"
             ))
-            .and(Hint::command(
+            .and_command(
                 format!("to publish only IPv4, {}", set_command(name, "type", "A")),
                 HintAction::set(name, "type", "A"),
-            )),
+            ),
         ),
         DnsWarningKind::UnknownProxyAddress => (
             format!("the name servers return {found}, which is not a known address of the proxy"),

@@ -20,13 +20,11 @@ enum GroupKey {
 
 impl GroupKey {
     fn of(position: usize, event: &LogEvent, cleaner: &Cleaner) -> Self {
-        let problem = |record| RecordProblem::of(record, cleaner);
+        let is_repeated = matches!(event, LogEvent::RepeatedProblem(_));
         let key = match event {
-            LogEvent::Record(record) => {
-                problem(record).map(|problem| Self::Problem(Box::new(problem), false))
-            }
-            LogEvent::RepeatedProblem(record) => {
-                problem(record).map(|problem| Self::Problem(Box::new(problem), true))
+            LogEvent::Record(record) | LogEvent::RepeatedProblem(record) => {
+                RecordProblem::of(record, cleaner)
+                    .map(|problem| Self::Problem(Box::new(problem), is_repeated))
             }
             // A warning has its own hint.
             LogEvent::Incident(event)

@@ -71,13 +71,7 @@ impl History {
         Self { path: folder.join(FILE_NAME), policy, pending: VecDeque::new(), has_warned: false }
     }
 
-    /// Writes an event. Only the first error returns a warning, until writing
-    /// works again.
-    pub fn append(&mut self, event: &HistoryEvent) -> Option<HistoryWarning> {
-        self.extend([event])
-    }
-
-    /// Writes several events at once.
+    /// Writes events. Only the first error returns a warning, until writing works again.
     pub fn extend<N: Borrow<HistoryEvent>>(
         &mut self,
         events: impl IntoIterator<Item = N>,

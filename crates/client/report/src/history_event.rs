@@ -279,7 +279,7 @@ impl StoredBallot {
                 operator: cleaner.excerpt(&source.operator),
                 family: family_number(report.family()),
                 said: answer(&outcome)?,
-                took_ms: took_ms.and_then(|duration| u64::try_from(duration).ok()),
+                took_ms,
             })
         };
         report.source_outcomes().into_iter().filter_map(ballot).collect()

@@ -120,7 +120,7 @@ pub fn detection(detection: &DetectionReport, cleaner: &Cleaner) -> Value {
     let reply = |SourceReport { source, outcome, took_ms }| {
         let mut object = json!({ "source": source.id, "operator": source.operator });
         if let Some(duration) = took_ms {
-            object["milliseconds"] = json!(u64::try_from(duration).unwrap_or(u64::MAX));
+            object["milliseconds"] = json!(duration);
         }
         match outcome {
             SourceOutcome::Answered(opinion) => object["answer"] = json!(opinion.to_string()),
@@ -142,8 +142,7 @@ pub fn detection(detection: &DetectionReport, cleaner: &Cleaner) -> Value {
         "source": detection.named_source,
         "outcome": verdict.outcome.as_str(),
         "address": verdict.outcome.agreed().map(|opinion| opinion.to_string()),
-        "beside":
-            detection.additional_addresses().iter().map(ToString::to_string).collect::<Vec<_>>(),
+        "beside": detection.additional_addresses(),
         "networks": detection.agreed_networks().iter().map(
             |(network, _)| network.to_string()
         ).collect::<Value>(),
@@ -161,8 +160,8 @@ pub fn nat(report: &NatReport) -> Value {
         "family": observation.family.as_str(),
         "standing": reachability.as_str(),
         "reachable": reachability.is_reachable(),
-        "public": observation.public.map(|address| address.to_string()),
-        "router": observation.router.map(|address| address.to_string()),
+        "public": observation.public,
+        "router": observation.router,
         "interface": observation.local_addresses.iter().map(
             |(address, length)| format!("{address}/{length}")
         ).collect::<Vec<_>>(),

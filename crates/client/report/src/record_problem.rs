@@ -8,6 +8,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
+use itertools::Itertools;
 use std::fmt::Display;
 
 /// The end of an error about a record for which nothing more is sent.
@@ -79,22 +80,18 @@ impl RecordProblem {
     /// The error for these records.
     pub fn for_records(&self, records: &[RecordIdentity], names: ListLength) -> Problem {
         let state = match (self.state, records.len()) {
-            (FailureEffect::Unchanged, 1) => "the record was not changed".to_owned(),
-            (FailureEffect::Unchanged, _) => "the records were not changed".to_owned(),
-            (FailureEffect::NothingSent, _) => "no update has been sent since".to_owned(),
+            (FailureEffect::Unchanged, 1) => "the record was not changed",
+            (FailureEffect::Unchanged, _) => "the records were not changed",
+            (FailureEffect::NothingSent, _) => "no update has been sent since",
             (FailureEffect::PartlyUpdated, _) => {
-                "some changes were made; the next check makes the others".to_owned()
+                "some changes were made; the next check makes the others"
             }
-            (FailureEffect::Unknown, _) => {
-                "the next check shows whether the update was applied".to_owned()
-            }
-            (FailureEffect::SentAgain, _) => {
-                "the update will be sent again if necessary".to_owned()
-            }
+            (FailureEffect::Unknown, _) => "the next check shows whether the update was applied",
+            (FailureEffect::SentAgain, _) => "the update will be sent again if necessary",
         };
-        let end: Vec<String> = [state].into_iter().chain(self.next_attempt.clone()).collect();
+        let end = [state].into_iter().chain(self.next_attempt.as_deref()).join("; ");
         let head = format!("{} {}", self.action, describe_records(records, names));
-        Problem::error(head).with_explanation(self.explanation.clone()).with_line(end.join("; "))
+        Problem::error(head).with_explanation(self.explanation.clone()).with_line(end)
     }
 }
 
@@ -139,12 +136,12 @@ impl ListLength {
 /// Lists records as a part of a sentence: `home.example.org A, www.example.org A and 9 more at
 /// cloudflare`.
 pub fn list_records(records: &[&RecordIdentity], length: ListLength) -> String {
-    match records {
-        [first, others @ ..] if others.iter().all(|record| record.account == first.account) => {
+    match records.iter().map(|record| &record.account).all_equal_value() {
+        Ok(account) => {
             let names: Vec<String> = records.iter().map(|record| record.name_and_type()).collect();
-            format!("{} at {}", length.join(&names), first.account)
+            format!("{} at {account}", length.join(&names))
         }
-        _ => length.join(records),
+        Err(_) => length.join(records),
     }
 }
 

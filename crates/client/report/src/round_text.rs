@@ -104,9 +104,10 @@ pub fn preview_blocks(
         0 => Some("no changes pending".to_owned()),
         changes => Some(format!("{} pending", pluralize(changes, "change"))),
     };
-    let headline = pending.map(|text| Style::Strong.paint(text)).into_iter().chain(writer.counts());
+    let mut headline =
+        pending.map(|text| Style::Strong.paint(text)).into_iter().chain(writer.counts());
 
-    let mut blocks = vec![Block::Text(headline.collect::<Vec<_>>().join(" · "))];
+    let mut blocks = vec![Block::Text(headline.join(" · "))];
     blocks.extend(writer.changes());
     blocks.extend(writer.errors());
     if detail >= DetailLevel::Verbose {
@@ -400,7 +401,7 @@ impl<'a> RoundWriter<'a> {
         let detections = self.report.detections.iter();
         let addresses = detections
             .filter_map(|report| Some(format!("{} {}", report.label(), address_text(report)?)));
-        self.counts().into_iter().chain(addresses).collect::<Vec<_>>().join(" · ")
+        self.counts().into_iter().chain(addresses).join(" · ")
     }
 
     /// Why records are skipped: ` (no IPv6)`.
@@ -412,28 +413,22 @@ impl<'a> RoundWriter<'a> {
                 )
             })
         };
-        let missing: Vec<String> =
-            Family::BOTH.into_iter().filter(is_missing).map(|family| family.to_string()).collect();
-        if missing.is_empty() { String::new() } else { format!(" (no {})", missing.join(" or ")) }
+        let missing = Family::BOTH.into_iter().filter(is_missing).join(" or ");
+        if missing.is_empty() { String::new() } else { format!(" (no {missing})") }
     }
 
     /// How many records have which outcome, without pending changes:
     /// `1 record updated, 3 up to date`.
     fn counts(&self) -> Option<String> {
+        let count = |kind| self.report.count(kind);
         let outcomes = [
-            (self.report.count(OutcomeKind::Updated), Style::Good.paint("updated")),
-            (self.report.count(OutcomeKind::Failed), Style::Bad.paint("failed")),
-            (self.report.count(OutcomeKind::Different), Style::Warning.paint("not up to date")),
-            (
-                self.report.count(OutcomeKind::NotConfirmed),
-                Style::Warning.paint("not confirmed by DNS"),
-            ),
-            (self.report.count(OutcomeKind::UpToDate), Style::Good.paint("up to date")),
-            (self.report.count(OutcomeKind::Outdated), Style::Warning.paint("outdated")),
-            (
-                self.report.count(OutcomeKind::Skipped),
-                format!("skipped{}", self.missing_families()),
-            ),
+            (count(OutcomeKind::Updated), Style::Good.paint("updated")),
+            (count(OutcomeKind::Failed), Style::Bad.paint("failed")),
+            (count(OutcomeKind::Different), Style::Warning.paint("not up to date")),
+            (count(OutcomeKind::NotConfirmed), Style::Warning.paint("not confirmed by DNS")),
+            (count(OutcomeKind::UpToDate), Style::Good.paint("up to date")),
+            (count(OutcomeKind::Outdated), Style::Warning.paint("outdated")),
+            (count(OutcomeKind::Skipped), format!("skipped{}", self.missing_families())),
             (self.report.paused.len(), "paused".to_owned()),
         ];
 

@@ -545,45 +545,26 @@ impl RecordStatus {
 
 /// Formats a confirmation as a clause: `confirmed by 4 of 4 name servers in 0.8 s`.
 pub fn confirmation_text(confirmation: &Confirmation) -> String {
-    match ConfirmationWording::of(confirmation) {
-        ConfirmationWording::ConfirmedBy(servers) => format!("confirmed by {servers}"),
-        ConfirmationWording::Unconfirmed(clause) => clause,
-    }
+    describe_confirmation(confirmation, "confirmed by ")
 }
 
-/// A confirmation in words.
-enum ConfirmationWording {
-    /// The words after "confirmed by": `4 of 4 name servers in 0.8 s`.
-    ConfirmedBy(String),
-    /// A complete clause: `not confirmed yet`.
-    Unconfirmed(String),
-}
-
-impl ConfirmationWording {
-    fn of(confirmation: &Confirmation) -> Self {
-        let Confirmation { servers, right, took_ms, state, why: reason } = confirmation;
-        let reason = reason.as_ref().map_or_else(String::new, |reason| format!(": {reason}"));
-        match state {
-            ConfirmationState::ByApi => {
-                Self::ConfirmedBy("the provider's API only (the record is proxied)".to_owned())
-            }
-            ConfirmationState::NotPossible => {
-                Self::Unconfirmed(format!("could not be confirmed{reason}"))
-            }
-            ConfirmationState::Waiting if *servers == 0 => {
-                Self::Unconfirmed(format!("not confirmed yet{reason}"))
-            }
-            ConfirmationState::Waiting => {
-                Self::ConfirmedBy(format!("{right} of {servers} name servers so far{reason}"))
-            }
-            ConfirmationState::Confirmed
-            | ConfirmationState::Partly
-            | ConfirmationState::Other(_) => {
-                let duration = took_ms.map_or_else(String::new, |duration| {
-                    format!(" in {} s", format_tenths(duration))
-                });
-                Self::ConfirmedBy(format!("{right} of {servers} name servers{duration}{reason}"))
-            }
+/// Formats a confirmation. If it names servers or the provider, `prefix` comes before them.
+fn describe_confirmation(confirmation: &Confirmation, prefix: &str) -> String {
+    let Confirmation { servers, right, took_ms, state, why: reason } = confirmation;
+    let reason = reason.as_ref().map_or_else(String::new, |reason| format!(": {reason}"));
+    match state {
+        ConfirmationState::ByApi => {
+            format!("{prefix}the provider's API only (the record is proxied)")
+        }
+        ConfirmationState::NotPossible => format!("could not be confirmed{reason}"),
+        ConfirmationState::Waiting if *servers == 0 => format!("not confirmed yet{reason}"),
+        ConfirmationState::Waiting => {
+            format!("{prefix}{right} of {servers} name servers so far{reason}")
+        }
+        ConfirmationState::Confirmed | ConfirmationState::Partly | ConfirmationState::Other(_) => {
+            let duration = took_ms
+                .map_or_else(String::new, |duration| format!(" in {} s", format_tenths(duration)));
+            format!("{prefix}{right} of {servers} name servers{duration}{reason}")
         }
     }
 }

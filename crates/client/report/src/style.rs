@@ -1,6 +1,7 @@
 //! Colours for the states in a text, such as `up to date`. They are part of the text as ANSI escape
 //! sequences, and the output removes them where colours are not wanted.
 
+use itertools::Itertools;
 use std::fmt::Display;
 
 /// The meaning of a coloured text.
@@ -38,7 +39,7 @@ impl Style {
             "" => String::new(),
             word => format!("{START}{}m{word}{START}0m", self.code()),
         };
-        text.to_string().split(' ').map(paint).collect::<Vec<_>>().join(" ")
+        text.to_string().split(' ').map(paint).join(" ")
     }
 }
 

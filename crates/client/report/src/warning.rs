@@ -186,7 +186,7 @@ fn with_enforce(text: &str) -> String {
     let (record, query) = split_options(text);
     let others =
         query.split('&').filter(|option| !option.is_empty() && !option.starts_with("enforce="));
-    format!("{record}?{}", others.chain(["enforce=true"]).collect::<Vec<_>>().join("&"))
+    format!("{record}?{}", others.chain(["enforce=true"]).join("&"))
 }
 
 #[cfg(test)]

@@ -99,48 +99,48 @@ fn attribute_list(attributes: &RecordAttributes, cleaner: &Cleaner) -> String {
 /// Describes a remark from planning. `None` if nothing is unusual.
 pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
     let content = |observed: &ObservedValue| cleaner.excerpt(&observed.content);
-    match note {
-        PlanNote::Satisfied(_) => None,
+    Some(match note {
+        PlanNote::Satisfied(_) => return None,
         PlanNote::Adopted(observed) => {
-            Some(format!("replacing the existing record {}", content(observed)))
+            format!("replacing the existing record {}", content(observed))
         }
-        PlanNote::Unmarked(observed) => Some(format!(
+        PlanNote::Unmarked(observed) => format!(
             "the comment of {} does not mark it as managed by Dynflare, so it is not recognized if \
              the saved state is lost; add `dynflare` to the comment (`dynflare:OWNER` if `owner` \
              is set)",
             content(observed)
-        )),
-        PlanNote::NotCreated(observed) => Some(format!(
+        ),
+        PlanNote::NotCreated(observed) => format!(
             "{} is no longer needed, but it is kept, because there is no proof that Dynflare \
              created it; delete it at the provider if you do not need it",
             content(observed)
-        )),
-        PlanNote::Left(observed, UnmanagedReason::OtherOwner) => Some(format!(
+        ),
+        PlanNote::Left(observed, UnmanagedReason::OtherOwner) => format!(
             "the existing record {} is kept, because it belongs to another owner",
             content(observed)
-        )),
-        PlanNote::Left(observed, UnmanagedReason::Unmarked) => Some(format!(
+        ),
+        PlanNote::Left(observed, UnmanagedReason::Unmarked) => format!(
             "the existing record {} is kept, because Dynflare does not manage it",
             content(observed)
-        )),
-        PlanNote::Replaces(family) => Some(format!(
+        ),
+        PlanNote::Replaces(family) => format!(
             "each update replaces all addresses of the name, so an {family} address from another \
              client is deleted"
-        )),
-        PlanNote::Delegated(part) => Some(format!(
+        ),
+        PlanNote::Delegated(part) => format!(
             "the zone delegates {part} to other name servers, so this record has no effect; update \
              the zone {part} itself, or delete its NS records"
-        )),
-        PlanNote::Overwritten { in_dns, .. } if in_dns.is_empty() => Some(
-            "the name servers return no record, so the provider may have deleted it".to_owned(),
         ),
-        PlanNote::Overwritten { in_dns, .. } => Some(format!(
+        PlanNote::Overwritten { in_dns, .. } if in_dns.is_empty() => {
+            "the name servers return no record, so the provider may have deleted it".to_owned()
+        }
+        PlanNote::Overwritten { in_dns, .. } => format!(
             "the name servers return {}, so the last update was lost, or another client may update \
              the same name",
             values(in_dns, cleaner),
-        )),
-        PlanNote::Drift { wanted, there, .. } => Some(options_cause(wanted, there, cleaner)),
-    }
+        ),
+        PlanNote::Drift { wanted, there, .. } => options_cause(wanted, there, cleaner),
+    })
 }
 
 /// Compares the options that differ. `wanted` contains only those.

@@ -665,7 +665,7 @@ fn the_events_are_limited_and_include_those_of_other_processes() {
     let mut history = dynflare_report::history::History::open(folder.path());
     let recent = RecentEvents::new(Some(folder.path().to_owned()));
     for at in [1, 2] {
-        assert!(history.append(&event(at)).is_none());
+        assert!(history.extend([event(at)]).is_none());
         assert_eq!(times(&recent), (1..=at).collect::<Vec<_>>());
     }
 

@@ -9,8 +9,8 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::dns::exchange::{DnsTimeouts, ask};
 use dynflare_net::dns::{
-    CaseMatching, DnsLookup, DnsQuery, PAYLOAD, Recursion, answer_values, delegated_zone,
-    encode_name,
+    CaseMatching, DnsLookup, DnsQuery, EncodedName, PAYLOAD, Recursion, answer_values,
+    delegated_zone, encode_name,
 };
 use dynflare_net::local_address::for_internet;
 use dynflare_net::{ConnectionRoute, NetError, SocketBinding};
@@ -117,6 +117,27 @@ pub(super) async fn query_server(
     let family = Some(Family::of(server.ip()));
     let route = ConnectionRoute { family, binding, ..ConnectionRoute::default() };
     ask(server, route, &DnsQuery::new(&lookup), TIMEOUTS).await
+}
+
+/// Asks a resolver once.
+pub(super) async fn query_resolver(
+    resolver: SocketAddr,
+    binding: SocketBinding,
+    name: &EncodedName,
+    rtype: Rtype,
+    timeouts: DnsTimeouts,
+) -> Result<Message<Vec<u8>>, NetError> {
+    let lookup = DnsLookup {
+        name,
+        rtype,
+        class: Class::IN,
+        recursion: Recursion::Desired,
+        // The resolvers of some home routers answer in lower case.
+        case: CaseMatching::Any,
+        payload: Some(PAYLOAD),
+    };
+    let route = ConnectionRoute { binding, ..ConnectionRoute::default() };
+    ask(resolver, route, &DnsQuery::new(&lookup), timeouts).await
 }
 
 /// Asks one server for the expected values.

@@ -1,13 +1,12 @@
 //! Recognizes answers that the local network has made. Routers redirect port 53 to themselves, and
 //! home name servers have their own copy of a zone. Both claim authority for their local entries.
 
-use crate::confirm::ask::TIMEOUTS;
-use domain::base::iana::{Class, Rcode};
+use crate::confirm::ask::{TIMEOUTS, query_resolver};
+use domain::base::iana::Rcode;
 use domain::base::{Message, Rtype};
 use dynflare_core::dns_finding::{DnsObstacle, is_local_address};
-use dynflare_net::dns::exchange::ask;
-use dynflare_net::dns::{CaseMatching, DnsLookup, DnsQuery, EncodedName, PAYLOAD, Recursion};
-use dynflare_net::{ConnectionRoute, SocketBinding};
+use dynflare_net::SocketBinding;
+use dynflare_net::dns::EncodedName;
 use std::net::SocketAddr;
 
 /// Checks that a response comes from a public name server of the zone.
@@ -31,17 +30,7 @@ pub(super) fn check_origin(
 /// Whether a resolver may be answering at this address. Some do not announce recursion with their
 /// local entries. But they return the root servers, which the servers of a provider refuse.
 pub(super) async fn is_resolver(server: SocketAddr, binding: SocketBinding) -> bool {
-    let lookup = DnsLookup {
-        name: &EncodedName::root(),
-        rtype: Rtype::NS,
-        class: Class::IN,
-        recursion: Recursion::Desired,
-        case: CaseMatching::Any,
-        payload: Some(PAYLOAD),
-    };
-    let route = ConnectionRoute { binding, ..ConnectionRoute::default() };
-
-    match ask(server, route, &DnsQuery::new(&lookup), TIMEOUTS).await {
+    match query_resolver(server, binding, &EncodedName::root(), Rtype::NS, TIMEOUTS).await {
         Ok(response) => response.header().ra() || response.header().rcode() != Rcode::REFUSED,
         Err(_) => true,
     }

@@ -7,6 +7,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::dns::encode_name;
 use futures_util::{StreamExt, stream};
+use itertools::Itertools;
 use std::net::IpAddr;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -59,10 +60,8 @@ impl Confirmer {
         }
 
         let results = stream::iter(tests).buffer_unordered(MAX_TESTS).take_until(sleep(TEST_TIME));
-        let mut names: Vec<DomainName> =
-            results.collect::<Vec<_>>().await.into_iter().flatten().collect();
-        names.sort();
-        names
+        let names: Vec<Option<DomainName>> = results.collect().await;
+        names.into_iter().flatten().sorted().collect()
     }
 
     async fn is_failing(&self, key: &RrSetKey) -> bool {

@@ -2,18 +2,17 @@
 //! the servers.
 
 use crate::confirm::Confirmer;
+use crate::confirm::ask::query_resolver;
 use domain::base::iana::{Class, Rcode};
 use domain::base::name::{FlattenInto, ToName};
 use domain::base::{Message, Rtype};
 use domain::rdata::{A, Aaaa, Ns};
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
-use dynflare_net::dns::exchange::{DnsTimeouts, ask};
-use dynflare_net::dns::{
-    CaseMatching, DnsLookup, DnsQuery, EncodedName, PAYLOAD, Recursion, encode_name,
-};
+use dynflare_net::BoxFuture;
+use dynflare_net::dns::exchange::DnsTimeouts;
+use dynflare_net::dns::{EncodedName, encode_name};
 use dynflare_net::local_address::is_available;
-use dynflare_net::{BoxFuture, ConnectionRoute};
 use futures_util::{StreamExt, stream};
 use itertools::Itertools;
 use parking_lot::Mutex;
@@ -264,22 +263,10 @@ impl Confirmer {
         name: &EncodedName,
         rtype: Rtype,
     ) -> Result<Message<Vec<u8>>, ResolverError> {
-        let lookup = DnsLookup {
-            name,
-            rtype,
-            class: Class::IN,
-            recursion: Recursion::Desired,
-            // The resolvers of some home routers answer in lower case.
-            case: CaseMatching::Any,
-            payload: Some(PAYLOAD),
-        };
-        let route = ConnectionRoute {
-            binding: self.network.socket_binding(),
-            ..ConnectionRoute::default()
-        };
+        let binding = self.network.socket_binding();
         let mut failure = ResolverError::new("no resolver is configured");
         for resolver in self.options.resolvers.addresses().await.map_err(ResolverError::new)? {
-            match ask(resolver, route, &DnsQuery::new(&lookup), TIMEOUTS).await {
+            match query_resolver(resolver, binding, name, rtype, TIMEOUTS).await {
                 Ok(message) => match message.header().rcode() {
                     Rcode::NOERROR | Rcode::NXDOMAIN => return Ok(message),
                     rcode => {

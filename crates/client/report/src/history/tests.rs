@@ -58,7 +58,7 @@ fn events_are_read_in_the_order_in_which_they_were_written() {
     assert!(!folder.exists(), "opening creates no folder");
     assert_eq!(read(&folder).expect("a missing history is empty"), HistoryContents::default());
     for at in [1, 2, 3] {
-        assert!(history.append(&event(at)).is_none());
+        assert!(history.extend([event(at)]).is_none());
     }
     let history = read(&folder).expect("the history can be read");
     assert_eq!(history, HistoryContents { events: vec![event(1), event(2), event(3)], skipped: 0 });
@@ -71,7 +71,7 @@ fn events_are_read_in_the_order_in_which_they_were_written() {
 fn only_the_owner_can_read_the_history() {
     use std::os::unix::fs::PermissionsExt;
     let (_parent, folder) = missing_folder();
-    History::open(&folder).append(&event(1));
+    History::open(&folder).extend([event(1)]);
     let mode =
         |path: &Path| fs::metadata(path).expect("the path exists").permissions().mode() & 0o777;
     assert_eq!((mode(&folder), mode(&folder.join(FILE_NAME))), (0o700, 0o600));
@@ -81,8 +81,8 @@ fn only_the_owner_can_read_the_history() {
 fn the_next_write_removes_an_incomplete_line() {
     let (_parent, folder) = missing_folder();
     let mut history = History::open(&folder);
-    history.append(&event(1));
-    history.append(&event(2));
+    history.extend([event(1)]);
+    history.extend([event(2)]);
     let complete = saved_text(&folder);
     let second = complete.find('\n').expect("two lines") + 1;
     for length in second..=complete.len() {
@@ -90,7 +90,7 @@ fn the_next_write_removes_an_incomplete_line() {
         // A line is complete if only its line break is missing.
         let expected = if length + 1 >= complete.len() { vec![1, 2] } else { vec![1] };
         assert_eq!(saved_times(&folder), expected, "before the repair, cut at {length}");
-        assert!(History::open(&folder).append(&event(3)).is_none());
+        assert!(History::open(&folder).extend([event(3)]).is_none());
         assert_eq!(saved_times(&folder), [expected, vec![3]].concat(), "cut at {length}");
         assert_eq!(read(&folder).expect("the history can be read").skipped, 0, "cut at {length}");
     }
@@ -102,7 +102,7 @@ fn a_large_history_is_rotated_and_read_from_all_its_files() {
     let mut history = History::open(&folder);
     history.policy.max_size = 1000;
     for at in 0..100 {
-        assert!(history.append(&event(at)).is_none());
+        assert!(history.extend([event(at)]).is_none());
     }
     let times = saved_times(&folder);
     assert_eq!(times.last(), Some(&99));
@@ -116,11 +116,11 @@ fn a_large_history_is_rotated_and_read_from_all_its_files() {
 fn invalid_lines_are_skipped_and_counted() {
     let (_parent, folder) = missing_folder();
     let mut history = History::open(&folder);
-    history.append(&event(1));
+    history.extend([event(1)]);
     let mut text = saved_text(&folder);
     text.push_str("{\"at\":5,\"kind\":\"of another version\"}\n\u{0}\u{0}\n");
     fs::write(folder.join(FILE_NAME), text).expect("the file can be written");
-    history.append(&event(2));
+    history.extend([event(2)]);
     assert_eq!(saved_times(&folder), [1, 2]);
     assert_eq!(read(&folder).expect("the history can be read").skipped, 2);
 }
@@ -132,22 +132,22 @@ fn a_failed_write_causes_one_warning_and_is_repeated() {
     let blocker = folder.join(FILE_NAME);
     fs::create_dir_all(&blocker).expect("a folder");
     let mut history = History::open(&folder);
-    let warning = history.append(&event(1)).expect("a warning");
+    let warning = history.extend([event(1)]).expect("a warning");
     assert!(warning.to_string().starts_with("cannot save the history to "), "{warning}");
-    assert!(history.append(&event(2)).is_none(), "only the first error causes a warning");
+    assert!(history.extend([event(2)]).is_none(), "only the first error causes a warning");
     fs::remove_dir(&blocker).expect("the path can be deleted");
-    assert!(history.append(&event(3)).is_none());
+    assert!(history.extend([event(3)]).is_none());
     assert_eq!(saved_times(&folder), [1, 2, 3]);
     fs::remove_file(&blocker).expect("the path can be deleted");
     fs::create_dir(&blocker).expect("a folder");
-    assert!(history.append(&event(4)).is_some(), "a new error causes another warning");
+    assert!(history.extend([event(4)]).is_some(), "a new error causes another warning");
 }
 
 #[test]
 fn an_unusable_directory_is_only_reported_by_the_state_file() {
     let (_parent, folder) = missing_folder();
     fs::write(&folder, "a file where the directory should be").expect("the file can be written");
-    assert!(History::open(&folder).append(&event(1)).is_none());
+    assert!(History::open(&folder).extend([event(1)]).is_none());
 }
 
 #[test]
@@ -156,11 +156,11 @@ fn a_limited_number_of_lines_waits_for_the_next_write() {
     fs::write(&folder, "a file where the directory should be").expect("the file can be written");
     let mut history = History::open(&folder);
     for at in 0..1000 {
-        history.append(&event(at));
+        history.extend([event(at)]);
     }
     assert_eq!(history.pending.len(), MAX_PENDING);
     fs::remove_file(&folder).expect("the path can be deleted");
-    history.append(&event(1000));
+    history.extend([event(1000)]);
     assert_eq!(saved_times(&folder).first(), Some(&(1000 - MAX_PENDING as u64)));
 }
 
@@ -184,7 +184,7 @@ fn concurrent_writers_lose_no_events() {
             std::thread::spawn(move || {
                 let mut history = History::open(&path);
                 for at in 0..50 {
-                    assert!(history.append(&event(writer * 50 + at)).is_none());
+                    assert!(history.extend([event(writer * 50 + at)]).is_none());
                 }
             })
         })
@@ -211,7 +211,7 @@ fn many_changes_at_once_are_read_completely() {
     let changed = |at| HistoryEvent { ballots: (0..5).map(ballot).collect(), ..event(at) };
     assert!(history.extend((0..20_000).map(changed)).is_none());
     assert!(fs::metadata(folder.join(FILE_NAME)).expect("the file").len() > MAX_SIZE * 8);
-    assert!(history.append(&changed(20_000)).is_none());
+    assert!(history.extend([changed(20_000)]).is_none());
     assert!(saved_times(&folder).into_iter().eq(0..=20_000), "the history is complete");
 }
 
@@ -240,7 +240,7 @@ fn an_event_of_a_newer_version_without_a_line_break_is_kept() {
     fs::create_dir_all(&folder).expect("a folder");
     fs::write(folder.join(FILE_NAME), "{\"at\":5,\"kind\":\"new\"}")
         .expect("the file can be written");
-    assert!(History::open(&folder).append(&event(6)).is_none());
+    assert!(History::open(&folder).extend([event(6)]).is_none());
     assert_eq!(saved_text(&folder).lines().next(), Some("{\"at\":5,\"kind\":\"new\"}"));
     assert_eq!(saved_times(&folder), [6]);
 }

@@ -2,7 +2,6 @@
 //! agree with their details.
 
 use crate::status::{RecordState, RecordStatus};
-use dynflare_core::dns_finding::DnsFinding;
 
 /// The condition of a record, the worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,7 +44,7 @@ impl RecordCondition {
         match record.state {
             RecordState::LeftOver if has_problem => Self::Outdated,
             _ if has_problem => Self::Failing,
-            _ if matches!(record.dns, Some(DnsFinding::Differs(_))) => Self::WrongInDns,
+            _ if record.is_wrong_in_dns() => Self::WrongInDns,
             _ if record.warnings.iter().any(|warning| warning.differs) => Self::Different,
             _ if record.unanswered.is_some() => Self::AwaitsProvider,
             RecordState::New => Self::NotChecked,

@@ -115,19 +115,17 @@ impl LastRunRecords {
         }
         let services = saved_state.services.requests(u64::MAX);
         let services: BTreeSet<&str> = services.keys().map(DomainName::as_str).collect();
-        for (record, known) in &mut records {
-            if configuration.is_some_and(|records| records.is_paused(record)) {
-                known.usage = RecordUsage::Paused;
-            } else if configured.is_some_and(|all| !all.contains(record))
-                && !services.contains(record.name.as_str())
-            {
-                known.usage = RecordUsage::Removed;
-            }
-        }
         let is_configured = |record: &RecordIdentity| {
             configured.is_some_and(|all| all.contains(record))
                 || services.contains(record.name.as_str())
         };
+        for (record, known) in &mut records {
+            if configuration.is_some_and(|records| records.is_paused(record)) {
+                known.usage = RecordUsage::Paused;
+            } else if configured.is_some() && !is_configured(record) {
+                known.usage = RecordUsage::Removed;
+            }
+        }
         records.retain(|record, _| !removed_by_tasks.contains(record) || is_configured(record));
         Self(records)
     }

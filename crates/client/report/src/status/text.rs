@@ -7,8 +7,8 @@ use crate::human::DetailLevel;
 use crate::record_problem::{ListLength, WAITS_FOR_USER, describe_records};
 use crate::status::name_rows::name_rows;
 use crate::status::{
-    AddressStatus, AddressVerdict, ConfirmationState, ConfirmationWording, DaemonProblem,
-    DaemonStatus, RecordCondition, RecordStatus, ServiceStatus, TriggerStatus, confirmation_text,
+    AddressStatus, AddressVerdict, ConfirmationState, DaemonProblem, DaemonStatus, RecordCondition,
+    RecordStatus, ServiceStatus, TriggerStatus, confirmation_text, describe_confirmation,
 };
 use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
@@ -188,11 +188,7 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
     let others = others.map(|(condition, state)| (count(&[condition]), state));
     let others: Vec<(usize, &str)> = others.into_iter().filter(|(number, _)| *number > 0).collect();
     let list = |others: &[(usize, &str)]| {
-        others
-            .iter()
-            .map(|(number, state)| format!(", {number} {state}"))
-            .collect::<Vec<_>>()
-            .concat()
+        others.iter().map(|(number, state)| format!(", {number} {state}")).join("")
     };
 
     match (count(&[RecordCondition::UpToDate]), others.as_slice()) {
@@ -264,24 +260,23 @@ impl SharedProblem {
         let names: Vec<RecordIdentity> =
             records.iter().map(|record| record.record.clone()).collect();
         let names = clean(describe_records(&names, length));
-        match self.kind {
-            ProblemKind::Warning => {
-                return record_warning(&names, &self.cause, self.hint.as_deref()).to_string();
-            }
-            ProblemKind::WrongInDns => {
-                return difference_error(&names, &self.cause, self.hint.as_deref()).to_string();
-            }
-            ProblemKind::FailedUpdate => {}
-        }
+        let hint = self.hint.as_deref();
 
-        let (hint, next) = next_step(records, self.hint.as_deref().map(Hint::from), now);
-        let problem = Problem::error(format!("cannot update {names}"))
-            .with_cause(&self.cause)
-            .with_optional_hint(hint);
-        match next {
-            Some(next) => problem.with_line(format!("  {next}")).to_string(),
-            None => problem.to_string(),
-        }
+        let problem = match self.kind {
+            ProblemKind::Warning => record_warning(&names, &self.cause, hint),
+            ProblemKind::WrongInDns => difference_error(&names, &self.cause, hint),
+            ProblemKind::FailedUpdate => {
+                let (hint, next) = next_step(records, hint.map(Hint::from), now);
+                let problem = Problem::error(format!("cannot update {names}"))
+                    .with_cause(&self.cause)
+                    .with_optional_hint(hint);
+                match next {
+                    Some(next) => problem.with_line(format!("  {next}")),
+                    None => problem,
+                }
+            }
+        };
+        problem.to_string()
     }
 }
 
@@ -454,12 +449,8 @@ fn record_table(status: &DaemonStatus, now: u64) -> Option<Block> {
         "next attempt",
     ];
     let row = |record: &RecordStatus| {
-        let confirmation = match record.confirmation.as_ref().map(ConfirmationWording::of) {
-            Some(
-                ConfirmationWording::ConfirmedBy(text) | ConfirmationWording::Unconfirmed(text),
-            ) => text,
-            None => String::new(),
-        };
+        let confirmation =
+            record.confirmation.as_ref().map(|result| describe_confirmation(result, ""));
         let state = state_text(record, now).or_else(|| Some("up to date".to_owned()));
 
         let cells = [
@@ -472,7 +463,7 @@ fn record_table(status: &DaemonStatus, now: u64) -> Option<Block> {
                 record,
             ),
             record.changed.map(|at| format_ago(at, now)).unwrap_or_default(),
-            confirmation,
+            confirmation.unwrap_or_default(),
             record
                 .next_try
                 .map(|at| format_until(at, now).unwrap_or("now".to_owned()))
