@@ -21,6 +21,7 @@ use crate::tree::{NamedScalar, NodeEntry};
 use crate::value::leading_name;
 use crate::zone;
 pub(crate) use image::tool_of_image;
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -380,11 +381,9 @@ fn report_other_containers(
     }
 
     if let Some(first) = unrelated.first() {
-        let names: Vec<&str> = unrelated.iter().map(Container::shown_name).collect();
-        let reason = format!(
-            "these containers are skipped, because they are not known clients: {}",
-            names.join(", ")
-        );
+        let names = unrelated.iter().map(Container::shown_name).join(", ");
+        let reason =
+            format!("these containers are skipped, because they are not known clients: {names}");
         draft.report_needless(&first.image, reason);
     }
     Ok(())

@@ -190,12 +190,10 @@ impl<'f> OtherFile<'f> {
 
     /// The errors for settings that are not supported and could affect records or addresses.
     fn errors(&self, imported: &ImportedConfig) -> Vec<Diagnostic> {
-        let mut findings: Vec<&ImportFinding> =
-            imported.findings.iter().filter(|finding| finding.affects_records).collect();
-        findings.sort_by_key(|finding| finding.place);
+        let findings = imported.findings.iter().filter(|finding| finding.affects_records);
+        let ordered = findings.sorted_by_key(|finding| finding.place);
 
-        let mut errors: Vec<Diagnostic> =
-            findings.iter().map(|finding| self.finding_error(finding, imported)).collect();
+        let mut errors = ordered.map(|finding| self.finding_error(finding, imported)).collect_vec();
         if let Some(last) = errors.last_mut() {
             let hint = format!(
                 "change these settings, or convert the file with `{}` and edit the result",
@@ -221,11 +219,10 @@ impl<'f> OtherFile<'f> {
 
     /// The note that the file belongs to another client, with the ignored settings.
     fn notice(&self, imported: &ImportedConfig) -> ConfigNotice {
-        let clients: Vec<&str> = imported.tools.iter().flatten().map(|tool| tool.name()).collect();
+        let clients = imported.tools.iter().flatten().map(|tool| tool.name()).join(" and ");
         let ignored = ignored_settings(imported);
         let message = format!(
-            "using the settings of {} in `{}`{ignored}; to convert the file, run `{}`",
-            clients.join(" and "),
+            "using the settings of {clients} in `{}`{ignored}; to convert the file, run `{}`",
             self.name,
             self.import_command()
         );

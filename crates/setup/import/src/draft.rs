@@ -122,7 +122,7 @@ pub(crate) struct ImportedSource {
 }
 
 /// The kinds of address sources.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum AddressSource {
     /// A well-known public service, by name.
     Public(String),

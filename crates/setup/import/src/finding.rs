@@ -82,12 +82,11 @@ impl ImportRemark {
             Self::Conditional => (ImportFindingKind::Missing, false),
             Self::Unknown => (ImportFindingKind::Unknown, true),
         };
-        let (setting, reason) = (single_line(setting), single_line(reason));
         Some(ImportFinding {
             place,
-            setting,
+            setting: single_line(setting),
             kind,
-            reason,
+            reason: single_line(reason),
             affects_records,
             needs_note: self == Self::Caution,
         })
@@ -127,21 +126,8 @@ pub(crate) fn report_sections(
 }
 
 /// What findings must have in common to share a line of text.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct GroupKey<'f> {
-    kind: ImportFindingKind,
-    file: usize,
-    key: &'f str,
-    reason: &'f str,
-}
-
-fn group_key(finding: &ImportFinding) -> GroupKey<'_> {
-    GroupKey {
-        kind: finding.kind,
-        file: finding.place.file,
-        key: finding.key(),
-        reason: &finding.reason,
-    }
+fn group_key(finding: &ImportFinding) -> impl Ord {
+    (finding.kind, finding.place.file, finding.key(), &finding.reason)
 }
 
 fn line_numbers(lines: &[usize]) -> String {

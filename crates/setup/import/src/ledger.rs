@@ -12,6 +12,7 @@ use crate::error::ImportError;
 use crate::files::EXPANSION_LIMIT;
 use crate::finding::{ImportFinding, ImportRemark};
 use crate::place::ImportPlace;
+use crate::text::split_pair;
 use crate::tree::{NamedScalar, Node, NodeEntry};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -142,7 +143,7 @@ fn known_remark(
 ) -> Option<(ImportRemark, &'static str)> {
     let simplified_key = simplified(&entry.key);
     let is_match = |pattern: &str| {
-        let (name, value) = pattern.split_once('=').unwrap_or((pattern, ""));
+        let (name, value) = split_pair(pattern, '=');
         matches_key(name, &entry.key, &simplified_key) && matches_value(value, &entry.node)
     };
 

@@ -36,6 +36,7 @@ mod shoutrrr;
 mod source;
 mod substitution;
 mod target;
+mod text;
 mod time;
 mod toml_text;
 mod tool;

@@ -12,14 +12,16 @@ mod openwrt;
 use crate::draft::{DraftEntry, DraftValue, ImportDraft, ImportPurpose};
 use crate::finding::ImportRemark;
 use crate::ledger::{ImportedCredential, ImportedCredentials};
-use crate::place::ImportPlace;
 use crate::provider::account_fields;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
-use dynflare_provider::registry::{self, AccountField, FieldRequirement, ProviderInfo};
+use dynflare_provider::registry::{self, FieldRequirement, ProviderInfo};
 use itertools::Itertools as _;
 
 pub(crate) use ddclient::find_server_row;
+
+/// Dynflare's keys, with the templates for their values.
+type Templates = &'static [(&'static str, &'static str)];
 
 /// One set of credentials for a provider of the other program.
 #[derive(Clone, Copy, Debug)]
@@ -28,8 +30,7 @@ pub(crate) struct MappingRow {
     pub(crate) foreign_name: &'static str,
     /// The identifier in Dynflare. Empty if Dynflare does not support the provider.
     pub(crate) provider: &'static str,
-    /// Dynflare's keys, with the templates for their values.
-    pub(crate) credentials: &'static [(&'static str, &'static str)],
+    pub(crate) credentials: Templates,
     /// A note for the user. If Dynflare does not support the provider, the reason.
     pub(crate) note: &'static str,
     /// Whether the other program logs in with the account's password, whereas Dynflare needs a key.
@@ -60,7 +61,7 @@ impl MappingRow {
 const fn row(
     foreign_name: &'static str,
     provider: &'static str,
-    credentials: &'static [(&'static str, &'static str)],
+    credentials: Templates,
 ) -> MappingRow {
     MappingRow { foreign_name, provider, credentials, note: "", replaces_login: false }
 }
@@ -72,13 +73,38 @@ const fn noted(row: MappingRow, note: &'static str) -> MappingRow {
 /// A provider at which Dynflare needs `key`, whereas the other program sends a user name and the
 /// account's password.
 const fn key_for_login(foreign_name: &'static str, provider: &'static str) -> MappingRow {
-    MappingRow { replaces_login: true, ..row(foreign_name, provider, &[("key", "{password}")]) }
+    MappingRow { replaces_login: true, ..row(foreign_name, provider, PASSWORD_AS_KEY) }
 }
 
 /// A provider that Dynflare does not support.
 const fn none(foreign: &'static str, note: &'static str) -> MappingRow {
     noted(row(foreign, "", &[]), note)
 }
+
+// Credentials that have the same names in both programs.
+const API_KEY: Templates = &[("api_key", "{api_key}")];
+const EMAIL_AND_KEY: Templates = &[("email", "{email}"), ("key", "{key}")];
+const KEY: Templates = &[("key", "{key}")];
+const PASSWORD: Templates = &[("password", "{password}")];
+const TOKEN: Templates = &[("token", "{token}")];
+
+// The other program has another kind of secret in `password`.
+const PASSWORD_AS_API_KEY: Templates = &[("api_key", "{password}")];
+const PASSWORD_AS_KEY: Templates = &[("key", "{password}")];
+const PASSWORD_AS_SECRET: Templates = &[("secret", "{password}")];
+const PASSWORD_AS_TOKEN: Templates = &[("token", "{password}")];
+
+// The other program has `username` and `password`.
+const LOGIN: Templates = &[("username", "{username}"), ("password", "{password}")];
+const LOGIN_AND_NETWORK: Templates =
+    &[("username", "{username}"), ("password", "{password}"), ("network", "{host}")];
+const LOGIN_AND_RECORD: Templates =
+    &[("username", "{username}"), ("password", "{password}"), ("record", "{record}")];
+const LOGIN_WITH_ACCOUNT: Templates = &[("account", "{username}"), ("key", "{password}")];
+const LOGIN_WITH_CLIENT_KEY: Templates =
+    &[("username", "{username}"), ("client_key", "{password}")];
+const LOGIN_WITH_MASTER_ID: Templates = &[("master_id", "{username}"), ("password", "{password}")];
+const LOGIN_WITH_TOKEN: Templates = &[("username", "{username}"), ("token", "{password}")];
 
 const FREEDNS: &str =
     "FreeDNS needs the token from the name's update URL instead of a user name and password";
@@ -94,12 +120,10 @@ const NO_API: &str = "Dynflare does not support this provider; define it yoursel
                       \"http\"` or `type = \"get\"`";
 
 /// The rows of the programs that only support Cloudflare.
-const CLOUDFLARE: &[MappingRow] = &[
-    row("cloudflare", "cloudflare", &[("token", "{token}")]),
-    row("cloudflare", "cloudflare", &[("email", "{email}"), ("key", "{key}")]),
-];
+const CLOUDFLARE: &[MappingRow] =
+    &[row("cloudflare", "cloudflare", TOKEN), row("cloudflare", "cloudflare", EMAIL_AND_KEY)];
 
-const DUCKDNS: &[MappingRow] = &[row("duckdns", "duckdns", &[("token", "{token}")])];
+const DUCKDNS: &[MappingRow] = &[row("duckdns", "duckdns", TOKEN)];
 
 /// The rows of a program.
 fn rows(tool: Tool) -> &'static [MappingRow] {
@@ -123,17 +147,21 @@ fn rows(tool: Tool) -> &'static [MappingRow] {
 /// Adds a value under its name.
 pub(crate) fn insert_credential(
     credentials: &mut ImportedCredentials,
-    key: &str,
+    key: &'static str,
     scalar: &NamedScalar,
 ) {
     let value = DraftValue::Literal(scalar.text.clone());
-    credentials.insert(key.to_lowercase(), ImportedCredential { value, scalar: scalar.clone() });
+    credentials.insert(key, ImportedCredential { value, scalar: scalar.clone() });
 }
 
 /// Renames a credential, if it exists.
-pub(crate) fn rename_credential(credentials: &mut ImportedCredentials, from: &str, to: &str) {
+pub(crate) fn rename_credential(
+    credentials: &mut ImportedCredentials,
+    from: &str,
+    to: &'static str,
+) {
     if let Some(credential) = credentials.remove(from) {
-        credentials.insert(to.to_owned(), credential);
+        credentials.insert(to, credential);
     }
 }
 
@@ -212,7 +240,7 @@ pub(crate) fn account_from_rows(
         if draft.purpose == ImportPurpose::NewFile {
             let reason = format!("{name} needs a key instead of the account's password");
             draft.report_changed(&password.scalar, reason);
-            return Some(add_account(draft, provider, scalar, |_| None));
+            return Some(own_account(draft, provider, scalar, &ImportedCredentials::new(), &[]));
         }
 
         // The user may have replaced the password with the key already.
@@ -228,14 +256,17 @@ pub(crate) fn account_from_rows(
     let has_alternatives = account_fields(provider)
         .iter()
         .all(|field| field.requirement == FieldRequirement::Optional);
-    let start = ImportPlace::start_of(scalar.place.file);
-    Some(add_account(draft, provider, scalar, |field| {
-        let (_, template) = row.credentials.iter().find(|(key, _)| *key == field.key)?;
-        match fill_template(template, credentials, start) {
-            None if has_alternatives => Some(FieldValue::Missing),
-            value => value,
+
+    let mut values = ImportedCredentials::new();
+    let mut needed_keys = Vec::new();
+    for &(key, template) in row.credentials {
+        if let Some(value) = fill_template(template, credentials) {
+            values.insert(key, value);
+        } else if has_alternatives {
+            needed_keys.push(key);
         }
-    }))
+    }
+    Some(own_account(draft, provider, scalar, &values, &needed_keys))
 }
 
 /// The first row whose keys are all given, otherwise the first one with the most given keys.
@@ -253,44 +284,28 @@ fn best_row<'r>(
     rows.iter().copied().rev().max_by_key(given_count)
 }
 
-/// Creates the account for a provider from credentials with Dynflare's own keys.
+/// Creates the account for a provider from credentials with Dynflare's own keys. A missing value is
+/// reported if the provider requires it, or if it is among the `needed_keys`.
 pub(crate) fn own_account(
     draft: &mut ImportDraft,
     provider: &'static ProviderInfo,
     scalar: &NamedScalar,
     credentials: &ImportedCredentials,
-) -> usize {
-    add_account(draft, provider, scalar, |field| {
-        fill_template(&format!("{{{}}}", field.key), credentials, scalar.place)
-    })
-}
-
-/// What the other program has for a field of an account.
-enum FieldValue {
-    Given(DraftValue, ImportPlace),
-    /// Nothing, so the user must fill it in.
-    Missing,
-}
-
-/// Creates an account with the value of each field. Missing values are reported.
-fn add_account(
-    draft: &mut ImportDraft,
-    provider: &'static ProviderInfo,
-    scalar: &NamedScalar,
-    value_of: impl Fn(&AccountField) -> Option<FieldValue>,
+    needed_keys: &[&str],
 ) -> usize {
     let mut entries = Vec::new();
     for field in account_fields(provider) {
-        let is_required = field.requirement == FieldRequirement::Required;
-        let (value, place) = match value_of(field) {
-            None if !is_required => continue,
-            None | Some(FieldValue::Missing) => {
+        let is_needed =
+            field.requirement == FieldRequirement::Required || needed_keys.contains(&field.key);
+        let (value, place) = match credentials.get(field.key).cloned() {
+            None if !is_needed => continue,
+            None => {
                 let reason =
                     format!("{} needs `{}`: {}", provider.name, field.key, field.description);
                 draft.report(ImportRemark::Missing, scalar, reason);
                 (DraftValue::Absent(field.description.to_owned()), scalar.place)
             }
-            Some(FieldValue::Given(value, place)) => {
+            Some(ImportedCredential { value, scalar: NamedScalar { place, .. } }) => {
                 if let DraftValue::Absent(description) = &value {
                     let label = NamedScalar::new(&scalar.key, place, "");
                     let reason = format!(
@@ -321,36 +336,28 @@ fn placeholders(template: &str) -> Vec<&str> {
         .collect()
 }
 
-/// Inserts the credentials into a template. A reference can only be the whole value. `start` is the
-/// place of a template without credentials.
-fn fill_template(
-    template: &str,
-    credentials: &ImportedCredentials,
-    start: ImportPlace,
-) -> Option<FieldValue> {
+/// Inserts the credentials into a template. A reference can only be the whole value. The result has
+/// the place of the last credential.
+fn fill_template(template: &str, credentials: &ImportedCredentials) -> Option<ImportedCredential> {
     let keys = placeholders(template);
-    if let [key] = keys.as_slice()
-        && template.len() == key.len() + 2
-    {
-        return credentials.get(*key).map(|credential| {
-            FieldValue::Given(credential.value.clone(), credential.scalar.place)
-        });
+    let last_key = *keys.last()?;
+    let mut result = credentials.get(last_key)?.clone();
+    if template == format!("{{{last_key}}}") {
+        return Some(result);
     }
 
     let mut text = template.to_owned();
-    let mut place = None;
     for key in keys {
-        let credential = credentials.get(key)?;
-        let DraftValue::Literal(value) = &credential.value else { return None };
-        text = text.replace(&format!("{{{key}}}"), value);
-        place = Some(credential.scalar.place);
+        text = text.replace(&format!("{{{key}}}"), credentials.get(key)?.value.literal()?);
     }
-    Some(FieldValue::Given(DraftValue::Literal(text), place.unwrap_or(start)))
+    result.value = DraftValue::Literal(text);
+    Some(result)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_provider::registry::AccountField;
 
     /// The rows with a provider of Dynflare, and the fields of that provider.
     fn mappings() -> impl Iterator<Item = (&'static MappingRow, &'static [AccountField])> {
@@ -366,7 +373,8 @@ mod tests {
     fn every_mapping_refers_to_an_existing_provider_and_its_fields() {
         assert!(mappings().count() > 200);
         for (row, fields) in mappings() {
-            for (key, _) in row.credentials {
+            for (key, template) in row.credentials {
+                assert!(!placeholders(template).is_empty(), "{row:?}: `{key}` has no placeholder");
                 assert!(
                     fields.iter().any(|field| field.key == *key),
                     "{row:?}: there is no field `{key}`"

@@ -1,6 +1,7 @@
 //! The owner mark, by which Dynflare recognizes its records: a word in their comments.
 
 use crate::draft::{DraftRecord, ImportDraft};
+use crate::finding::single_line;
 use crate::tree::NamedScalar;
 use dynflare_core::desired::{OwnerMark, Ownership};
 
@@ -29,7 +30,7 @@ impl ImportDraft {
 
     /// The comment of a record, with the mark.
     pub(crate) fn marked_comment(&mut self, scalar: &NamedScalar) -> Option<String> {
-        let text = scalar.text.split(char::is_control).collect::<Vec<_>>().join(" ");
+        let text = single_line(&scalar.text);
         match self.owner.ownership_of(&text) {
             Ownership::Ours => return Some(text),
             Ownership::Others => {

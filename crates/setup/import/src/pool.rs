@@ -171,10 +171,9 @@ impl ImportDraft {
     }
 
     fn own_sources_by_section(&self, family: Families) -> BTreeMap<usize, OwnSources> {
-        let mut sections: BTreeMap<usize, Vec<&AddressSource>> = BTreeMap::new();
-        for imported in self.sources.iter().filter(|source| source.families.overlaps(family)) {
-            sections.entry(imported.section).or_default().push(&imported.source);
-        }
+        let sources = self.sources.iter().filter(|source| source.families.overlaps(family));
+        let sections =
+            sources.map(|imported| (imported.section, &imported.source)).into_group_map();
         sections.into_iter().map(|(section, sources)| (section, own_sources(&sources))).collect()
     }
 
@@ -315,14 +314,7 @@ fn own_sources(sources: &[&AddressSource]) -> OwnSources {
     // the panel replaces them all.
     let is_public = |source: &AddressSource| matches!(source, AddressSource::Public(_));
     let has_public = sources.iter().copied().any(is_public);
+    let is_replaced = |source: &AddressSource| is_public(source) || (has_public && is_web(source));
 
-    let mut own = OwnSources::new();
-    let mut seen = BTreeSet::new();
-    for &source in sources {
-        let is_replaced = is_public(source) || (has_public && is_web(source));
-        if !is_replaced && seen.insert(source) {
-            own.push(source.clone());
-        }
-    }
-    own
+    sources.iter().copied().filter(|source| !is_replaced(source)).unique().cloned().collect()
 }

@@ -28,5 +28,5 @@ pub(crate) fn finds_zones(provider: &ProviderInfo) -> bool {
 
 /// Whether a name without a type gets an A record at the provider, and an AAAA record.
 pub(crate) fn address_types(provider: &ProviderInfo) -> [bool; 2] {
-    [Family::V4, Family::V6].map(|family| provider.families().any(|other| other == family))
+    Family::BOTH.map(|family| provider.families().any(|other| other == family))
 }

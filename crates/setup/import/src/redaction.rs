@@ -6,6 +6,8 @@
 //! displaying a secret does.
 
 use crate::place::ImportPlace;
+use crate::text::text_before;
+use crate::tree::closing_quote;
 use crate::value::DraftEntry;
 use itertools::Itertools as _;
 
@@ -70,7 +72,7 @@ fn is_secret(name: &str, value: &str) -> bool {
 /// Whether a command line has an option for credentials, a URL with a user, or a random word.
 pub(crate) fn has_secret_argument(command: &str) -> bool {
     command.split_whitespace().skip(1).any(|word| {
-        let option = word.split('=').next().unwrap_or_default();
+        let option = text_before(word, '=');
         let is_credential = matches!(option, "-u" | "-H" | "--user" | "--header")
             || option.strip_prefix("--").is_some_and(|name| NAMES.contains(&name));
         is_credential || word.contains("://") && word.contains('@') || is_random(word)
@@ -151,8 +153,7 @@ impl Redactor {
             }
         }
         if let Some(query) = query {
-            let redacted = format!("?{}", self.redact_parameters(query));
-            url.push_str(&redacted);
+            url.extend(["?", &self.redact_parameters(query)]);
         }
         Some(url)
     }
@@ -179,10 +180,10 @@ impl Redactor {
         // The previous string, if it is the name of a member.
         let mut member_name: Option<String> = None;
         while let Some(start) = rest.find('"')
-            && let Some(length) = json_string_length(&rest[start..])
+            && let Some(literal) = rest.get(start..=closing_quote(rest.as_bytes(), start))
         {
             let before = &rest[..start];
-            let (literal, after) = rest[start..].split_at(length);
+            let after = &rest[start + literal.len()..];
             let content = serde_json::from_str::<String>(literal).ok();
             body.push_str(before);
 
@@ -204,20 +205,6 @@ impl Redactor {
         }
         body + rest
     }
-}
-
-/// Length of a JSON string, including its quotes.
-fn json_string_length(text: &str) -> Option<usize> {
-    let mut escaped = false;
-    for (at, c) in text.char_indices().skip(1) {
-        match c {
-            _ if escaped => escaped = false,
-            '\\' => escaped = true,
-            '"' => return Some(at + 1),
-            _ => {}
-        }
-    }
-    None
 }
 
 #[cfg(test)]

@@ -115,9 +115,9 @@ impl ImportedConfig {
     /// The programs of a file, by its index: ` (ddclient)`. Empty for a file that only contains
     /// variables for others.
     pub fn tool_names(&self, file: usize) -> String {
-        let names: Vec<&str> =
-            self.tools.get(file).into_iter().flatten().map(|tool| tool.name()).collect();
-        if names.is_empty() { String::new() } else { format!(" ({})", names.join(" and ")) }
+        let names =
+            self.tools.get(file).into_iter().flatten().map(|tool| tool.name()).join(" and ");
+        if names.is_empty() { names } else { format!(" ({names})") }
     }
 
     /// The findings as text, grouped under a heading for each kind.
@@ -170,9 +170,9 @@ pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
     };
     writer.header();
     writer.global_settings();
-    writer.set_origin(source_place);
+    writer.origin = source_place;
     writer.values(&pool.settings);
-    writer.records(&draft.records, &accounts);
+    writer.records(&accounts);
     writer.account_tables(&accounts);
     writer.source_tables(&pool, source_place);
     writer.target_tables();
@@ -228,11 +228,6 @@ struct Writer<'d> {
 }
 
 impl Writer<'_> {
-    /// Notes where the values of the next lines were read.
-    fn set_origin(&mut self, place: ImportPlace) {
-        self.origin = place;
-    }
-
     /// Writes a line whose strings are quoted, so that it contains no line break.
     fn line(&mut self, line: &str) {
         self.config.lines.push((line.to_owned(), None));
@@ -266,7 +261,7 @@ impl Writer<'_> {
 
     fn global_settings(&mut self) {
         for setting in &self.draft.settings {
-            self.set_origin(setting.label.place);
+            self.origin = setting.label.place;
             let line = assignment(setting.key, &setting.value) + " ";
             self.commented_line(&line, &self.draft.origin_of_setting(setting));
         }
@@ -283,12 +278,12 @@ impl Writer<'_> {
 
     fn source_tables(&mut self, pool: &ImportedPool, source_place: ImportPlace) {
         for (table, values) in &pool.tables {
-            self.set_origin(source_place);
+            self.origin = source_place;
             self.line("");
             self.line(&format!("[{table}]"));
             self.values(values);
             if let Some(login) = pool.logins.get(table) {
-                self.set_origin(login.place);
+                self.origin = login.place;
                 self.entry(table, login);
             }
         }
@@ -311,7 +306,7 @@ impl Writer<'_> {
         values: &TomlValues,
         entries: &[DraftEntry],
     ) {
-        self.set_origin(place);
+        self.origin = place;
         self.line("");
         self.commented_line(&format!("[{table}] "), &self.draft.position_text(place));
         if let Some(kind) = kind {
@@ -319,24 +314,24 @@ impl Writer<'_> {
         }
         self.values(values);
         for entry in entries {
-            self.set_origin(entry.place);
+            self.origin = entry.place;
             self.entry(table, entry);
         }
     }
 
-    fn records(&mut self, records: &[DraftRecord], names: &BTreeMap<usize, String>) {
-        if records.is_empty() {
+    fn records(&mut self, names: &BTreeMap<usize, String>) {
+        if self.draft.records.is_empty() {
             self.line("records = [] # no record could be imported");
             return;
         }
         self.line("records = [");
-        for record in records {
+        for record in &self.draft.records {
             let mut text = self.record_text(record, names);
             if !record.options.is_empty() {
                 let mut options = record.options.iter().map(|(key, value)| option_text(key, value));
                 text.extend(["?", &options.join("&")]);
             }
-            self.set_origin(record.label.place);
+            self.origin = record.label.place;
             let origin = self.draft.position_text(record.label.place);
             self.commented_line(&format!("    {}, ", quoted(&text)), &origin);
         }
@@ -346,7 +341,7 @@ impl Writer<'_> {
     /// The notation of a record without its options. A name is enough if it has all address types
     /// of the provider, and if the provider finds its zone.
     fn record_text(&self, record: &DraftRecord, accounts: &BTreeMap<usize, String>) -> String {
-        let account = accounts.get(&record.account).map_or("", String::as_str);
+        let account = &accounts[&record.account];
         let provider = self.draft.accounts[record.account].provider;
 
         // A zone between the name and its zone would be found instead.

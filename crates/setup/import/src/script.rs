@@ -1,7 +1,6 @@
 //! Finds the commands of a script or a crontab, with the values of its variables.
 
 use crate::draft::ImportDraft;
-use crate::finding::ImportRemark;
 use crate::place::ImportPlace;
 use crate::shell::{self, ShellWord, is_operator};
 use crate::substitution::{KnownVariables, value_of_expanded};
@@ -139,7 +138,7 @@ impl ImportDraft {
         } else if may_update_records(words) {
             let reason = "this command may update records, but it cannot be imported; if it starts \
                           a script, import that";
-            self.report(ImportRemark::Lost, &label, reason);
+            self.report_lost(&label, reason);
         } else {
             self.report_ignored(&label, "Dynflare does not run this command");
         }

@@ -3,6 +3,7 @@
 use crate::draft::{DraftSetting, ImportDraft};
 use crate::script::has_times;
 use crate::shell::ShellWord;
+use crate::text::{has_word, split_pair};
 use crate::tree::NamedScalar;
 use dynflare_core::quantity::{parse_duration, show_duration};
 use itertools::Itertools as _;
@@ -141,7 +142,7 @@ pub(crate) fn set_schedule(draft: &mut ImportDraft, scalar: &NamedScalar) {
     let mut timezone = None;
     for zone in ["CRON_TZ=", "TZ="] {
         if let Some(rest) = text.strip_prefix(zone) {
-            let (name, after) = rest.split_once(' ').unwrap_or((rest, ""));
+            let (name, after) = split_pair(rest, ' ');
             timezone = Some(name);
             text = after.trim();
         }
@@ -220,11 +221,7 @@ fn interval_minutes(fields: &[&str]) -> Option<u64> {
 fn is_cron_field(field: &str, (max, names): (u32, &str)) -> bool {
     let is_valid = |word: &str| match word.parse::<u32>() {
         Ok(number) => number <= max,
-        Err(_) => {
-            word == "*"
-                || word == "?"
-                || (word.len() == 3 && names.split(' ').any(|name| name == word))
-        }
+        Err(_) => word == "*" || word == "?" || has_word(names, word),
     };
     field.to_ascii_lowercase().split(['/', ',', '-']).all(is_valid)
 }

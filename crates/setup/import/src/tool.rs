@@ -1,5 +1,6 @@
 //! The programs whose files can be imported.
 
+use crate::text::has_word;
 use crate::tree::NodeEntry;
 use strum::{EnumString, IntoStaticStr, VariantArray};
 
@@ -121,7 +122,7 @@ impl Tool {
         // `names` are separated by spaces. Each variable can also have the suffix `_FILE`.
         let has_any = |names: &str| {
             let mut keys = variables.iter().map(|variable| variable.key.trim_end_matches("_FILE"));
-            keys.any(|key| names.split_whitespace().any(|name| name == key))
+            keys.any(|key| has_word(names, key))
         };
 
         if has_any("API_KEY") && has_any("ZONE") || has_any("CUSTOM_LOOKUP_CMD") {

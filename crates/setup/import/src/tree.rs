@@ -7,6 +7,7 @@ mod yaml;
 use crate::error::{ImportError, check_readable};
 use crate::place::ImportPlace;
 use crate::value::DraftValue;
+pub(crate) use json::closing_quote;
 pub(crate) use yaml::RESET;
 
 /// The deepest permitted nesting.
@@ -235,7 +236,7 @@ impl Node {
 }
 
 /// A scalar with its name and place.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct NamedScalar {
     /// The name, as written.
     pub(crate) key: String,

@@ -1,5 +1,6 @@
 //! Reads parts of URLs.
 
+use crate::text::split_pair;
 use percent_encoding::percent_decode_str;
 
 /// Removes percent-encoding. Invalid sequences are kept.
@@ -21,7 +22,7 @@ pub(crate) fn split_login(url: &str) -> Option<(String, Vec<u8>)> {
     let (server, path) = server_and_path(url);
     let login = rest.strip_suffix(path)?.strip_suffix(server)?.strip_suffix('@')?;
 
-    let (user, password) = login.split_once(':').unwrap_or((login, ""));
+    let (user, password) = split_pair(login, ':');
     let decoded_login = percent_decode_str(&format!("{user}:{password}")).collect();
     Some((format!("{scheme}://{server}{path}"), decoded_login))
 }

@@ -4,7 +4,7 @@ use crate::place::ImportPlace;
 use dynflare_core::account_field::FieldVisibility;
 
 /// A key of an account or of a notification target.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(crate) struct DraftEntry {
     /// The key.
     pub(crate) key: String,
@@ -30,7 +30,7 @@ impl DraftEntry {
 }
 
 /// A value of an account or of a notification target.
-#[derive(Clone, derive_more::Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, derive_more::Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum DraftValue {
     /// The value itself.
     Literal(#[debug(skip)] String),

@@ -10,6 +10,7 @@ use crate::finding::ImportRemark;
 use crate::place::ImportPlace;
 use crate::substitution::KnownVariables;
 use crate::tree::{NamedScalar, Node, NodeEntry, NodeValue, RESET, Syntax};
+use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::rc::Rc;
@@ -126,8 +127,7 @@ fn read_services(
     secrets: &Secrets,
     known: &Rc<KnownVariables>,
 ) -> Result<Vec<Container>, ImportError> {
-    let mut ordered: Vec<(&String, &Service)> = services.iter().collect();
-    ordered.sort_by_key(|(_, service)| service.place);
+    let ordered = services.iter().sorted_by_key(|(_, service)| service.place);
 
     let mut containers = Vec::new();
     for (name, service) in ordered {

@@ -7,6 +7,7 @@ use crate::place::ImportPlace;
 use crate::script::expanded_lines;
 use crate::shell::{self, ShellWord, base_name};
 use crate::substitution::KnownVariables;
+use crate::text::has_word;
 use crate::tree::NamedScalar;
 
 /// Whether a text contains a command that starts a container.
@@ -69,7 +70,7 @@ pub(super) fn add_arguments(container: &mut Container, words: &[ShellWord]) {
 
     // The options end at the first operand, which is the image.
     let mut operands: Vec<NamedScalar> = Vec::new();
-    let has_value = |option: &str| FLAGS.split_whitespace().all(|flag| flag != option);
+    let has_value = |option: &str| !has_word(FLAGS, option);
     while operands.is_empty()
         && let Some(arguments) = shell::next_arguments(&mut options, has_value)
     {

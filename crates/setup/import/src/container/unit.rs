@@ -8,7 +8,9 @@ use crate::error::{ImportError, check_readable};
 use crate::place::ImportPlace;
 use crate::shell::{ShellWord, quoted_words};
 use crate::substitution::{KnownVariables, escaped};
+use crate::text::split_pair;
 use crate::tree::NamedScalar;
+use itertools::Itertools as _;
 use std::path::Path;
 use std::rc::Rc;
 
@@ -85,7 +87,7 @@ pub(super) fn read(
 fn set_program(service: &mut Container, commands: &[NamedScalar], start: ImportPlace) {
     service.image = NamedScalar::new("ExecStart", start, "");
     for command in commands {
-        let (program, arguments) = command.text.split_once(' ').unwrap_or((&command.text, ""));
+        let (program, arguments) = split_pair(&command.text, ' ');
         service.image = command.with_text(program);
         service.set(NamedScalar::new("command", command.place, arguments));
     }
@@ -107,9 +109,7 @@ fn quadlet_container(
 
 /// Escapes each `$` that is not part of `${` or `$$`. Inside a word, only `${NAME}` is a variable.
 fn escape_bare_dollars(text: &str) -> String {
-    let parts: Vec<String> =
-        text.split("$$").map(|part| escaped(part).replace("$${", "${")).collect();
-    parts.join("$$")
+    text.split("$$").map(|part| escaped(part).replace("$${", "${")).join("$$")
 }
 
 /// Adds a setting of a service or a container. An empty value resets a list.
@@ -178,7 +178,5 @@ fn with_specifiers(text: &str, path: &Path) -> String {
     let name = path.file_stem().unwrap_or_default().to_string_lossy();
     let path = path.to_string_lossy();
     let home = path.split_once("/.config/").map_or("%h", |(home, _)| home);
-    let parts: Vec<String> =
-        text.split("%%").map(|part| part.replace("%N", &name).replace("%h", home)).collect();
-    parts.join("%")
+    text.split("%%").map(|part| part.replace("%N", &name).replace("%h", home)).join("%")
 }

@@ -5,6 +5,7 @@ use crate::ledger::{Ledger, Setting};
 use crate::place::ImportPlace;
 use crate::tree::{NamedScalar, Node, NodeEntry, NodeValue};
 use crate::value::DraftValue;
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -18,7 +19,7 @@ pub(crate) struct ImportedCredential {
 }
 
 /// Credentials by their names in lower case.
-pub(crate) type ImportedCredentials = BTreeMap<String, ImportedCredential>;
+pub(crate) type ImportedCredentials = BTreeMap<&'static str, ImportedCredential>;
 
 type SettingsByKey = BTreeMap<String, Rc<Setting>>;
 
@@ -103,8 +104,7 @@ impl SettingTable {
 
     /// Adds the settings of another table, which replace those with the same keys.
     pub(crate) fn extend(&mut self, other: &Self) {
-        let settings =
-            other.layers[0].iter().map(|(key, setting)| (key.clone(), Rc::clone(setting)));
+        let settings = SettingsByKey::clone(&other.layers[0]);
         Rc::make_mut(&mut self.layers[0]).extend(settings);
     }
 
@@ -161,9 +161,9 @@ impl SettingTable {
             return Vec::new();
         }
 
-        let mut settings: Vec<_> = self.layers.iter().flat_map(|layer| layer.iter()).collect();
-        settings.sort_by_key(|(_, setting)| setting.entry.place);
-        settings.into_iter().map(|(key, _)| key.as_str()).collect()
+        let settings = self.layers.iter().flat_map(|layer| layer.iter());
+        let ordered = settings.sorted_by_key(|(_, setting)| setting.entry.place);
+        ordered.map(|(key, _)| key.as_str()).collect()
     }
 
     /// The name and place of a key for a finding, even if it has no value.
@@ -256,8 +256,8 @@ impl SettingTable {
 
     /// Like [`Self::parsed`], for one of several words in any case. The first one is the default.
     pub(crate) fn choice<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<T> {
-        let expected: Vec<String> = words.iter().map(|(word, _)| format!("`{word}`")).collect();
-        self.parsed(key, words[0].1, &expected.join(" or "), |scalar| {
+        let expected = words.iter().map(|(word, _)| format!("`{word}`")).join(" or ");
+        self.parsed(key, words[0].1, &expected, |scalar| {
             let row = words.iter().find(|(word, _)| word.eq_ignore_ascii_case(&scalar.text));
             row.map(|(_, meaning)| *meaning)
         })
@@ -348,14 +348,12 @@ impl SettingTable {
     }
 
     /// The credentials with these keys, each as in [`Self::credential_or_file`].
-    pub(crate) fn credentials_or_files(&self, keys: &[&str]) -> ImportedCredentials {
-        keys.iter()
-            .filter_map(|key| Some(((*key).to_owned(), self.credential_or_file(key)?)))
-            .collect()
+    pub(crate) fn credentials_or_files(&self, keys: &[&'static str]) -> ImportedCredentials {
+        keys.iter().filter_map(|key| Some((*key, self.credential_or_file(key)?))).collect()
     }
 
     /// The credentials with these keys.
-    pub(crate) fn credentials(&self, keys: &[&str]) -> ImportedCredentials {
-        keys.iter().filter_map(|key| Some(((*key).to_owned(), self.credential(key)?))).collect()
+    pub(crate) fn credentials(&self, keys: &[&'static str]) -> ImportedCredentials {
+        keys.iter().filter_map(|key| Some((*key, self.credential(key)?))).collect()
     }
 }

@@ -2,10 +2,20 @@
 //!
 //! Source: the documentation of each program.
 
-use crate::mapping::{DDNSS, HETZNER, MappingRow, NO_API, SHUT_DOWN, none, noted, row};
+use crate::mapping::{
+    API_KEY, DDNSS, EMAIL_AND_KEY, HETZNER, KEY, LOGIN, MappingRow, NO_API, PASSWORD,
+    PASSWORD_AS_KEY, SHUT_DOWN, TOKEN, Templates, none, noted, row,
+};
 
-const LOGIN: &[(&str, &str)] = &[("username", "{username}"), ("password", "{password}")];
-const TOKEN: &[(&str, &str)] = &[("token", "{token}")];
+const EMAIL_AND_PASSWORD: Templates = &[("username", "{email}"), ("password", "{password}")];
+const LOGIN_TOKEN_AS_TOKEN: Templates = &[("token", "{login_token}")];
+const OVH_KEYS: Templates = &[
+    ("application_key", "{app_key}"),
+    ("application_secret", "{app_secret}"),
+    ("consumer_key", "{consumer_key}"),
+];
+const SECRET_AS_TOKEN: Templates = &[("token", "{secret}")];
+const USERNAME_AND_TOKEN: Templates = &[("username", "{username}"), ("token", "{token}")];
 
 /// ddns-updater (<https://github.com/qdm12/ddns-updater/tree/master/docs>).
 pub(super) const DDNS_UPDATER: &[MappingRow] = &[
@@ -15,11 +25,11 @@ pub(super) const DDNS_UPDATER: &[MappingRow] = &[
         &[("access_key_id", "{access_key_id}"), ("access_key_secret", "{access_secret}")],
     ),
     row("allinkl", "all-inkl", LOGIN),
-    row("bunny", "bunny", &[("api_key", "{api_key}")]),
+    row("bunny", "bunny", API_KEY),
     row("changeip", "changeip", LOGIN),
     row("cloudflare", "cloudflare", TOKEN),
-    row("cloudflare", "cloudflare", &[("email", "{email}"), ("key", "{key}")]),
-    row("dd24", "keysystems", &[("password", "{password}")]),
+    row("cloudflare", "cloudflare", EMAIL_AND_KEY),
+    row("dd24", "keysystems", PASSWORD),
     noted(row("ddnss", "ddnss", &[("key", "{update_key}")]), DDNSS),
     row("desec", "desec", TOKEN),
     row("digitalocean", "digitalocean", TOKEN),
@@ -33,7 +43,7 @@ pub(super) const DDNS_UPDATER: &[MappingRow] = &[
     row("dyn", "dyn", &[("username", "{username}"), ("client_key", "{client_key}")]),
     row("dynu", "dynu-dyndns", LOGIN),
     row("dynv6", "dynv6", TOKEN),
-    row("easydns", "easydns-dyndns", &[("username", "{username}"), ("token", "{token}")]),
+    row("easydns", "easydns-dyndns", USERNAME_AND_TOKEN),
     none("example", "this is only an example"),
     row("freedns", "freedns", TOKEN),
     row("gandi", "gandi", &[("token", "{personal_access_token}")]),
@@ -47,20 +57,20 @@ pub(super) const DDNS_UPDATER: &[MappingRow] = &[
     row("godaddy", "godaddy", &[("api_key", "{key}"), ("api_secret", "{secret}")]),
     row("goip", "goip", LOGIN),
     none("google", SHUT_DOWN),
-    row("he", "he", &[("key", "{password}")]),
+    row("he", "he", PASSWORD_AS_KEY),
     none("hetzner", HETZNER),
     row("hetznercloud", "hetzner-cloud", TOKEN),
     row("hostinger", "hostinger", TOKEN),
     row("infomaniak", "infomaniak-dyndns", LOGIN),
     row("inwx", "inwx-dyndns", LOGIN),
-    row("ionos", "ionos", &[("api_key", "{api_key}")]),
+    row("ionos", "ionos", API_KEY),
     row("ipv64", "ipv64", &[("token", "{key}")]),
     row("linode", "linode", TOKEN),
     row("loopia", "loopia", LOGIN),
     row("luadns", "luadns", &[("email", "{email}"), ("token", "{token}")]),
-    row("myaddr", "myaddr", &[("key", "{key}")]),
-    row("name.com", "namecom", &[("username", "{username}"), ("token", "{token}")]),
-    row("namecheap", "namecheap-dynamic", &[("password", "{password}")]),
+    row("myaddr", "myaddr", KEY),
+    row("name.com", "namecom", USERNAME_AND_TOKEN),
+    row("namecheap", "namecheap-dynamic", PASSWORD),
     row("namesilo", "namesilo", &[("api_key", "{key}")]),
     row(
         "netcup",
@@ -71,19 +81,11 @@ pub(super) const DDNS_UPDATER: &[MappingRow] = &[
             ("api_password", "{password}"),
         ],
     ),
-    row("njalla", "njalla-dyndns", &[("key", "{key}")]),
+    row("njalla", "njalla-dyndns", KEY),
     row("noip", "noip", LOGIN),
     row("nowdns", "nowdns", LOGIN),
     row("opendns", "opendns", LOGIN),
-    row(
-        "ovh",
-        "ovh",
-        &[
-            ("application_key", "{app_key}"),
-            ("application_secret", "{app_secret}"),
-            ("consumer_key", "{consumer_key}"),
-        ],
-    ),
+    row("ovh", "ovh", OVH_KEYS),
     row("ovh", "ovh-dynhost", LOGIN),
     row("porkbun", "porkbun", &[("api_key", "{api_key}"), ("secret_api_key", "{secret_api_key}")]),
     row(
@@ -99,14 +101,14 @@ pub(super) const DDNS_UPDATER: &[MappingRow] = &[
     row("selfhost.de", "selfhost", LOGIN),
     row("servercow", "servercow", LOGIN),
     row("spaceship", "spaceship", &[("api_key", "{api_key}"), ("api_secret", "{api_secret}")]),
-    row("spdyn", "spdyn", &[("token", "{token}")]),
+    row("spdyn", "spdyn", TOKEN),
     row("spdyn", "spdyn", &[("username", "{user}"), ("password", "{password}")]),
     row("strato", "strato", &[("username", "{domain}"), ("password", "{password}")]),
-    row("variomedia", "variomedia", &[("username", "{email}"), ("password", "{password}")]),
+    row("variomedia", "variomedia", EMAIL_AND_PASSWORD),
     row("vercel", "vercel", &[("token", "{token}"), ("team_id", "{team_id}")]),
     row("vercel", "vercel", TOKEN),
     row("vultr", "vultr", &[("api_key", "{apikey}")]),
-    row("zoneedit", "zoneedit", &[("username", "{username}"), ("token", "{token}")]),
+    row("zoneedit", "zoneedit", USERNAME_AND_TOKEN),
 ];
 
 /// ddns-go: `id`, `secret` and `extparam` in `dns`.
@@ -118,20 +120,20 @@ pub(super) const DDNS_GO: &[MappingRow] = &[
         "baiducloud",
         &[("access_key_id", "{id}"), ("secret_access_key", "{secret}")],
     ),
-    row("cloudflare", "cloudflare", &[("token", "{secret}")]),
+    row("cloudflare", "cloudflare", SECRET_AS_TOKEN),
     row("cloudns", "cloudns", &[("auth_id", "{id}"), ("auth_password", "{secret}")]),
-    row("desec", "desec", &[("token", "{secret}")]),
+    row("desec", "desec", SECRET_AS_TOKEN),
     row("dnsla", "dnsla", &[("api_id", "{id}"), ("api_secret", "{secret}")]),
     row("dnspod", "dnspod", &[("login_token", "{id},{secret}")]),
     row("dynadot", "dynadot", &[("password", "{secret}")]),
-    row("dynv6", "dynv6", &[("token", "{secret}")]),
+    row("dynv6", "dynv6", SECRET_AS_TOKEN),
     noted(
         row("edgeone", "edgeone-dns", &[("secret_id", "{id}"), ("secret_key", "{secret}")]),
         "Dynflare only updates DNS records in EdgeOne zones, not acceleration domains or origin \
          groups",
     ),
     none("eranet", NO_API),
-    row("gcore", "gcore", &[("token", "{secret}")]),
+    row("gcore", "gcore", SECRET_AS_TOKEN),
     row("godaddy", "godaddy", &[("api_key", "{id}"), ("api_secret", "{secret}")]),
     none("hipmdnsmgr", NO_API),
     row(
@@ -151,37 +153,29 @@ pub(super) const DDNS_GO: &[MappingRow] = &[
     none("tnethk", NO_API),
     row("trafficroute", "volcengine", &[("access_key", "{id}"), ("secret_key", "{secret}")]),
     row("vercel", "vercel", &[("token", "{secret}"), ("team_id", "{extparam}")]),
-    row("vercel", "vercel", &[("token", "{secret}")]),
+    row("vercel", "vercel", SECRET_AS_TOKEN),
 ];
 
 /// godns: `email`, `password`, `login_token` and others.
 pub(super) const GODNS: &[MappingRow] = &[
     row("alidns", "alidns", &[("access_key_id", "{email}"), ("access_key_secret", "{password}")]),
-    row("cloudflare", "cloudflare", &[("token", "{login_token}")]),
+    row("cloudflare", "cloudflare", LOGIN_TOKEN_AS_TOKEN),
     row("cloudflare", "cloudflare", &[("email", "{email}"), ("key", "{password}")]),
-    row("digitalocean", "digitalocean", &[("token", "{login_token}")]),
+    row("digitalocean", "digitalocean", LOGIN_TOKEN_AS_TOKEN),
     row("dnspod", "dnspod", &[("login_token", "{login_token}")]),
     row("dreamhost", "dreamhost", &[("api_key", "{login_token}")]),
-    row("duckdns", "duckdns", &[("token", "{login_token}")]),
-    row("dynu", "dynu-dyndns", &[("username", "{email}"), ("password", "{password}")]),
-    row("dynv6", "dynv6", &[("token", "{login_token}")]),
+    row("duckdns", "duckdns", LOGIN_TOKEN_AS_TOKEN),
+    row("dynu", "dynu-dyndns", EMAIL_AND_PASSWORD),
+    row("dynv6", "dynv6", LOGIN_TOKEN_AS_TOKEN),
     none("google", SHUT_DOWN),
-    row("he", "he", &[("key", "{password}")]),
+    row("he", "he", PASSWORD_AS_KEY),
     none("hetzner", HETZNER),
-    row("infomaniak", "infomaniak-dyndns", &[("username", "{email}"), ("password", "{password}")]),
+    row("infomaniak", "infomaniak-dyndns", EMAIL_AND_PASSWORD),
     row("ionos", "ionos", &[("api_key", "{login_token}")]),
-    row("linode", "linode", &[("token", "{login_token}")]),
-    row("loopiase", "loopia", &[("username", "{email}"), ("password", "{password}")]),
-    row("noip", "noip", &[("username", "{email}"), ("password", "{password}")]),
-    row(
-        "ovh",
-        "ovh",
-        &[
-            ("application_key", "{app_key}"),
-            ("application_secret", "{app_secret}"),
-            ("consumer_key", "{consumer_key}"),
-        ],
-    ),
+    row("linode", "linode", LOGIN_TOKEN_AS_TOKEN),
+    row("loopiase", "loopia", EMAIL_AND_PASSWORD),
+    row("noip", "noip", EMAIL_AND_PASSWORD),
+    row("ovh", "ovh", OVH_KEYS),
     row("porkbun", "porkbun", &[("api_key", "{login_token}"), ("secret_api_key", "{password}")]),
     row("scaleway", "scaleway", &[("secret_key", "{login_token}")]),
     row("strato", "strato", &[("username", "{domain}"), ("password", "{password}")]),
@@ -214,10 +208,10 @@ pub(super) const DDNS: &[MappingRow] = &[
 /// dness: the keys of a `[[domains]]` table.
 pub(super) const DNESS: &[MappingRow] = &[
     row("cloudflare", "cloudflare", TOKEN),
-    row("cloudflare", "cloudflare", &[("email", "{email}"), ("key", "{key}")]),
+    row("cloudflare", "cloudflare", EMAIL_AND_KEY),
     row("dynu", "dynu-dyndns", LOGIN),
     row("godaddy", "godaddy", &[("api_key", "{key}"), ("api_secret", "{secret}")]),
-    row("he", "he", &[("key", "{password}")]),
+    row("he", "he", PASSWORD_AS_KEY),
     row("namecheap", "namecheap-dynamic", &[("password", "{ddns_password}")]),
     row("noip", "noip", LOGIN),
     row("porkbun", "porkbun", &[("api_key", "{key}"), ("secret_api_key", "{secret}")]),

@@ -7,11 +7,11 @@
 //! `password` stays empty unless the reader supplies that key, so the user must fill it in.
 
 use crate::mapping::{
-    FREEDNS, MappingRow, SHUT_DOWN, SITELUTIONS, TWODNS, key_for_login, none, noted, row,
+    API_KEY, FREEDNS, LOGIN, LOGIN_AND_NETWORK, LOGIN_AND_RECORD, LOGIN_WITH_ACCOUNT,
+    LOGIN_WITH_CLIENT_KEY, LOGIN_WITH_MASTER_ID, LOGIN_WITH_TOKEN, MappingRow, PASSWORD,
+    PASSWORD_AS_API_KEY, PASSWORD_AS_KEY, PASSWORD_AS_SECRET, PASSWORD_AS_TOKEN, SHUT_DOWN,
+    SITELUTIONS, TOKEN, TWODNS, key_for_login, none, noted, row,
 };
-
-const LOGIN: &[(&str, &str)] = &[("username", "{username}"), ("password", "{password}")];
-const TOKEN: &[(&str, &str)] = &[("token", "{password}")];
 
 /// For services whose credentials these sources do not describe.
 const ASSUMED: &str = "the import assumes the usual meaning of `username` and `password`; test the \
@@ -24,10 +24,10 @@ const GANDI: &str =
 
 pub(super) const ROWS: &[MappingRow] = &[
     row("3322.org", "pubyun", LOGIN),
-    noted(row("afraid.org-basicauth", "freedns", &[("token", "{token}")]), FREEDNS),
-    noted(row("afraid.org-keyauth", "freedns", &[("token", "{token}")]), FREEDNS_KEY),
-    noted(row("afraid.org-v2-basic", "freedns", &[("token", "{token}")]), FREEDNS),
-    row("afraid.org-v2-token", "freedns", TOKEN),
+    noted(row("afraid.org-basicauth", "freedns", TOKEN), FREEDNS),
+    noted(row("afraid.org-keyauth", "freedns", TOKEN), FREEDNS_KEY),
+    noted(row("afraid.org-v2-basic", "freedns", TOKEN), FREEDNS),
+    row("afraid.org-v2-token", "freedns", PASSWORD_AS_TOKEN),
     row(
         "aliyun.com",
         "alidns",
@@ -37,20 +37,16 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("bind-nsupdate", "rfc2136", &[("server", "{dns_server}"), ("key", "{tsig}")]),
     row("changeip.com", "changeip", LOGIN),
     row("cloud.google.com-v1", "googleclouddns", &[("service_account", "{service_account}")]),
-    row("cloudflare.com-v4", "cloudflare", &[("token", "{token}")]),
+    row("cloudflare.com-v4", "cloudflare", TOKEN),
     row("cloudflare.com-v4", "cloudflare", &[("email", "{username}"), ("key", "{password}")]),
     key_for_login("ddnss.de", "ddnss"),
-    row("ddo.jp", "ddo-jp", &[("password", "{password}")]),
-    row("desec.io", "desec-dyndns", TOKEN),
-    row("digitalocean.com-v2", "digitalocean", TOKEN),
+    row("ddo.jp", "ddo-jp", PASSWORD),
+    row("desec.io", "desec-dyndns", PASSWORD_AS_TOKEN),
+    row("digitalocean.com-v2", "digitalocean", PASSWORD_AS_TOKEN),
     key_for_login("dnsexit.com", "dnsexit"),
-    row("dnshome.de", "dnshome", &[("password", "{password}")]),
+    row("dnshome.de", "dnshome", PASSWORD),
     row("dnsimple.com-v2", "dnsimple", &[("account", "{username}"), ("token", "{password}")]),
-    row(
-        "dnsmadeeasy.com",
-        "dnsmadeeasy-dynamic",
-        &[("username", "{username}"), ("password", "{password}"), ("record", "{record}")],
-    ),
+    row("dnsmadeeasy.com", "dnsmadeeasy-dynamic", LOGIN_AND_RECORD),
     row("dnsomatic.com", "dnsomatic", LOGIN),
     noted(row("dnspod.cn", "dnspod", &[("login_token", "{username},{password}")]), ASSUMED),
     noted(
@@ -63,24 +59,24 @@ pub(super) const ROWS: &[MappingRow] = &[
     ),
     row("do.de", "dode", LOGIN),
     row("dondominio.com", "dondominio", &[("username", "{username}"), ("key", "{password}")]),
-    row("duckdns.org", "duckdns", TOKEN),
-    row("dyn.com", "dyn", &[("username", "{username}"), ("client_key", "{password}")]),
+    row("duckdns.org", "duckdns", PASSWORD_AS_TOKEN),
+    row("dyn.com", "dyn", LOGIN_WITH_CLIENT_KEY),
     row("dyndns.it", "dyndnsit", LOGIN),
-    row("dyndns.org", "dyn", &[("username", "{username}"), ("client_key", "{password}")]),
+    row("dyndns.org", "dyn", LOGIN_WITH_CLIENT_KEY),
     row("dynu.com", "dynu-dyndns", LOGIN),
-    row("dynv6.com", "dynv6", TOKEN),
-    row("easydns.com", "easydns-dyndns", &[("username", "{username}"), ("token", "{password}")]),
+    row("dynv6.com", "dynv6", PASSWORD_AS_TOKEN),
+    row("easydns.com", "easydns-dyndns", LOGIN_WITH_TOKEN),
     row("eurodns.com", "eurodns", LOGIN),
-    row("freemyip.com", "freemyip", TOKEN),
-    noted(row("gandi.net", "gandi", TOKEN), GANDI),
-    noted(row("gandi.net-v2", "gandi", TOKEN), GANDI),
+    row("freemyip.com", "freemyip", PASSWORD_AS_TOKEN),
+    noted(row("gandi.net", "gandi", PASSWORD_AS_TOKEN), GANDI),
+    noted(row("gandi.net-v2", "gandi", PASSWORD_AS_TOKEN), GANDI),
     row("godaddy.com-v1", "godaddy", &[("api_key", "{username}"), ("api_secret", "{password}")]),
     row("goip.de", "goip", LOGIN),
     none("google.com", SHUT_DOWN),
-    row("he.net", "he", &[("key", "{password}")]),
-    row("hetzner.cloud", "hetzner-cloud", TOKEN),
+    row("he.net", "he", PASSWORD_AS_KEY),
+    row("hetzner.cloud", "hetzner-cloud", PASSWORD_AS_TOKEN),
     // The file has the login of a DDNS host, which the API does not accept.
-    row("hosting.de", "hostingde", &[("api_key", "{api_key}")]),
+    row("hosting.de", "hostingde", API_KEY),
     noted(
         row(
             "huaweicloud.com",
@@ -92,17 +88,17 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("infomaniak.com", "infomaniak-dyndns", LOGIN),
     row("inwx.de", "inwx-dyndns", LOGIN),
     // The file has the token of an update URL, which the API does not accept.
-    row("ionos.com", "ionos", &[("api_key", "{api_key}")]),
-    row("ipv64.net", "ipv64", TOKEN),
+    row("ionos.com", "ionos", API_KEY),
+    row("ipv64.net", "ipv64", PASSWORD_AS_TOKEN),
     row("joker.com", "joker", LOGIN),
     row("loopia.se", "loopia", LOGIN),
     noted(
         row("luadns.com-v1", "luadns", &[("email", "{username}"), ("token", "{password}")]),
         ASSUMED,
     ),
-    row("moniker.com", "keysystems", &[("password", "{password}")]),
-    row("mydns.ip", "mydns-jp", &[("master_id", "{username}"), ("password", "{password}")]),
-    row("mydns.jp", "mydns-jp", &[("master_id", "{username}"), ("password", "{password}")]),
+    row("moniker.com", "keysystems", PASSWORD),
+    row("mydns.ip", "mydns-jp", LOGIN_WITH_MASTER_ID),
+    row("mydns.jp", "mydns-jp", LOGIN_WITH_MASTER_ID),
     row("myonlineportal.net", "myonlineportal", LOGIN),
     // The file has the password for version 1 of the API.
     row("mythic-beasts.com", "mythicbeasts", &[("key_id", "{key_id}"), ("secret", "{secret}")]),
@@ -111,8 +107,8 @@ pub(super) const ROWS: &[MappingRow] = &[
         "mythicbeasts",
         &[("key_id", "{username}"), ("secret", "{password}")],
     ),
-    row("namecheap.com", "namecheap-dynamic", &[("password", "{password}")]),
-    row("namesilo.com-v1", "namesilo", &[("api_key", "{password}")]),
+    row("namecheap.com", "namecheap-dynamic", PASSWORD),
+    row("namesilo.com-v1", "namesilo", PASSWORD_AS_API_KEY),
     noted(
         row(
             "netcup.com",
@@ -125,18 +121,14 @@ pub(super) const ROWS: &[MappingRow] = &[
         ),
         ASSUMED,
     ),
-    noted(row("netcup.com-v2", "netcup-clouddns", &[("api_key", "{password}")]), ASSUMED),
-    row("njal.la", "njalla-dyndns", &[("key", "{password}")]),
+    noted(row("netcup.com-v2", "netcup-clouddns", PASSWORD_AS_API_KEY), ASSUMED),
+    row("njal.la", "njalla-dyndns", PASSWORD_AS_KEY),
     row("no-ip.com", "noip", LOGIN),
     row("noip.com", "noip", LOGIN),
     row("now-dns.com", "nowdns", LOGIN),
-    row("ns1.com", "ns1", &[("api_key", "{password}")]),
-    row("nsupdate.info", "nsupdate-info", &[("secret", "{password}")]),
-    row(
-        "opendns.com",
-        "opendns",
-        &[("username", "{username}"), ("password", "{password}"), ("network", "{host}")],
-    ),
+    row("ns1.com", "ns1", PASSWORD_AS_API_KEY),
+    row("nsupdate.info", "nsupdate-info", PASSWORD_AS_SECRET),
+    row("opendns.com", "opendns", LOGIN_AND_NETWORK),
     row("oray.com", "oray", LOGIN),
     row("ovh.com", "ovh-dynhost", LOGIN),
     noted(row("pdns", "powerdns", &[("server", "{server}"), ("api_key", "{password}")]), ASSUMED),
@@ -145,7 +137,7 @@ pub(super) const ROWS: &[MappingRow] = &[
         "porkbun",
         &[("api_key", "{username}"), ("secret_api_key", "{password}")],
     ),
-    row("regfish.de", "regfish-dyndns", TOKEN),
+    row("regfish.de", "regfish-dyndns", PASSWORD_AS_TOKEN),
     noted(
         row(
             "route53-v1",
@@ -162,7 +154,7 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("schokokeks.org", "schokokeks", LOGIN),
     row("selfhost.de", "selfhost", LOGIN),
     noted(row("servercow.de", "servercow", LOGIN), ASSUMED),
-    row("simply.com", "simply-dyndns", &[("account", "{username}"), ("key", "{password}")]),
+    row("simply.com", "simply-dyndns", LOGIN_WITH_ACCOUNT),
     noted(
         row(
             "sitelutions.com",
@@ -193,5 +185,5 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("udmedia.de", "udmedia", LOGIN),
     row("variomedia.de", "variomedia", LOGIN),
     row("ydns.io", "ydns", LOGIN),
-    row("zoneedit.com", "zoneedit", &[("username", "{username}"), ("token", "{password}")]),
+    row("zoneedit.com", "zoneedit", LOGIN_WITH_TOKEN),
 ];

@@ -8,9 +8,11 @@ use crate::readers::expression;
 use crate::readers::reasons::{FAMILY_OF_REQUESTS, LOG};
 use crate::record::{ImportedRecord, ImportedZone, given_options};
 use crate::target::DraftTarget;
+use crate::text::{split_pair, text_before};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use crate::{mapping, shoutrrr, source};
+use itertools::Itertools as _;
 
 const KNOWN: KnownSettings = &[
     (
@@ -101,7 +103,7 @@ fn report_no_names(draft: &mut ImportDraft, variables: &SettingTable) {
 fn credentials(variables: &SettingTable) -> ImportedCredentials {
     let older = variables.credential_or_file("CF_API_TOKEN");
     let newer = variables.credential_or_file("CLOUDFLARE_API_TOKEN");
-    newer.or(older).map(|token| ("token".to_owned(), token)).into_iter().collect()
+    newer.or(older).map(|token| ("token", token)).into_iter().collect()
 }
 
 /// Adds the names in all lists, with their address sources.
@@ -245,7 +247,7 @@ pub(super) fn add_address_source(
     families: Families,
     scalar: &NamedScalar,
 ) -> bool {
-    let (kind, rest) = scalar.text.split_once(':').unwrap_or((&scalar.text, ""));
+    let (kind, rest) = split_pair(&scalar.text, ':');
     let source = match kind.trim() {
         "none" | "unmanaged" => return false,
         "static.empty" => {
@@ -268,9 +270,8 @@ pub(super) fn add_address_source(
         "url.via6" if families == Families::V6 => source::classify_url(rest.trim()),
         "url.via4" | "url.via6" => draft.unsupported_source(scalar, FAMILY_OF_REQUESTS),
         "static" | "literal" => {
-            let bare: Vec<&str> =
-                rest.split(',').filter_map(|one| one.trim().split('/').next()).collect();
-            AddressSource::Custom(format!("static:{}", bare.join(",")))
+            let bare = rest.split(',').map(|one| text_before(one.trim(), '/')).join(",");
+            AddressSource::Custom(format!("static:{bare}"))
         }
         "file" => AddressSource::Custom(format!("file:{}", rest.trim())),
         _ => draft.unsupported_source(scalar, "unknown address source"),

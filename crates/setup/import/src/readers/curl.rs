@@ -11,6 +11,7 @@ use crate::record::{ImportedRecord, ImportedZone};
 use crate::script::expanded_lines;
 use crate::shell::{self, ShellWord, base_name};
 use crate::substitution::{KnownVariables, value_of_expanded};
+use crate::text::{has_word, split_pair};
 use crate::tree::{NamedScalar, Syntax};
 use crate::{mapping, source};
 
@@ -70,9 +71,7 @@ impl Request {
         };
         let (program, arguments) = words[words.iter().position(is_program)?..].split_first()?;
         let is_wget = program.text.ends_with("wget");
-        let has_value = |option: &str| {
-            WITH_VALUE.split_whitespace().any(|other| other == option) || is_wget && option == "-O"
-        };
+        let has_value = |option: &str| has_word(WITH_VALUE, option) || is_wget && option == "-O";
 
         let mut request = Self::default();
         let mut words = arguments.iter();
@@ -136,7 +135,7 @@ impl Request {
     /// The user name and the password in its options.
     fn login(&self) -> Option<(String, String)> {
         let login = self.user.as_deref()?;
-        let (user, password) = login.split_once(':').unwrap_or((login, ""));
+        let (user, password) = split_pair(login, ':');
         let password = self.password.as_deref().unwrap_or(password);
         Some((user.to_owned(), password.to_owned()))
     }
@@ -146,7 +145,7 @@ impl Request {
         for (key, text) in &self.headers {
             let credential =
                 ImportedCredential { value: value_of_expanded(text), scalar: label.clone() };
-            credentials.insert((*key).to_owned(), credential);
+            credentials.insert(*key, credential);
         }
         credentials
     }

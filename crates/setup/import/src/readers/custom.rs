@@ -5,6 +5,7 @@ use crate::finding::ImportRemark;
 use crate::ledger::{ImportedCredentials, SettingTable};
 use crate::readers::reasons::HTTPS;
 use crate::redaction::{PlaceholderStyle, Redactor};
+use crate::text::split_pair;
 use crate::toml_text::TomlValues;
 use crate::tree::NamedScalar;
 use crate::value::replace_placeholders;
@@ -73,7 +74,7 @@ fn account_of_unknown_server(
     let host = scalar.with_text(&host.to_lowercase());
     mapping::insert_credential(&mut credentials, "server", &host);
     let provider = registry::find("dyndns2")?;
-    Some(mapping::own_account(draft, provider, scalar, &credentials))
+    Some(mapping::own_account(draft, provider, scalar, &credentials, &[]))
 }
 
 /// The remark for an unknown server that the other program calls without HTTPS.
@@ -94,13 +95,14 @@ fn account_with_own_path(
     path_and_query: &str,
     credentials: &ImportedCredentials,
 ) -> Option<usize> {
-    let UrlTemplate { url, mut placeholders } = UrlTemplate::new(host, path_and_query);
+    let mut placeholders = Vec::new();
+    let url = format!("https://{host}{}", convert_placeholders(path_and_query, &mut placeholders));
 
     let mut redactor = Redactor::new(PlaceholderStyle::Get);
     let reason =
         "the URL must not contain a user name and password; set `username` and `password` instead";
     let url = draft.require(redactor.redact_url(&url), scalar, reason)?;
-    let (address, query) = url.split_once('?').unwrap_or((&url, ""));
+    let (address, query) = split_pair(&url, '?');
 
     let mut values: TomlValues = vec![("like", "dyndns2".into()), ("url", address.into())];
     if !query.is_empty() {
@@ -134,8 +136,7 @@ fn query_parameters(
     query: &str,
     has_address: bool,
 ) -> Value {
-    let mut pairs: Vec<(&str, &str)> =
-        query.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, ""))).collect();
+    let mut pairs: Vec<(&str, &str)> = query.split('&').map(|pair| split_pair(pair, '=')).collect();
 
     if !has_address {
         pairs.retain(|(key, _)| *key != "myip");
@@ -173,29 +174,6 @@ fn login_entries(
         });
     }
     Some(entries)
-}
-
-/// A URL with Dynflare's placeholders.
-struct UrlTemplate {
-    url: String,
-    /// The names of the placeholders in the URL.
-    placeholders: Vec<&'static str>,
-}
-
-impl UrlTemplate {
-    /// The HTTPS URL for a path with the placeholders of inadyn.
-    fn new(host: &str, path_and_query: &str) -> Self {
-        let (path, query) = path_and_query.split_once('?').unwrap_or((path_and_query, ""));
-        let mut placeholders = Vec::new();
-
-        let path = convert_placeholders(path, &mut placeholders);
-        let address = format!("https://{host}{path}");
-        let query = match query {
-            "" => String::new(),
-            query => format!("?{}", convert_placeholders(query, &mut placeholders)),
-        };
-        Self { url: format!("{address}{query}"), placeholders }
-    }
 }
 
 /// Converts placeholders of inadyn, such as `%h`, to those of Dynflare, and adds their names to

@@ -341,7 +341,7 @@ fn add_nsupdate_credentials(
         let reason = "the key is read from this file, which must have the format that \
                       `tsig-keygen` prints";
         draft.report_changed(&path, reason);
-        credentials.insert("tsig".to_owned(), key);
+        credentials.insert("tsig", key);
     }
 }
 

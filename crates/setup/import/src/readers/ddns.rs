@@ -9,6 +9,7 @@ use crate::ledger::{KnownSettings, SettingTable};
 use crate::readers::custom::{self, CallbackSyntax};
 use crate::readers::reasons::{API_ADDRESS, CERTIFICATES, LOG, PATTERNS, STATE};
 use crate::record::{ImportedOptions, ImportedRecord, ImportedZone};
+use crate::text::text_before;
 use crate::tree::{NamedScalar, Syntax};
 use crate::{mapping, source};
 
@@ -196,7 +197,7 @@ fn split_items(scalar: NamedScalar) -> Vec<NamedScalar> {
 /// Adds the address source for a rule of `index4` or `index6`.
 fn add_rule_source(draft: &mut ImportDraft, families: Families, scalar: &NamedScalar) {
     let text = scalar.text.as_str();
-    let kind = text.split(':').next().unwrap_or_default().to_lowercase();
+    let kind = text_before(text, ':').to_lowercase();
     let kind_and_argument = text.split_once(':').map(|(_, argument)| (kind.as_str(), argument));
 
     let source = match kind_and_argument {

@@ -7,6 +7,7 @@ use crate::ledger::{KnownSettings, SettingTable};
 use crate::readers::custom::{self, CallbackSyntax};
 use crate::readers::reasons::{PATTERNS, WEB_INTERFACE};
 use crate::record::{ImportedOptions, ImportedRecord, ImportedZone};
+use crate::text::split_pair;
 use crate::tree::{NamedScalar, Syntax};
 use crate::{mapping, source};
 
@@ -149,9 +150,9 @@ fn add_domain(
     families: Families,
     mut options: ImportedOptions,
 ) {
-    let (name, parameters) = scalar.text.split_once('?').unwrap_or((&scalar.text, ""));
+    let (name, parameters) = split_pair(&scalar.text, '?');
     for pair in parameters.split('&').filter(|pair| !pair.is_empty()) {
-        let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
+        let (key, value) = split_pair(pair, '=');
         let value_scalar = NamedScalar { text: crate::url::decoded(value), ..scalar.clone() };
         match key.to_lowercase().as_str() {
             "proxied" => options.push(("proxied", value_scalar)),

@@ -10,6 +10,7 @@ use crate::readers::reasons::{
     API_ADDRESS, LOG, NO_PROVIDER, RATE, RESOLVER, STATE, TIMEOUT, WEB_INTERFACE,
 };
 use crate::record::{ImportedOptions, ImportedRecord, ImportedZone};
+use crate::text::text_before;
 use crate::tree::{NamedScalar, Node, Syntax};
 use crate::{mapping, provider, shoutrrr, source, time, zone};
 use dynflare_provider::zone_guess::guess_zone;
@@ -99,7 +100,7 @@ fn read_setting(draft: &mut ImportDraft, keys: &SettingTable) -> Option<()> {
     let families = keys.choice("ip_version", &versions)?;
 
     let mut credentials = keys.credentials(&mapping::keys(draft.tool, &word));
-    let first_domain = domain.text.split(',').next().unwrap_or_default().trim();
+    let first_domain = text_before(&domain.text, ',').trim();
     mapping::insert_credential(
         &mut credentials,
         "domain",

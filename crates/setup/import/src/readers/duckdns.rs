@@ -44,7 +44,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
     draft.add_source(families, AddressSource::Public(source.to_owned()), &label);
 
     let provider = NamedScalar::new("TOKEN", names.place, "duckdns");
-    let credentials = token.map(|token| ("token".to_owned(), token)).into_iter().collect();
+    let credentials = token.map(|token| ("token", token)).into_iter().collect();
     let Some(account) = mapping::account(draft, &provider, &credentials) else { return KNOWN };
     for name in names.split(&[',']) {
         let zone = ImportedZone::OfRelativeName("duckdns.org".to_owned());

@@ -14,6 +14,7 @@ use crate::render::is_reference;
 use crate::script::assignment;
 use crate::shell::{self, ShellWord, base_name};
 use crate::substitution::KnownVariables;
+use crate::text::text_before;
 use crate::tree::{NamedScalar, NodeEntry};
 use crate::url::decoded;
 use crate::{mapping, provider, zone};
@@ -88,7 +89,7 @@ fn is_command_with_records(line: &str) -> bool {
 /// Whether a word is a record that is only a name, such as `home.example.org` or
 /// `cloudflare:home.example.org`.
 fn is_named_record(word: &str) -> bool {
-    let plain = word.split('?').next().unwrap_or_default();
+    let plain = text_before(word, '?');
     let name = plain.split_once(':').map_or(plain, |(_, name)| name);
     !name.contains(['/', '=']) && zone::check_absolute(name).is_ok()
 }
@@ -181,13 +182,13 @@ fn read_command(
 /// Reads the variables with credentials.
 fn read_accounts(variables: &SettingTable) -> Accounts {
     let mut accounts = Accounts::new();
-    let mut add = |provider, key: &str, name: &str| {
+    let mut add = |provider, key: &'static str, name: &str| {
         if let Some(mut credential) = variables.credential_or_file(name) {
             // In the current version, a variable can contain a reference to the secret.
             if let Some(text) = credential.value.literal().filter(|text| is_reference(text)) {
                 credential.value = DraftValue::Reference(text.to_owned());
             }
-            accounts.entry(provider).or_default().entry(key.to_owned()).or_insert(credential);
+            accounts.entry(provider).or_default().entry(key).or_insert(credential);
         }
     };
 
@@ -215,12 +216,12 @@ fn cloudflare_credentials(imported: &ImportedCredentials) -> ImportedCredentials
         // In the original program, `CLOUDFLARE_API_KEY` contains the email address if there is no
         // separate one.
         (Some(email), Some(key), _) | (_, Some(email), Some(key)) => {
-            [("email".to_owned(), email), ("key".to_owned(), key)].into()
+            [("email", email), ("key", key)].into()
         }
-        (None, Some(token), None) | (_, None, Some(token)) => [("token".to_owned(), token)].into(),
+        (None, Some(token), None) | (_, None, Some(token)) => [("token", token)].into(),
         (_, None, None) => ImportedCredentials::new(),
     };
-    credentials.extend(part("token").map(|token| ("token".to_owned(), token)));
+    credentials.extend(part("token").map(|token| ("token", token)));
     credentials
 }
 
@@ -238,36 +239,6 @@ fn record_options(scalar: &NamedScalar, query: &str) -> ImportedOptions {
         options.push((key, scalar.with_text(&text)));
     }
     options
-}
-
-/// The parts of a record without its options.
-struct RecordFields<'s> {
-    provider: &'s str,
-    zone: &'s str,
-    types: &'s str,
-    name: &'s str,
-}
-
-/// Splits a record without its options, and fills in the parts that it omits.
-fn split_record<'s>(accounts: &Accounts, text: &'s str) -> Result<RecordFields<'s>, &'static str> {
-    let RecordNotation { account, zone_and_types, name } = RecordNotation::parse(text)
-        .filter(|record| record.zone_and_types.is_some() || is_named_record(record.name.text))
-        .ok_or("expected a name such as `home.example.org`, or PROVIDER:ZONE:TYPE:NAME")?;
-
-    let provider = match account {
-        Some(account) => account.text,
-        // A record that names no provider belongs to the only one with credentials.
-        None if accounts.len() < 2 => accounts.keys().next().copied().unwrap_or("cloudflare"),
-        None => {
-            return Err(
-                "there are credentials of several providers: write the one of this record in \
-                 front of its name, as in `cloudflare:home.example.org`",
-            );
-        }
-    };
-    let (zone, types) =
-        zone_and_types.map_or(("auto", "A+AAAA"), |(zone, types)| (zone.text, types.text));
-    Ok(RecordFields { provider, zone, types, name: name.text })
 }
 
 /// Adds the records in the variables and in the arguments, with their accounts.
@@ -295,27 +266,42 @@ fn add_records(draft: &mut ImportDraft, variables: &SettingTable, arguments: Vec
 
 fn add_record(draft: &mut ImportDraft, accounts: &Accounts, scalar: &NamedScalar) {
     let (plain, query) = split_options(&scalar.text);
-    let fields = match split_record(accounts, plain) {
-        Ok(fields) => fields,
-        Err(reason) => return draft.report_lost(scalar, reason),
+    let notation = RecordNotation::parse(plain)
+        .filter(|record| record.zone_and_types.is_some() || is_named_record(record.name.text));
+    let Some(RecordNotation { account, zone_and_types, name }) = notation else {
+        let reason = "expected a name such as `home.example.org`, or PROVIDER:ZONE:TYPE:NAME";
+        return draft.report_lost(scalar, reason);
     };
 
-    let has_types = |families: &Families| families.types().eq_ignore_ascii_case(fields.types);
+    let provider = match account {
+        Some(account) => account.text,
+        // A record that names no provider belongs to the only one with credentials.
+        None if accounts.len() < 2 => accounts.keys().next().copied().unwrap_or("cloudflare"),
+        None => {
+            let reason = "there are credentials of several providers: write the one of this record \
+                          in front of its name, as in `cloudflare:home.example.org`";
+            return draft.report_lost(scalar, reason);
+        }
+    };
+    let (zone, types) =
+        zone_and_types.map_or(("auto", "A+AAAA"), |(zone, types)| (zone.text, types.text));
+
+    let has_types = |families: &Families| families.types().eq_ignore_ascii_case(types);
     let Some(families) = [Families::V4, Families::V6, Families::Both].into_iter().find(has_types)
     else {
         let reason =
             "only A and AAAA records are imported; add this one by hand, with its `content`";
         return draft.report_lost(scalar, reason);
     };
-    let Some(account) = add_account(draft, accounts, &scalar.with_text(fields.provider)) else {
+    let Some(account) = add_account(draft, accounts, &scalar.with_text(provider)) else {
         return;
     };
 
-    let zone = match fields.zone {
+    let zone = match zone {
         "auto" => ImportedZone::Unknown,
         zone => ImportedZone::OfRelativeName(zone.to_owned()),
     };
-    let name = scalar.with_text(fields.name);
+    let name = scalar.with_text(name.text);
     let options = record_options(scalar, query);
     draft.add_record(account, ImportedRecord { name, zone, families, options });
 }
@@ -330,7 +316,7 @@ fn add_account(
     let credentials = accounts.get(provider.text.as_str()).unwrap_or(&none);
     match registry::find(&provider.text) {
         Some(info) if info.id != "cloudflare" => {
-            Some(mapping::own_account(draft, info, provider, credentials))
+            Some(mapping::own_account(draft, info, provider, credentials, &[]))
         }
         Some(_) | None => mapping::account(draft, provider, &cloudflare_credentials(credentials)),
     }

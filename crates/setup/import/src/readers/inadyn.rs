@@ -13,6 +13,7 @@ use crate::readers::reasons::{
     CERTIFICATES, HTTPS, PRIVATE_ADDRESSES, RUN_ONCE, STATE, USER_AGENT,
 };
 use crate::record::{ImportedRecord, ImportedZone};
+use crate::text::text_before;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use crate::{mapping, source, time, url};
@@ -223,7 +224,7 @@ fn path_with_placeholder(text: &str, keys: &SettingTable) -> String {
 /// Finds the plugin for a name such as `default@noip.com`, `no-ip.com:1`, or a part of a plugin's
 /// name.
 fn find_plugin(name: &str) -> String {
-    let bare = name.split(':').next().unwrap_or_default().to_lowercase();
+    let bare = text_before(name, ':').to_lowercase();
     let bare = bare.rsplit('@').next().unwrap_or_default().to_owned();
 
     let names = || mapping::foreign_names(Tool::Inadyn);

@@ -222,7 +222,7 @@ fn service_credentials(
         }
         "bind-nsupdate" => {
             credentials.extend(options.credentials(&["dns_server"]));
-            credentials.insert("tsig".to_owned(), tsig_key(options));
+            credentials.insert("tsig", tsig_key(options));
         }
         "netcup.com" => credentials.extend(options.credentials(&["param_enc"])),
         "transip.nl" => {

@@ -57,11 +57,11 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
 fn credentials(variables: &SettingTable) -> ImportedCredentials {
     let mut credentials = ImportedCredentials::new();
     if let Some(email) = variables.credential_or_file("EMAIL") {
-        credentials.insert("email".to_owned(), email);
+        credentials.insert("email", email);
     }
     if let Some(secret) = variables.credential_or_file("API_KEY") {
         let key = if credentials.contains_key("email") { "key" } else { "token" };
-        credentials.insert(key.to_owned(), secret);
+        credentials.insert(key, secret);
     }
     credentials
 }

@@ -8,9 +8,11 @@ use crate::files::InputFile;
 use crate::place::ImportPlace;
 use crate::readers::{curl, dynflare, inadyn, openwrt};
 use crate::substitution::KnownVariables;
+use crate::text::text_before;
 use crate::tool::Tool;
 use crate::tree::{Node, NodeValue, Syntax};
 use dynflare_core::encoding::UNREADABLE;
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 /// What a file contains.
@@ -270,10 +272,10 @@ fn recognise_assignments(
 }
 
 fn unrecognized(description: &str) -> ImportError {
-    let words: Vec<&str> = Tool::ALL.iter().map(|tool| tool.word()).collect();
+    let words = Tool::ALL.iter().map(|tool| tool.word()).join(", ");
     let error =
         ImportError::about_file(format!("it is unclear which client {description} belongs to"))
-            .with_hint(format!("name the client with --from: {}", words.join(", ")));
+            .with_hint(format!("name the client with --from: {words}"));
     ImportError { is_unknown_client: true, ..error }
 }
 
@@ -316,9 +318,8 @@ fn tool_by_keys(node: &Node) -> Option<Tool> {
 
 /// Whether the text has a section `provider NAME {`. The brace can be on the next line.
 fn is_inadyn(text: &str) -> bool {
-    let bare: Vec<&str> =
-        text.lines().map(|line| line.split('#').next().unwrap_or_default()).collect();
-    let spaced = bare.join("\n").replace('{', " { ");
+    let bare = text.lines().map(|line| text_before(line, '#')).join("\n");
+    let spaced = bare.replace('{', " { ");
     let words: Vec<&str> = spaced.split_whitespace().collect();
 
     let begins = |words: &[&str]| {
@@ -331,8 +332,7 @@ fn is_inadyn(text: &str) -> bool {
 /// the dashes.
 fn is_inadyn_1(text: &str) -> bool {
     text.lines().any(|line| {
-        let words: Vec<&str> =
-            line.split('#').next().unwrap_or_default().split_whitespace().collect();
+        let words: Vec<&str> = text_before(line, '#').split_whitespace().collect();
         words.windows(2).any(|pair| match pair[0].trim_start_matches("--") {
             "system" | "dyndns_system" => pair[1].contains('@'),
             "alias" => pair[1].contains('.') && !pair[1].contains('='),

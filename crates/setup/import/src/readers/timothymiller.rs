@@ -103,7 +103,7 @@ fn credentials(authentication: &SettingTable) -> ImportedCredentials {
     let token = authentication
         .credential("api_token")
         .filter(|token| token.value.literal() != Some("api_token_here"));
-    token.map_or(credentials, |token| [("token".to_owned(), token)].into())
+    token.map_or(credentials, |token| [("token", token)].into())
 }
 
 fn read_zone(

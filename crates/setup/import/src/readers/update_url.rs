@@ -7,6 +7,7 @@ use crate::ledger::{ImportedCredential, ImportedCredentials};
 use crate::readers::custom;
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::substitution::value_of_expanded;
+use crate::text::split_pair;
 use crate::tree::NamedScalar;
 use crate::{mapping, source, url};
 use std::net::{IpAddr, Ipv6Addr};
@@ -47,11 +48,9 @@ impl UpdateUrl {
         let start =
             ["https://", "http://"].into_iter().filter_map(|scheme| word.find(scheme)).min()?;
         let (scheme, rest) = word[start..].split_once("://")?;
-        let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
+        let (rest, query) = split_pair(rest, '?');
         let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-        let login = authority
-            .rsplit_once('@')
-            .map(|(login, _)| login.split_once(':').unwrap_or((login, "")));
+        let login = authority.rsplit_once('@').map(|(login, _)| split_pair(login, ':'));
 
         let mut found = Self {
             host: url::host(&word[start..]),
@@ -67,7 +66,7 @@ impl UpdateUrl {
     /// Adds the parameters of a query or a form.
     pub(super) fn add_parameters(&mut self, query: &str) {
         for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-            let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
+            let (key, value) = split_pair(pair, '=');
             self.parameters.push((decoded(key).to_lowercase(), decoded(value).trim().to_owned()));
         }
     }
@@ -150,7 +149,7 @@ impl UpdateUrl {
             if !text.is_empty() {
                 let credential =
                     ImportedCredential { value: value_of_expanded(text), scalar: scalar.clone() };
-                credentials.insert(key.to_owned(), credential);
+                credentials.insert(key, credential);
             }
         }
     }

@@ -5,6 +5,7 @@ use crate::draft::ImportDraft;
 use crate::shoutrrr::UrlTargets;
 use crate::shoutrrr::url::NotificationUrl;
 use crate::target::DraftTarget;
+use crate::text::split_pair;
 use crate::toml_text::quoted;
 use crate::tree::NamedScalar;
 use crate::url::decoded;
@@ -90,7 +91,7 @@ fn take_request_parts(url: &mut NotificationUrl, is_json: bool) -> RequestParts 
 
     let mut parts = RequestParts::default();
     for pair in std::mem::take(&mut url.raw_parameters) {
-        let (key, value) = pair.split_once('=').unwrap_or((&pair, ""));
+        let (key, value) = split_pair(&pair, '=');
         let key = decoded(key);
         let value = decoded(&value.replace('+', " "));
 

@@ -3,6 +3,7 @@
 use crate::shoutrrr::UrlTargets;
 use crate::shoutrrr::url::{NotificationUrl, split_list};
 use crate::target::DraftTarget;
+use crate::text::{has_word, split_pair};
 use crate::url::host;
 use std::net::IpAddr;
 
@@ -95,14 +96,14 @@ pub(super) fn from_mailto(url: &mut NotificationUrl) -> UrlTargets {
     url.take_login();
     let (mut domain, port) = split_port(&url.host);
     let user = url.user.clone().unwrap_or_default();
-    let (local_part, user_domain) = user.split_once('@').unwrap_or((&user, ""));
+    let (local_part, user_domain) = split_pair(&user, '@');
     if matches!(domain.as_str(), "" | "_") {
         user_domain.clone_into(&mut domain);
     }
 
     let smtp = url.take(&["smtp"]);
     let service = if smtp.is_none() { find_service(&domain) } else { None };
-    let service_server = service.map(|service| service.server);
+    let (service_server, service_security) = service.unzip();
 
     // Some services expect the whole address as the user name, others only its local part.
     let mut own_address = format!("{local_part}@{domain}");
@@ -114,7 +115,7 @@ pub(super) fn from_mailto(url: &mut NotificationUrl) -> UrlTargets {
     }
 
     let (server, server_port) = split_port(smtp.as_deref().or(service_server).unwrap_or(&domain));
-    let (security, port) = take_mailto_security(url, port.or(server_port), service);
+    let (security, port) = take_mailto_security(url, port.or(server_port), service_security);
 
     // `from` can also be a name, which only affects the appearance.
     let from = match url.take(&["from"]) {
@@ -134,31 +135,23 @@ pub(super) fn from_mailto(url: &mut NotificationUrl) -> UrlTargets {
     Some(take_mailto_targets(url, &sender, from))
 }
 
-/// A row of [`SERVICES`].
-#[derive(Clone, Copy)]
-struct Service {
-    server: &'static str,
-    security: &'static str,
-}
-
-fn find_service(domain: &str) -> Option<Service> {
-    let &(server, security, _) = SERVICES
-        .iter()
-        .find(|(.., domains)| domains.split_whitespace().any(|known| known == domain))?;
-    Some(Service { server, security })
+/// The server and the `security` of the mail service with this domain.
+fn find_service(domain: &str) -> Option<(&'static str, &'static str)> {
+    let &(server, security, _) = SERVICES.iter().find(|(.., domains)| has_word(domains, domain))?;
+    Some((server, security))
 }
 
 /// Takes Apprise's parameter `mode`. Returns the value for `security`, and the port.
 fn take_mailto_security(
     url: &mut NotificationUrl,
     port: Option<u16>,
-    service: Option<Service>,
+    service_security: Option<&'static str>,
 ) -> (&'static str, Option<u16>) {
     let mode = url.take_word("mode", &["insecure", "ssl", "starttls"]);
-    match (mode, port, service) {
+    match (mode, port, service_security) {
         (Some("insecure"), ..) => ("none", port),
         (Some("ssl"), ..) | (None, Some(465), _) => ("tls", port),
-        (None, None, Some(service)) => (service.security, None),
+        (None, None, Some(security)) => (security, None),
         (None, _, None) if url.scheme == "mailto" => {
             let port = port.or(Some(25));
             if url.password.is_none() {

@@ -4,6 +4,7 @@ use crate::shoutrrr::UrlTargets;
 use crate::shoutrrr::url::NotificationUrl;
 use crate::target::DraftTarget;
 use crate::url::decoded;
+use itertools::Itertools as _;
 use std::ops::RangeInclusive;
 
 /// The topics of ntfy in Dynflare's manual and messages.
@@ -78,7 +79,7 @@ pub(super) fn ntfy(url: &mut NotificationUrl) -> UrlTargets {
     }
 
     let base_url = format!("{}://{server}", take_ntfy_scheme(url));
-    let login = take_ntfy_login(url);
+    let token = take_ntfy_token(url);
     if topics.is_empty() {
         return None;
     }
@@ -87,9 +88,9 @@ pub(super) fn ntfy(url: &mut NotificationUrl) -> UrlTargets {
         DraftTarget { has_example_topic, ..DraftTarget::new("ntfy") }
             .with_plain("base_url", base_url.as_str())
             .with_secret("topic", topic.as_str())
-            .with_plain("username", login.user.as_deref())
-            .with_secret("password", login.password.as_deref())
-            .with_secret("token", login.token.as_deref())
+            .with_plain("username", url.user.as_deref())
+            .with_secret("password", url.password.as_deref())
+            .with_secret("token", token.as_deref())
             .with_number("priority", priority)
     };
     Some(topics.iter().map(to_target).collect())
@@ -125,23 +126,18 @@ fn take_ntfy_scheme(url: &mut NotificationUrl) -> &'static str {
     if scheme == Some("http") { "http" } else { transport }
 }
 
-/// A user with a password, a token, or nothing.
-struct NtfyLogin {
-    user: Option<String>,
-    password: Option<String>,
-    token: Option<String>,
-}
-
-fn take_ntfy_login(url: &mut NotificationUrl) -> NtfyLogin {
+/// Takes the token, which can also be in the place of the login. Otherwise, a user with a password
+/// stays in the URL.
+fn take_ntfy_token(url: &mut NotificationUrl) -> Option<String> {
     let is_token_auth = url.take_word("auth", &["basic", "token"]) == Some("token");
     let token = url.take(&["token"]);
-    let user = url.user.clone();
-    let password = url.password.clone();
-
-    if token.is_none() && !is_token_auth && user.is_some() && password.is_some() {
-        return NtfyLogin { user, password, token: None };
+    if token.is_none() && !is_token_auth && url.user.is_some() && url.password.is_some() {
+        return None;
     }
-    NtfyLogin { user: None, password: None, token: token.or(password).or(user) }
+
+    let user = url.user.take();
+    let password = url.password.take();
+    token.or(password).or(user)
 }
 
 /// Shoutrrr's `pushover://shoutrrr:TOKEN@USER?devices=A,B`, or Apprise's
@@ -246,8 +242,7 @@ fn take_slack_path(url: &mut NotificationUrl) -> Option<String> {
 /// Shoutrrr's `telegram://TOKEN@telegram?chats=ID,@NAME`, or Apprise's `tgram://TOKEN/ID/NAME`. A
 /// chat can end with `:TOPIC`.
 pub(super) fn telegram(url: &mut NotificationUrl) -> UrlTargets {
-    let login =
-        [&url.user, &url.password].into_iter().flatten().cloned().collect::<Vec<_>>().join(":");
+    let login = [&url.user, &url.password].into_iter().flatten().join(":");
     let token = [decoded(&url.host), login].into_iter().find(|text| text.contains(':'))?;
     let token = token.strip_prefix("bot").unwrap_or(&token);
     let default_topic =

@@ -1,6 +1,7 @@
 //! The parts of a notification URL. A conversion takes the parameters that it uses, and all others
 //! lead to a remark.
 
+use crate::text::{has_word, split_pair};
 use crate::url::decoded;
 
 /// Parameters that only affect the appearance of messages, or the timing of their delivery.
@@ -45,11 +46,11 @@ pub(super) struct NotificationUrl {
 impl NotificationUrl {
     pub(super) fn parse(text: &str) -> Option<Self> {
         let (scheme, rest) = text.trim().split_once("://")?;
-        let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
+        let (rest, query) = split_pair(rest, '?');
         let (authority, raw_path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
 
         let (login, host) = authority.rsplit_once('@').unwrap_or(("", authority));
-        let (user, password) = login.split_once(':').unwrap_or((login, ""));
+        let (user, password) = split_pair(login, ':');
         let [user, password] =
             [user, password].map(|text| (!text.is_empty()).then(|| decoded(text)));
 
@@ -154,7 +155,7 @@ impl NotificationUrl {
         for pair in &self.raw_parameters {
             let (name, value) = split_parameter(pair);
             let is_harmless = (value.is_empty() && pair.contains('='))
-                || HARMLESS.split(' ').any(|known| known == name)
+                || has_word(HARMLESS, &name)
                 || parse_switch(&value)
                     .is_some_and(|position| SWITCHES.contains(&(&name, position)));
             if !is_harmless {
@@ -175,7 +176,7 @@ impl NotificationUrl {
 
 /// The name of a parameter in lower case, and its value.
 fn split_parameter(pair: &str) -> (String, String) {
-    let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+    let (name, value) = split_pair(pair, '=');
     (decoded(name).to_lowercase(), decoded(value))
 }
 

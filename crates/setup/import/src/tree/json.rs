@@ -7,7 +7,7 @@
 use crate::error::ImportError;
 use crate::place::ImportPlace;
 use crate::tree::{LineIndex, Node, NodeEntry, NodeValue, check_depth};
-use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
+use serde::de::{Deserializer as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
 use std::fmt;
 
@@ -67,7 +67,7 @@ fn comment_end(bytes: &[u8], start: usize) -> Option<usize> {
 }
 
 /// The position of the quote that ends the string at `start`. Without one, it is after the text.
-fn closing_quote(bytes: &[u8], start: usize) -> usize {
+pub(crate) fn closing_quote(bytes: &[u8], start: usize) -> usize {
     let mut at = start + 1;
     while bytes.get(at).is_some_and(|byte| *byte != b'"') {
         at += if bytes[at] == b'\\' { 2 } else { 1 };
@@ -89,10 +89,10 @@ pub(super) fn read(text: &str, start: ImportPlace) -> Result<Node, ImportError> 
 fn syntax_error(error: &serde_json::Error, start: ImportPlace) -> ImportError {
     // The message of `serde_json` ends with the position, which is stored separately.
     let message = error.to_string();
-    let message = message.split(" at line ").next().unwrap_or_default().to_owned();
+    let message = message.split(" at line ").next().unwrap_or_default();
     let place = start.down(error.line().saturating_sub(1));
     if error.is_eof() {
-        ImportError::at(place, "the JSON is incomplete".to_owned())
+        ImportError::at(place, "the JSON is incomplete")
     } else {
         ImportError::at(place, format!("invalid JSON: {message}"))
     }
@@ -115,7 +115,8 @@ impl Reader<'_> {
         let failed = |error: serde_json::Error| syntax_error(&error, place);
         let value = match piece.bytes().next() {
             Some(b'{') => {
-                let Pairs(pairs) = serde_json::from_str(piece).map_err(failed)?;
+                let mut parser = serde_json::Deserializer::from_str(piece);
+                let pairs = parser.deserialize_map(PairsVisitor).map_err(failed)?;
                 let mut entries = Vec::new();
                 for (key, raw) in pairs {
                     let node = self.node(raw, depth + 1)?;
@@ -138,28 +139,22 @@ impl Reader<'_> {
     }
 }
 
-/// The entries of an object in their order, including duplicate keys.
-struct Pairs<'t>(Vec<(String, &'t RawValue)>);
+/// Reads the entries of an object in their order, including duplicate keys.
+struct PairsVisitor;
 
-impl<'de> Deserialize<'de> for Pairs<'de> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct PairsVisitor;
-        impl<'de> Visitor<'de> for PairsVisitor {
-            type Value = Pairs<'de>;
+impl<'de> Visitor<'de> for PairsVisitor {
+    type Value = Vec<(String, &'de RawValue)>;
 
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an object")
-            }
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
 
-            fn visit_map<M: MapAccess<'de>>(self, mut map: M) -> Result<Self::Value, M::Error> {
-                let mut pairs = Vec::new();
-                while let Some(pair) = map.next_entry()? {
-                    pairs.push(pair);
-                }
-                Ok(Pairs(pairs))
-            }
+    fn visit_map<M: MapAccess<'de>>(self, mut map: M) -> Result<Self::Value, M::Error> {
+        let mut pairs = Vec::new();
+        while let Some(pair) = map.next_entry()? {
+            pairs.push(pair);
         }
-        deserializer.deserialize_map(PairsVisitor)
+        Ok(pairs)
     }
 }
 

@@ -6,6 +6,7 @@ use crate::draft::ImportDraft;
 use crate::finding::ImportRemark;
 use crate::ledger::SettingTable;
 use crate::record::ImportedZone;
+use crate::text::has_word;
 use crate::tree::NamedScalar;
 use crate::zone;
 
@@ -73,16 +74,12 @@ pub(super) fn of_service(
     Some((name, ImportedZone::Unknown))
 }
 
-fn is_among(services: &str, service: &str) -> bool {
-    services.split_whitespace().any(|other| other == service)
-}
-
 /// Whether `lookup_host` is the name that is updated, because `domain` is not.
 fn is_lookup_host_updated(service: &str, domain: &str) -> bool {
     // With a DDNS key of No-IP, this stands for all names of the key.
     let is_ddns_key = domain == "all.ddnskey.com";
     let is_unused = !domain.contains('.') || domain == SAMPLE_DOMAIN;
-    is_ddns_key || (is_unused && is_among(WITHOUT_DOMAIN, service))
+    is_ddns_key || (is_unused && has_word(WITHOUT_DOMAIN, service))
 }
 
 /// The name and the zone in `domain` and `username`. `None` if they are not certain.
@@ -101,7 +98,7 @@ fn of_options(
     }
 
     let has_host = domain.text.contains('@');
-    let needs_host = is_among(HOST_IN_USERNAME, service) && !has_host;
+    let needs_host = has_word(HOST_IN_USERNAME, service) && !has_host;
     let host = options.scalar("username").filter(|_| needs_host && options.has("domain"));
     // With `home` and `home.example.org`, which is also looked up, `domain` is the full name.
     let is_in_domain = |host: &NamedScalar| {
@@ -126,7 +123,7 @@ fn of_options(
     let lacks_zone =
         zone == ImportedZone::Unknown && !name.text.contains('.') && service != "opendns.com";
     let is_doubtful =
-        lacks_host || is_among(UNCONFIRMED, service) || (lacks_zone && lookup_host.is_some());
+        lacks_host || has_word(UNCONFIRMED, service) || (lacks_zone && lookup_host.is_some());
     (is_looked_up || is_explicit || !is_doubtful).then_some((name, zone))
 }
 
