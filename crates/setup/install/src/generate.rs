@@ -8,7 +8,7 @@ use dynflare_config::{Environment, belongs_to_other_client, default_config_paths
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;
 use dynflare_net::suggest;
-use serde_json::{Map, json};
+use serde_json::json;
 use std::path::{Path, PathBuf};
 
 mod kind;
@@ -163,10 +163,7 @@ fn warn_about_unused_arguments(invocation: &Invocation, output: &Output) {
 fn show(files: &[(&str, String)], next_steps: &str, output: &Output) {
     match (output.format, files) {
         (OutputFormat::Json, files) => {
-            let texts: Map<String, serde_json::Value> = files
-                .iter()
-                .map(|(name, text)| ((*name).to_owned(), text.as_str().into()))
-                .collect();
+            let texts: serde_json::Value = files.iter().cloned().collect();
             output.json(&json!({ "files": texts, "next": next_steps, "exit": 0 }));
         }
         (OutputFormat::Text, [(_, text)]) => output.line(text.trim_end()),

@@ -144,7 +144,6 @@ pub use unsupported::{
     install_without_password, is_missing, let_page_save,
 };
 #[cfg(unix)]
-#[cfg(unix)]
 pub use upgrade::upgrade_before_task;
 
 /// The same functions for systems without a supported init system, where the setup never offers a

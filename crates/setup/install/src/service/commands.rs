@@ -65,6 +65,7 @@ pub(super) fn run(
         },
         ServiceCommand::Uninstall { purge } => {
             uninstall::run(init_system, *purge, invocation, environment, output)
+                .unwrap_or_else(|problem| output.fail(&problem, Exit::Failed))
         }
         ServiceCommand::Status => show_status(init_system, output),
         ServiceCommand::Logs { follow } => show_log(init_system, *follow, output),

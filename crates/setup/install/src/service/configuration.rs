@@ -28,7 +28,6 @@ use std::time::Duration;
 const RELOAD_TIME: Duration = Duration::from_millis(1_500);
 
 /// The configuration of the service.
-#[derive(Debug, Default)]
 pub(super) struct ServiceConfig {
     /// The files to create.
     pub(super) files: Vec<FileToWrite>,
@@ -121,10 +120,8 @@ pub(super) fn prepare(
 ) -> Result<ServiceConfig, Vec<Diagnostic>> {
     let checked =
         with_service_rights(|environment| check_as_service(init_system, draft, environment));
-    let CheckedConfig { config, secrets } = match checked {
-        Ok(result) => result?,
-        Err(problem) => return Err(vec![to_diagnostic(&problem)]),
-    };
+    let CheckedConfig { config, secrets } =
+        checked.map_err(|problem| vec![to_diagnostic(&problem)])??;
 
     // Only root can see the files that systemd passes.
     let is_new = |path: &PathBuf| config.files.iter().any(|file| file.path == *path);

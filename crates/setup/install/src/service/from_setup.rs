@@ -46,9 +46,9 @@ fn install_command(config: &NewServiceConfig) -> RootCommand {
 
 /// The command line that also deletes the obsolete files, for the user.
 fn complete_command_line(config: &NewServiceConfig) -> String {
-    let files: Vec<String> = config.obsolete.iter().map(|path| shell::quote_path(path)).collect();
+    let files = config.obsolete.iter().map(|path| shell::quote_path(path)).join(" ");
     let line = install_command(config).line;
-    if files.is_empty() { line } else { format!("{line} && rm {}", files.join(" ")) }
+    if config.obsolete.is_empty() { line } else { format!("{line} && rm {files}") }
 }
 
 /// Lets `service uninstall --purge` also delete the files that a command has written as root.

@@ -257,7 +257,7 @@ pub(super) fn printed_text(words: &[&str]) -> Option<String> {
 
 /// Whether a command succeeds.
 pub(super) fn succeeds(words: &[&str]) -> bool {
-    output(words).is_ok_and(|output| output.status.success())
+    printed_text(words).is_some()
 }
 
 fn output(words: &[&str]) -> Result<std::process::Output, String> {

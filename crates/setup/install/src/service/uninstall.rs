@@ -31,16 +31,11 @@ pub(super) fn run(
     invocation: &Invocation,
     environment: &Environment,
     output: &Output,
-) -> Exit {
+) -> Result<Exit, Problem> {
     let _lock = files::lock();
-    let mut created = match CreatedFiles::load(init_system) {
-        Ok(created) => created,
-        Err(error) => {
-            let problem =
-                Problem::error("cannot read the list of installed files").with_cause(error);
-            return output.fail(&problem, Exit::Failed);
-        }
-    };
+    let mut created = CreatedFiles::load(init_system).map_err(|error| {
+        Problem::error("cannot read the list of installed files").with_cause(error)
+    })?;
 
     // A package or the user can have installed the service, too.
     let is_installed = !created.unneeded(false).is_empty()
@@ -48,11 +43,8 @@ pub(super) fn run(
         || succeeds(init_system.is_running);
     if !is_installed && created.unneeded(purge).is_empty() {
         let note = "nothing to remove: `dynflare service install` has not installed the service";
-        return report(
-            &[note.to_owned()],
-            &describe_kept_files(init_system, &created, purge, environment),
-            output,
-        );
+        let notes = describe_kept_files(init_system, &created, purge, environment);
+        return Ok(report(&[note.to_owned()], &notes, output));
     }
 
     let mut steps = Vec::new();
@@ -64,30 +56,21 @@ pub(super) fn run(
             created.unneeded(purge).iter().map(|path| format!("delete {}", path.display())),
         );
         steps.push("nothing was changed".to_owned());
-        return report(&steps, &[], output);
+        return Ok(report(&steps, &[], output));
     }
 
-    if let Err(problem) = check_can_delete(&created.unneeded(purge)) {
-        return output.fail(&problem, Exit::Failed);
-    }
+    check_can_delete(&created.unneeded(purge))?;
     if is_installed {
-        if let Err(problem) = stop(init_system) {
-            return output.fail(&problem, Exit::Failed);
-        }
+        stop(init_system)?;
         steps.push("stopped the service".to_owned());
     }
 
-    match created.delete(purge) {
-        Ok(deleted) => {
-            steps.extend(deleted.iter().map(|path| format!("deleted {}", path.display())));
-        }
-        Err(FileError { path, error }) => {
-            let head = format!("cannot delete {}", path.display());
-            let end = "the service is stopped; run this command again to continue";
-            return output
-                .fail(&Problem::error(head).with_cause(error).with_line(end), Exit::Failed);
-        }
-    }
+    let deleted = created.delete(purge).map_err(|FileError { path, error }| {
+        let head = format!("cannot delete {}", path.display());
+        let end = "the service is stopped; run this command again to continue";
+        Problem::error(head).with_cause(error).with_line(end)
+    })?;
+    steps.extend(deleted.iter().map(|path| format!("deleted {}", path.display())));
 
     // Errors have no consequences: the init system reads its files again after the next start at
     // the latest.
@@ -99,7 +82,7 @@ pub(super) fn run(
     for other in other_instances::find(&invocation.command_names, &[]) {
         notes.push(format!("{} still updates records; {}", other.name, other.removal));
     }
-    report(&steps, &notes, output)
+    Ok(report(&steps, &notes, output))
 }
 
 /// Fails if one of the files is on a read-only file system. The service would otherwise lose its
