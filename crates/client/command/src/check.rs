@@ -7,7 +7,9 @@ use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::privileges::access_report::AccessReport;
 use crate::table::table;
-use dynflare_config::{Diagnostic, EffectiveSetting, Environment, ServeSettings, Settings};
+use dynflare_config::{
+    Diagnostic, EffectiveSetting, Environment, RecordSettings, ServeSettings, Settings,
+};
 use dynflare_messages::shell::adapt_commands;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::words::{join_and, pluralize};
@@ -56,8 +58,7 @@ fn print_result(settings: &Settings, access: Option<&AccessReport>, output: &Out
         })),
         OutputFormat::Text => {
             output.line(&format!("the configuration is valid{}", summary(settings)));
-            let paused: Vec<String> =
-                settings.paused.iter().map(|record| record.key().to_string()).collect();
+            let paused = settings.paused.iter().map(RecordSettings::key).collect_vec();
             if !paused.is_empty() {
                 output.line(&format!("paused: {}", join_and(&paused)));
             }

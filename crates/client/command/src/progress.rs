@@ -4,7 +4,6 @@ use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::terminal;
 use dynflare_report::human::DetailLevel;
-use std::future::Future;
 use std::io::{self, Write};
 use std::pin::pin;
 use std::time::Duration;

@@ -4,7 +4,6 @@ use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::output::Output;
 use dynflare_messages::problem::Problem;
-use std::future::Future;
 use tokio::runtime::Builder;
 
 /// Runs the command in a single-threaded runtime.

@@ -7,6 +7,7 @@
 use dynflare_config::{ColourMode, Environment};
 use dynflare_report::human::StandardStream;
 use dynflare_report::style::{self, Style};
+use itertools::Itertools;
 use std::io::{self, IsTerminal};
 use std::sync::OnceLock;
 
@@ -109,7 +110,7 @@ const LABELS: [(&str, Style); 6] = [
 /// Colours the labels in a text that may already contain colours, or removes all colours.
 pub(crate) fn colourize(text: &str, colour: ColourMode) -> String {
     match colour {
-        ColourMode::Ansi => text.split('\n').map(colourize_line).collect::<Vec<_>>().join("\n"),
+        ColourMode::Ansi => text.split('\n').map(colourize_line).join("\n"),
         ColourMode::Never => style::plain(text),
     }
 }

@@ -48,25 +48,20 @@ pub(super) fn config_files(system: Platform, environment: &Environment) -> Vec<P
     let join_variable = |name: &str, relative: &str| {
         Some(Path::new(environment.get(name)?).join(relative).join("dynflare.toml"))
     };
-    let user_paths = match system {
-        Platform::Windows => [
-            join_variable("APPDATA", "dynflare"),
-            program_data(environment).map(|folder| folder.join("dynflare.toml")),
-            None,
-        ],
-        Platform::Mac => [
-            join_variable("XDG_CONFIG_HOME", "dynflare"),
-            join_variable("HOME", ".config/dynflare"),
-            join_variable("HOME", MACOS_LIBRARY),
-        ],
-        Platform::Other => [
-            join_variable("XDG_CONFIG_HOME", "dynflare"),
-            join_variable("HOME", ".config/dynflare"),
-            None,
-        ],
-    };
-    let system_config = (system != Platform::Windows).then(|| PathBuf::from(SERVICE_CONFIG));
-    user_paths.into_iter().flatten().chain(system_config).collect()
+    let mut paths = Vec::new();
+    if system == Platform::Windows {
+        paths.extend(join_variable("APPDATA", "dynflare"));
+        paths.extend(program_data(environment).map(|folder| folder.join("dynflare.toml")));
+        return paths;
+    }
+
+    paths.extend(join_variable("XDG_CONFIG_HOME", "dynflare"));
+    paths.extend(join_variable("HOME", ".config/dynflare"));
+    if system == Platform::Mac {
+        paths.extend(join_variable("HOME", MACOS_LIBRARY));
+    }
+    paths.push(SERVICE_CONFIG.into());
+    paths
 }
 
 /// The default state directory, with the variable that defines it.
@@ -83,16 +78,14 @@ pub(super) fn state_dir(
         Some(("STATE_DIRECTORY", PathBuf::from(first)))
     };
 
-    match system {
-        Platform::Windows => join_variable("LOCALAPPDATA", "dynflare"),
-        Platform::Mac => from_systemd()
-            .or_else(|| join_variable("XDG_STATE_HOME", "dynflare"))
-            .or_else(|| join_variable("HOME", MACOS_LIBRARY)),
-        Platform::Other => {
-            let home = || join_variable("HOME", ".local/state/dynflare");
-            from_systemd().or_else(|| join_variable("XDG_STATE_HOME", "dynflare")).or_else(home)
-        }
-    }
+    let in_home = match system {
+        Platform::Windows => return join_variable("LOCALAPPDATA", "dynflare"),
+        Platform::Mac => MACOS_LIBRARY,
+        Platform::Other => ".local/state/dynflare",
+    };
+    from_systemd()
+        .or_else(|| join_variable("XDG_STATE_HOME", "dynflare"))
+        .or_else(|| join_variable("HOME", in_home))
 }
 
 /// Whether systemd runs the service. It creates this link, which every user can see.

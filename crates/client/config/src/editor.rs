@@ -114,8 +114,8 @@ impl ConfigEditor {
 
     /// Adds a comment directly above a key or a table.
     pub fn comment(&mut self, path: &[&str], text: &str) {
-        let lines: Vec<String> = text.lines().map(|line| format!("# {line}\n")).collect();
-        self.add_above(path, &lines.concat());
+        let lines = text.lines().map(|line| format!("# {line}\n")).join("");
+        self.add_above(path, &lines);
     }
 
     /// Adds an empty line and a comment above a key.
@@ -225,6 +225,11 @@ fn text_of(raw: Option<&RawString>) -> &str {
     raw.and_then(RawString::as_str).unwrap_or_default()
 }
 
+fn replace_value(value: &mut Value, mut new: Value) {
+    *new.decor_mut() = value.decor().clone();
+    *value = new;
+}
+
 struct StringCollector(Vec<String>);
 
 impl Visit<'_> for StringCollector {
@@ -238,9 +243,7 @@ struct StringReplacer<F>(F);
 impl<F: Fn(&str) -> Option<String>> VisitMut for StringReplacer<F> {
     fn visit_value_mut(&mut self, value: &mut Value) {
         if let Some(text) = value.as_str().and_then(&self.0) {
-            let decor = value.decor().clone();
-            *value = text.into();
-            *value.decor_mut() = decor;
+            replace_value(value, text.into());
         }
         visit_mut::visit_value_mut(self, value);
     }

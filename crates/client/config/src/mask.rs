@@ -299,7 +299,7 @@ impl<'t> Scanner<'t> {
         };
         self.position += delimiter.len();
 
-        while let Some(c) = self.remaining().chars().next() {
+        while let Some(c) = self.next() {
             if self.remaining().starts_with(&delimiter) {
                 self.position += delimiter.len();
                 return;

@@ -5,6 +5,7 @@ use crate::record::RecordSettings;
 use dynflare_core::record::RecordType;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_provider::update_url;
+use itertools::Itertools;
 
 /// Whether a record at this provider must contain its zone.
 pub(super) fn requires_zone(info: &ProviderInfo) -> bool {
@@ -58,14 +59,12 @@ fn missing_zone(record: &RecordSettings, info: &ProviderInfo) -> Option<Diagnost
         .parent()
         .filter(|parent| parent.as_str().contains('.'))
         .unwrap_or_else(|| name.clone());
-    let types: Vec<&str> =
-        info.families().map(|family| RecordType::from(family).as_str()).collect();
+    let types = info.families().map(|family| RecordType::from(family).as_str()).join("+");
 
     let message = format!("{} cannot look up the zone of {name}", info.name);
     let hint = format!(
-        "write the zone and the type, such as `{}:{zone}:{}:{}`",
+        "write the zone and the type, such as `{}:{zone}:{types}:{}`",
         record.account,
-        types.join("+"),
         name.relative_to(&zone).unwrap_or("@")
     );
     Some(Diagnostic::error(message, &record.location).with_hint(hint))

@@ -3,6 +3,7 @@
 
 use crate::origin::replace_with_mask;
 use dynflare_net::secret::Secret;
+use itertools::Itertools;
 use std::iter;
 use std::ops::Range;
 
@@ -23,8 +24,7 @@ fn program_arguments(text: &str) -> Option<Range<usize>> {
 
 /// Sorts the ranges, and merges those that touch each other.
 fn merge_ranges(ranges: impl Iterator<Item = Range<usize>>) -> Vec<Range<usize>> {
-    let mut sorted: Vec<Range<usize>> = ranges.filter(|range| !range.is_empty()).collect();
-    sorted.sort_by_key(|range| range.start);
+    let sorted = ranges.filter(|range| !range.is_empty()).sorted_by_key(|range| range.start);
     let mut merged: Vec<Range<usize>> = Vec::new();
     for range in sorted {
         match merged.last_mut() {

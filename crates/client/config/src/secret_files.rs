@@ -1,8 +1,8 @@
 //! Finds the files with secrets that a configuration refers to, without reading them.
 
+use crate::secret::split_reference;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// The keys whose values are not secrets of the client, although they can look like references.
@@ -12,8 +12,13 @@ const OTHER_KEYS: [&str; 4] = ["pool", "records", "serve", "spec"];
 /// `path`.
 pub fn secret_files(path: &Path, text: &str) -> BTreeSet<PathBuf> {
     let (document, _) = DeTable::parse_recoverable(text);
+    let directory = path.parent().unwrap_or(path);
     let mut files = BTreeSet::new();
-    add_files(&DeValue::Table(document.into_inner()), path.parent().unwrap_or(path), &mut files);
+    for text in strings(&DeValue::Table(document.into_inner()), &OTHER_KEYS) {
+        if let Some(("credential" | "file", target)) = split_reference(text) {
+            files.insert(directory.join(target));
+        }
+    }
     files
 }
 
@@ -25,46 +30,28 @@ pub fn server_files(path: &Path, text: &str) -> Option<BTreeSet<PathBuf>> {
 
     let directory = path.parent().unwrap_or(path);
     let mut files = BTreeSet::new();
-    let mut values = vec![table.get_ref()];
-    while let Some(value) = values.pop() {
-        match value {
-            DeValue::String(text) => {
-                let target =
-                    crate::secret::split_reference(text).map_or(&**text, |(_, target)| target);
-                files.insert(directory.join(target));
-            }
-            DeValue::Array(items) => values.extend(items.iter().map(Spanned::get_ref)),
-            DeValue::Table(table) => values.extend(table.iter().map(|(_, value)| value.get_ref())),
-            DeValue::Integer(_)
-            | DeValue::Float(_)
-            | DeValue::Boolean(_)
-            | DeValue::Datetime(_) => {}
-        }
+    for text in strings(table.get_ref(), &[]) {
+        let target = split_reference(text).map_or(text, |(_, target)| target);
+        files.insert(directory.join(target));
     }
     Some(files)
 }
 
-fn add_files(value: &DeValue<'_>, directory: &Path, files: &mut BTreeSet<PathBuf>) {
+/// All strings in a value, except those below one of `skipped_keys`.
+fn strings<'v>(value: &'v DeValue<'_>, skipped_keys: &[&str]) -> Vec<&'v str> {
     match value {
-        DeValue::String(text) => {
-            if let Some(("credential" | "file", target)) = crate::secret::split_reference(text) {
-                files.insert(directory.join(target));
-            }
-        }
+        DeValue::String(text) => vec![text],
         DeValue::Array(items) => {
-            for item in items {
-                add_files(item.get_ref(), directory, files);
-            }
+            items.iter().flat_map(|item| strings(item.get_ref(), skipped_keys)).collect()
         }
         DeValue::Table(table) => {
-            for (key, value) in table {
-                let key: &str = key.get_ref();
-                if !OTHER_KEYS.contains(&key) {
-                    add_files(value.get_ref(), directory, files);
-                }
-            }
+            let entries =
+                table.iter().filter(|(key, _)| !skipped_keys.contains(&key.get_ref().as_ref()));
+            entries.flat_map(|(_, value)| strings(value.get_ref(), skipped_keys)).collect()
         }
-        DeValue::Integer(_) | DeValue::Float(_) | DeValue::Boolean(_) | DeValue::Datetime(_) => {}
+        DeValue::Integer(_) | DeValue::Float(_) | DeValue::Boolean(_) | DeValue::Datetime(_) => {
+            Vec::new()
+        }
     }
 }
 

@@ -10,6 +10,7 @@ use crate::value::{LocatedValue, TableEntry};
 use dynflare_core::name::DomainName;
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
+use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Settings {
@@ -179,10 +180,10 @@ impl DiscoveryDomain {
         match &example.zone {
             None => format!("{}:{name}", example.account),
             Some(zone) => {
-                let types: Vec<&str> =
-                    self.examples.iter().map(|example| example.key().rtype.as_str()).collect();
+                let types =
+                    self.examples.iter().map(|example| example.key().rtype.as_str()).join("+");
                 let host = name.relative_to(zone).unwrap_or("@");
-                format!("{}:{zone}:{}:{host}", example.account, types.join("+"))
+                format!("{}:{zone}:{types}:{host}", example.account)
             }
         }
     }

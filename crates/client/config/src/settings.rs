@@ -25,6 +25,7 @@ use dynflare_provider::AccountSettings;
 use dynflare_provider::credential_source::CredentialSource;
 use dynflare_source::Source;
 use dynflare_source::router::events::RouterEventMode;
+use itertools::Itertools;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -223,9 +224,8 @@ impl Settings {
         let place = match &self.config_file {
             ConfigFileState::Read(path) => format!(" in {}", path.display()),
             ConfigFileState::Missing { tried } if !tried.is_empty() => {
-                let paths: Vec<String> =
-                    tried.iter().map(|path| path.display().to_string()).collect();
-                format!(", and there is no configuration file (tried {})", paths.join(", "))
+                let paths = tried.iter().map(|path| path.display()).join(", ");
+                format!(", and there is no configuration file (tried {paths})")
             }
             ConfigFileState::Missing { .. } | ConfigFileState::NotSearched => String::new(),
         };

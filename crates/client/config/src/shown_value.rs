@@ -2,6 +2,7 @@
 
 use crate::origin::Origin;
 use dynflare_core::quantity::show_duration;
+use itertools::Itertools;
 use serde_json::json;
 use std::fmt::Display;
 use std::time::Duration;
@@ -66,7 +67,6 @@ impl ShownValue for Option<String> {
 
 impl<T: Display> ShownValue for Vec<T> {
     fn to_text(&self) -> String {
-        let items: Vec<String> = self.iter().map(ToString::to_string).collect();
-        if items.is_empty() { "none".to_owned() } else { items.join(", ") }
+        if self.is_empty() { "none".to_owned() } else { self.iter().join(", ") }
     }
 }

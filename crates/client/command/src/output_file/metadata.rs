@@ -36,7 +36,7 @@ pub(super) fn share(file: &File, group: u32) -> std::io::Result<()> {
     #[cfg(unix)]
     {
         std::os::unix::fs::fchown(file, None, Some(group))?;
-        file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o640))?;
+        set_mode(file, 0o640)?;
     }
     let _ = (file, group);
     Ok(())

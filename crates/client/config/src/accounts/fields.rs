@@ -11,6 +11,7 @@ use crate::value::LocatedValue;
 use dynflare_net::BaseUrl;
 use dynflare_provider::registry::{AccountField, FieldRequirement, FieldVisibility};
 use dynflare_provider::{AccountSettings, ProviderAccount, rest, update_url};
+use itertools::Itertools;
 use std::collections::BTreeMap;
 
 declare_keys! {
@@ -152,8 +153,8 @@ fn variable_reference(
 
 fn missing_fields_error(missing: &[&AccountField], account: &AccountReader<'_, '_>) -> Diagnostic {
     let (name, info) = (account.name, account.provider);
-    let keys: Vec<String> = missing.iter().map(|field| noun(field)).collect();
-    let message = format!("the account `{name}` at {} requires {}", info.name, keys.join(" and "));
+    let keys = missing.iter().map(|field| noun(field)).join(" and ");
+    let message = format!("the account `{name}` at {} requires {keys}", info.name);
 
     let instruction = |field: &&AccountField| {
         let setting = format!("`{}` in `[providers.{name}]`", field.key);
@@ -164,5 +165,5 @@ fn missing_fields_error(missing: &[&AccountField], account: &AccountReader<'_, '
             Some(_) | None => format!("set {setting}: {}", field.description),
         }
     };
-    account.table.error(message, missing.iter().map(instruction).collect::<Vec<_>>().join("; "))
+    account.table.error(message, missing.iter().map(instruction).join("; "))
 }

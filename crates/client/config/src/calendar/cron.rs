@@ -90,7 +90,7 @@ impl fmt::Debug for CronSchedule {
 impl CronSchedule {
     /// Parses an expression: minute, hour, day of the month, month, day of the week.
     pub fn parse(text: &str, zone: &ScheduleTimeZone) -> Result<Self, ScheduleError> {
-        let cron = parse_expression(text).map_err(|()| schedule_error(text))?;
+        let cron = parse_expression(text).ok_or_else(|| schedule_error(text))?;
         let schedule = Self { cron, zone: zone.0.clone() };
         match schedule.next(PROBE_START) {
             Some(_) => Ok(schedule),
@@ -113,9 +113,9 @@ impl CalendarSchedule for CronSchedule {
     }
 }
 
-fn parse_expression(text: &str) -> Result<Cron, ()> {
+fn parse_expression(text: &str) -> Option<Cron> {
     let parser = CronParser::builder().seconds(Seconds::Disallowed).year(Year::Disallowed).build();
-    parser.parse(text).map_err(drop)
+    parser.parse(text).ok()
 }
 
 /// Finds the invalid field of an expression: the first one that is invalid together with `*` in all
@@ -144,7 +144,7 @@ fn schedule_error(text: &str) -> ScheduleError {
     for (index, (name, range)) in FIELDS.iter().enumerate() {
         let mut probe = ["*"; FIELDS.len()];
         probe[index] = fields[index];
-        if parse_expression(&probe.join(" ")).is_err() {
+        if parse_expression(&probe.join(" ")).is_none() {
             let message = format!("expected {range} for the {name}, found `{}`", fields[index]);
             return ScheduleError { message, at: at(fields[index]), hint: SYNTAX_HINT };
         }

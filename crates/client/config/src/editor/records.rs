@@ -1,6 +1,6 @@
 //! Changes the list `records`. An item is a text, or a table whose key `record` has the text.
 
-use crate::editor::{ConfigEditor, comments, text_of};
+use crate::editor::{ConfigEditor, comments, replace_value, text_of};
 use crate::record::{option_pairs, removes_option, with_options};
 use dynflare_net::encoding::from_form;
 use itertools::Itertools;
@@ -154,11 +154,6 @@ fn replace_text(value: &mut Value, text: String) {
     if value.as_str() != Some(&text) {
         replace_value(value, text.into());
     }
-}
-
-fn replace_value(value: &mut Value, mut new: Value) {
-    *new.decor_mut() = value.decor().clone();
-    *value = new;
 }
 
 /// Sets or removes an option in the table of a record. Its values are written as in a record.

@@ -36,17 +36,18 @@ declare_keys! {
 }
 
 pub(super) fn read(serve: &ConfigTable, reader: &mut ConfigReader<'_>) -> ServeLimits {
-    let mut limits = ServeLimits::default();
-    let Some(table) = subtable(serve, "limits", SERVE_LIMIT_KEYS, reader) else { return limits };
+    let default = ServeLimits::default();
+    let Some(table) = subtable(serve, "limits", SERVE_LIMIT_KEYS, reader) else { return default };
     let values = LimitTable::read(&table, reader);
-    for (limit, value) in [
-        (&mut limits.connections, values.connections),
-        (&mut limits.connections_per_address, values.connections_per_address),
-        (&mut limits.dns_responses_per_second, values.dns_responses_per_second),
-        (&mut limits.requests_per_minute, values.requests_per_minute),
-        (&mut limits.updates_per_minute, values.updates_per_minute),
-    ] {
-        *limit = value.unwrap_or(*limit);
+    ServeLimits {
+        connections: values.connections.unwrap_or(default.connections),
+        connections_per_address: values
+            .connections_per_address
+            .unwrap_or(default.connections_per_address),
+        dns_responses_per_second: values
+            .dns_responses_per_second
+            .unwrap_or(default.dns_responses_per_second),
+        requests_per_minute: values.requests_per_minute.unwrap_or(default.requests_per_minute),
+        updates_per_minute: values.updates_per_minute.unwrap_or(default.updates_per_minute),
     }
-    limits
 }
