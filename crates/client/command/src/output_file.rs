@@ -4,6 +4,7 @@ mod metadata;
 mod mode;
 mod staged;
 
+pub use dynflare_config::unused_name;
 pub use dynflare_net::atomic_file::check_writable;
 pub use mode::FileMode;
 pub use staged::{FileError, StagedFiles};
@@ -97,13 +98,6 @@ pub struct WrittenFiles {
     pub new_files: Vec<PathBuf>,
     /// The replaced files, and the copies with their previous content.
     pub backups: Vec<(PathBuf, PathBuf)>,
-}
-
-/// The name if it is free, or else the same name with the first free number.
-pub fn unused_name(name: &str, is_free: impl Fn(&str) -> bool) -> String {
-    let mut names =
-        std::iter::once(name.to_owned()).chain((2_u32..).map(|number| format!("{name}-{number}")));
-    names.find(|name| is_free(name)).expect("there is always a free number")
 }
 
 /// The paths in a directory. There are none if it cannot be read.

@@ -30,6 +30,7 @@ use dynflare_provider::registry::{self, ProviderInfo};
 use itertools::Itertools;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
 const PROXY: ConfigKey =
     ConfigKey::plain("proxy", "proxy for this account, or `none` (default: the setting `proxy`)");
@@ -278,7 +279,7 @@ impl<'c> AccountReader<'_, 'c> {
     }
 
     /// Adds an error about the whole account.
-    fn refuse<T>(&mut self, message: impl Into<String>, hint: impl Into<String>) -> Option<T> {
+    fn refuse<T>(&mut self, message: impl Display, hint: impl Into<String>) -> Option<T> {
         self.reader.report(Err(self.table.error(message, hint)))
     }
 }

@@ -131,7 +131,7 @@ fn add_credential(argument: &'static str, value: &Secret, layers: &mut Layers) {
         let message =
             format!("every user on this machine can see {} on the command line", key.noun);
         let hint = format!("set {}, or use a configuration file", key.variables[0]);
-        layers.diagnostics.push(ConfigNotice::new_note(message, Some(&location)).with_hint(hint));
+        layers.diagnostics.push(ConfigNotice::note(message, &location).with_hint(hint));
     }
 
     let reference = SecretReference::new(value.expose(), location, key.noun);

@@ -5,7 +5,7 @@
 //! Rights that root has granted by hand are root's decision.
 
 use crate::default_paths::{MANAGED_DIR, SERVICE_CONFIG, SERVICE_CONFIG_DIR, SERVICE_STATE_DIR};
-use crate::installation::Installation;
+use crate::installation::{Installation, is_root};
 use crate::service_control::{ServiceControl, has_managed_dir, leads_through};
 use crate::service_user::ServiceUser;
 use dynflare_core::encoding::decode_text;
@@ -39,7 +39,7 @@ pub fn is_handed_over() -> bool {
 /// Whether this process is root, and the service may have written this configuration. The process
 /// must then become the service's user before it loads the file.
 pub fn is_forbidden_for_root(config: &Path) -> bool {
-    if !rustix::process::geteuid().is_root() || !has_service_user() {
+    if !is_root() || !has_service_user() {
         return false;
     }
 

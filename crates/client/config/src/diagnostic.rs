@@ -35,8 +35,13 @@ pub type ConfigNotice = Diagnostic;
 
 impl Diagnostic {
     /// An error with a location.
-    pub fn error(message: impl Into<String>, location: &ConfigLocation) -> Self {
-        Self { location: Some(location.clone()), ..Self::without_location(message) }
+    pub fn error(message: impl fmt::Display, location: &ConfigLocation) -> Self {
+        Self::without_location(message.to_string()).at(Some(location))
+    }
+
+    /// A note about the text at `location`.
+    pub(super) fn note(message: impl fmt::Display, location: &ConfigLocation) -> Self {
+        Self::error(message, location).into_note()
     }
 
     /// An error without a location, for example a missing setting.

@@ -18,7 +18,6 @@ use crate::table::ConfigTable;
 use crate::value::{LocatedValue, TableEntry};
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::RecordType;
 use dynflare_net::base_url::{BaseUrl, BaseUrlError};
 use dynflare_net::resource::Resource;
 use dynflare_net::streamed_response::ServerAddress;
@@ -246,11 +245,11 @@ fn parse_platform(
 }
 
 fn parse_address(value: &LocatedValue) -> Result<ServerAddress, Diagnostic> {
-    let text = value.text()?.trim();
+    let text = value.trimmed_text()?;
     if text.starts_with('/') {
         return Ok(ServerAddress::Socket(PathBuf::from(text)));
     }
-    parse_docker_host(text).map_err(|error| value.error(error.to_string()))
+    parse_docker_host(text).map_err(|error| value.error(error))
 }
 
 /// Parses a URL in the notation of `DOCKER_HOST`, which uses `tcp://` for HTTP.
@@ -283,6 +282,3 @@ fn docker_server(
     let found = sockets.into_iter().find(|path| path.exists());
     Ok(ServerAddress::Socket(found.unwrap_or_else(|| docker.to_owned())))
 }
-
-/// The types of records that services get.
-pub(super) const SERVICE_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];

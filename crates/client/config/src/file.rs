@@ -1,7 +1,7 @@
 //! Finds and reads the configuration file. [`document`] converts its text to values.
 
 use crate::default_paths;
-use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::diagnostic::Diagnostic;
 use crate::environment::Environment;
 use crate::installation::{Installation, is_root};
 use crate::layers::Layers;
@@ -107,7 +107,7 @@ pub(super) fn read_part(
     let first_secret = parse_file(&name, part(&text), environment, layers);
     if is_public && let Some(location) = first_secret {
         let message = format!("every user on this machine can read the secret in `{name}`");
-        let note = ConfigNotice::new_note(message, Some(&location)).with_exposed_secret();
+        let note = Diagnostic::note(message, &location).with_exposed_secret();
         layers.diagnostics.push(note.with_hint(format!("run {}", protect_command(path))));
     }
 }
@@ -183,7 +183,7 @@ fn load_bytes(path: &Path) -> Result<(Vec<u8>, bool), String> {
 }
 
 /// The same as a text.
-pub(super) fn load(path: &Path) -> Result<(String, bool), String> {
+fn load(path: &Path) -> Result<(String, bool), String> {
     let (bytes, is_public) = load_bytes(path)?;
     let text = with_plain_spaces(&decode_text(&bytes));
     if text.contains('\0') {

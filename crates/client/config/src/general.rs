@@ -342,7 +342,7 @@ pub(super) fn find_setting(key: &str) -> Option<&'static ConfigKey> {
 }
 
 fn parse_sentinel(value: &LocatedValue) -> Result<Option<Duration>, Diagnostic> {
-    if value.text().is_ok_and(|text| text.trim() == "off") {
+    if value.trimmed_text() == Ok("off") {
         return Ok(None);
     }
     value

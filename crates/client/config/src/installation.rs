@@ -104,7 +104,7 @@ impl Installation {
 }
 
 /// Whether this process has root's rights, so that `sudo` would add nothing.
-pub(super) fn is_root() -> bool {
+pub fn is_root() -> bool {
     #[cfg(unix)]
     return rustix::process::geteuid().is_root();
     #[cfg(not(unix))]

@@ -40,6 +40,7 @@ mod load;
 mod mask;
 mod names;
 mod notify;
+mod numbered_names;
 mod options;
 pub mod origin;
 mod pasted;
@@ -100,12 +101,13 @@ pub use file::{
 };
 pub use general::{AddressDisclosure, GeneralSettings, KEYS};
 pub use inherited::{InheritedSocket, inherited};
-pub use installation::{Installation, InstallationKind};
+pub use installation::{Installation, InstallationKind, is_root};
 pub use key::ConfigKey;
 pub use load::{
     MIN_PASSWORD_LENGTH, SecretsToRead, config_path, file_errors, load, load_text, page_password,
     service_notice, state_dir,
 };
+pub use numbered_names::unused_name;
 pub use options::{AUTOMATIC_TTL, OPTIONS, RecordOption};
 pub use origin::{Origin, Setting};
 pub use provider_support::supports_option;

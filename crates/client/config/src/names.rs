@@ -8,15 +8,6 @@ use dynflare_core::name::{DomainName, DomainNameError};
 use dynflare_net::idn;
 use std::borrow::Cow;
 
-/// Why a text is not a name in a zone. Each variant contains its message.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum NameInZoneError {
-    /// It is a valid name outside the zone.
-    OutsideZone(String),
-    /// It is not a valid name.
-    Invalid(String),
-}
-
 /// Parses an absolute name, such as the name of a zone.
 pub(super) fn parse_absolute(text: &str) -> Result<DomainName, String> {
     DomainName::parse(&to_ascii(text)?).map_err(|error| error.to_string())
@@ -24,29 +15,23 @@ pub(super) fn parse_absolute(text: &str) -> Result<DomainName, String> {
 
 /// Parses a name in a zone. `@` or an empty text is the apex, a name that ends with the zone is
 /// absolute, and any other name is relative.
-pub(super) fn parse_in_zone(text: &str, zone: &DomainName) -> Result<DomainName, NameInZoneError> {
-    let ascii = to_ascii(text).map_err(NameInZoneError::Invalid)?;
+pub(super) fn parse_in_zone(text: &str, zone: &DomainName) -> Result<DomainName, String> {
+    let ascii = to_ascii(text).map_err(|reason| format!("invalid name: {reason}"))?;
     DomainName::parse_in(&ascii, zone).map_err(|error| match error {
-        DomainNameError::OutsideZone => {
-            NameInZoneError::OutsideZone(format!("`{text}` is not in the zone `{zone}`"))
-        }
-        DomainNameError::Empty
-        | DomainNameError::EmptyLabel
-        | DomainNameError::LabelTooLong
-        | DomainNameError::TooLong
-        | DomainNameError::Character(_) => NameInZoneError::Invalid(error.to_string()),
+        DomainNameError::OutsideZone => format!("`{text}` is not in the zone `{zone}`"),
+        _ => format!("invalid name: {error}"),
     })
 }
 
 /// Parses the host names under which clients may reach a listener.
 pub(super) fn parse_hostnames(value: &LocatedValue) -> Result<Vec<String>, Diagnostic> {
     let parse = |item: &LocatedValue| {
-        let name = parse_absolute(item.text()?.trim()).map_err(|reason| {
+        let name = parse_absolute(item.trimmed_text()?).map_err(|reason| {
             item.error(reason).with_hint("write it like `nas.example.org`, without a port")
         })?;
         Ok(name.to_string())
     };
-    value.items()?.iter().map(parse).collect()
+    value.list(parse)
 }
 
 /// Converts a name to ASCII.
@@ -113,19 +98,17 @@ mod tests {
                  name (UTS #46)",
             ),
         ] {
-            let expected = NameInZoneError::Invalid(expected.to_owned());
+            let expected = format!("invalid name: {expected}");
             assert_eq!(parse_in_zone(text, &zone()).expect_err(text), expected, "{text}");
         }
         let long = "a".repeat(64);
         assert_eq!(
             parse_in_zone(&long, &zone()).expect_err("too long"),
-            NameInZoneError::Invalid("a label is longer than 63 characters".to_owned())
+            "invalid name: a label is longer than 63 characters"
         );
         assert_eq!(
             parse_in_zone("www.example.org.", &zone()).expect_err("another zone"),
-            NameInZoneError::OutsideZone(
-                "`www.example.org.` is not in the zone `example.com`".to_owned()
-            )
+            "`www.example.org.` is not in the zone `example.com`"
         );
     }
 }

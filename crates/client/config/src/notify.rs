@@ -156,7 +156,7 @@ fn read_value(
         ChannelFieldKind::Text(check) => ChannelFieldValue::Text(match &located.value {
             // The number of a chat needs no quotes.
             ConfigValue::Integer(number) => parse_text(&number.to_string(), check, located)?,
-            _ => parse_text(located.text()?.trim(), check, located)?,
+            _ => parse_text(located.trimmed_text()?, check, located)?,
         }),
         ChannelFieldKind::Secret(check) => {
             let secret = reader.secret(located, "the value", secret_access)?;

@@ -326,7 +326,7 @@ impl RecordOptions {
                 RecordTemplateError::HostsUnused => location_of("host_id"),
                 RecordTemplateError::CommentLacksMark(_) => location_of("comment"),
             };
-            Diagnostic::error(error.to_string(), location)
+            Diagnostic::error(error, location)
         };
 
         let rtype = key.rtype;
@@ -342,7 +342,7 @@ impl RecordOptions {
         if !self.host_id.is_empty() && rtype != RecordType::A {
             let prefix_len = self.prefix_len.unwrap_or(DEFAULT_PREFIX_LEN);
             let hosts = HostIdSet::new(self.host_id.clone(), prefix_len)
-                .map_err(|error| Diagnostic::error(error.to_string(), location_of("host_id")))?;
+                .map_err(|error| Diagnostic::error(error, location_of("host_id")))?;
             template = template.with_host_ids(hosts).map_err(|error| to_diagnostic(&error))?;
         }
 
@@ -389,7 +389,7 @@ fn parse_ttl(value: &LocatedValue) -> Result<u32, Diagnostic> {
 fn parse_template(value: &LocatedValue) -> Result<ContentTemplate, Diagnostic> {
     let text = value.text()?;
     ContentTemplate::parse(text).map_err(|error| {
-        Diagnostic::error(error.to_string(), &value.location.part(error.position()..text.len()))
+        Diagnostic::error(&error, &value.location.part(error.position()..text.len()))
     })
 }
 
@@ -424,7 +424,7 @@ fn parse_selection(
     let items = value.items()?;
     let mut names: Vec<Arc<str>> = Vec::new();
     for item in &items {
-        let name = item.text()?.trim();
+        let name = item.trimmed_text()?;
         if names.iter().any(|other| **other == *name) {
             return Err(item.error(format!("`{name}` is listed twice")));
         }

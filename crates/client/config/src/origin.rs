@@ -4,17 +4,18 @@
 //! variable or an argument) and the range in this text. Once a value is accepted, only its
 //! [`Origin`] is kept.
 
-use std::fmt;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
 /// The origin of a setting's value.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::Display)]
 pub enum Origin {
     /// The built-in default.
+    #[strum(to_string = "default")]
     Default,
     /// A line of the configuration file.
+    #[strum(to_string = "{path}:{line}")]
     File {
         /// The path as it was given or found.
         path: Arc<str>,
@@ -22,20 +23,11 @@ pub enum Origin {
         line: usize,
     },
     /// An environment variable, by its name.
+    #[strum(to_string = "${0}")]
     Variable(Arc<str>),
     /// A command-line argument, by its long name: `--panel`.
+    #[strum(to_string = "{0}")]
     Argument(Arc<str>),
-}
-
-impl fmt::Display for Origin {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Default => f.write_str("default"),
-            Self::File { path, line } => write!(f, "{path}:{line}"),
-            Self::Variable(name) => write!(f, "${name}"),
-            Self::Argument(name) => f.write_str(name),
-        }
-    }
 }
 
 /// The kinds of text that contain settings.
@@ -161,7 +153,7 @@ impl ConfigLocation {
     /// A range whose text differs from its value, for example because of escapes. It cannot be
     /// divided.
     pub fn indivisible(text: &Arc<ConfigText>, range: Range<usize>) -> Self {
-        Self { text: Arc::clone(text), range, is_divisible: false }
+        Self::new(text, range).into_indivisible()
     }
 
     /// The location of a whole text without secrets.
@@ -183,7 +175,7 @@ impl ConfigLocation {
         }
         let start = (self.range.start + range.start).min(self.range.end);
         let end = (self.range.start + range.end).min(self.range.end);
-        Self { text: Arc::clone(&self.text), range: start..end.max(start), is_divisible: true }
+        Self::new(&self.text, start..end.max(start))
     }
 
     /// The text that contains the location.

@@ -1,7 +1,7 @@
 //! The paths in all layers and tables: replaces `~` with the home directory before they are read,
 //! and lists the files for the configuration check.
 
-use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::diagnostic::Diagnostic;
 use crate::environment::Environment;
 use crate::layers::Layers;
 use crate::origin::ConfigLocation;
@@ -10,6 +10,7 @@ use crate::relative_path::{beside_config, expand_home};
 use crate::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_core::saved_state::STATE_FILE_NAME;
 use dynflare_net::error::os_error_text;
+use itertools::Itertools;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
@@ -46,7 +47,7 @@ impl NamedFile {
         Some(if key.starts_with("certificate") {
             Diagnostic::error(message, location)
         } else {
-            ConfigNotice::new_note(message, Some(location))
+            Diagnostic::note(message, location)
         })
     }
 }
@@ -112,9 +113,8 @@ impl PathVisitor<'_> {
             ConfigValue::Untyped(text) | ConfigValue::Text(text) => {
                 let items: Vec<&str> =
                     if key == "pool" { text.split(',').collect() } else { vec![text] };
-                let completed: Vec<String> =
-                    items.into_iter().map(|item| self.complete_text(key, item, location)).collect();
-                let completed = completed.join(",");
+                let completed =
+                    items.into_iter().map(|item| self.complete_text(key, item, location)).join(",");
                 if completed != *text {
                     *text = completed;
                     *location = location.clone().into_indivisible();

@@ -3,7 +3,7 @@
 //!
 //! Address sources ignore all of these, because they would find the address of the proxy.
 
-use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::diagnostic::Diagnostic;
 use crate::origin::{ConfigInput, ConfigText, Origin};
 use crate::reader::ConfigReader;
 use crate::shown_value::EffectiveSetting;
@@ -119,7 +119,7 @@ fn read_variables(
             Err(error) => {
                 let location = ConfigText::secret_location(ConfigInput::Variable(name.into()));
                 let message = format!("the proxy in {shown} is ignored: {error}");
-                reader.add(ConfigNotice::new_note(message, Some(&location)));
+                reader.add(Diagnostic::note(message, &location));
                 None
             }
         };
@@ -136,7 +136,7 @@ pub(super) fn parse_proxy(value: &LocatedValue) -> Result<Option<Proxy>, Diagnos
                     add `?proxied=true` to a name";
         return Err(value.error("expected a proxy, not `true` or `false`").with_hint(hint));
     }
-    if value.text()?.trim() == "none" { Ok(None) } else { value.parse().map(Some) }
+    if value.trimmed_text()? == "none" { Ok(None) } else { value.parse().map(Some) }
 }
 
 /// Parses the `proxy` of an account or notification target, which is used for all servers.

@@ -5,12 +5,13 @@ use crate::diagnostic::Diagnostic;
 use crate::environment::Environment;
 use crate::key_index::KeyIndex;
 use crate::layers::Layers;
-use crate::origin::Setting;
+use crate::origin::{ConfigLocation, Setting};
 use crate::secret::{SecretReference, SecretReferenceFormat};
 use crate::table::ConfigTable;
 use crate::value::{LocatedValue, TableEntry};
 use dynflare_net::secret::Secret;
 use hyper::header::{HeaderName, HeaderValue};
+use std::fmt::Display;
 
 /// Replaces a secret that is not read. It is never sent.
 const PLACEHOLDER: &str = "00000000000000000000000000000000";
@@ -42,6 +43,26 @@ impl ConfigReader<'_> {
     /// Adds an error or a note.
     pub(super) fn add(&mut self, diagnostic: Diagnostic) {
         self.diagnostics.push(diagnostic);
+    }
+
+    /// Adds an error with a hint.
+    pub(super) fn add_error(
+        &mut self,
+        message: impl Display,
+        location: &ConfigLocation,
+        hint: impl Into<String>,
+    ) {
+        self.add(Diagnostic::error(message, location).with_hint(hint));
+    }
+
+    /// Adds a note with a hint.
+    pub(super) fn add_note(
+        &mut self,
+        message: impl Display,
+        location: &ConfigLocation,
+        hint: impl Into<String>,
+    ) {
+        self.add(Diagnostic::note(message, location).with_hint(hint));
     }
 
     /// Adds errors or notes.

@@ -7,7 +7,7 @@
 //! depends on other settings, such as the accounts.
 
 use crate::diagnostic::Diagnostic;
-use crate::names::{self, NameInZoneError};
+use crate::names;
 use crate::options::RecordOptions;
 use crate::origin::{ConfigInput, ConfigLocation};
 use crate::value::{LocatedValue, TableEntry};
@@ -87,7 +87,7 @@ impl RecordSettings {
 
     /// The value of the option `source`.
     pub(super) fn source_name(&self) -> Option<&str> {
-        self.options.source.as_ref()?.text().ok().map(str::trim)
+        self.options.source.as_ref()?.trimmed_text().ok()
     }
 
     /// Whether the record contains the public address of this family.
@@ -122,8 +122,8 @@ const FORMAT_HINT: &str = "write PROVIDER:ZONE:TYPE:NAME, such as `cloudflare:ex
 /// The shortest form of a record, for hints.
 const NAME_HINT: &str = "write the complete name, such as `home.example.org`";
 
-/// The types of a record that is only a name.
-const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];
+/// The types of address records. A record that is only a name has both.
+pub(super) const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];
 
 /// Parses a record, with the options in its table. Returns all errors, not only the first.
 pub(super) fn parse_record_settings(
@@ -418,12 +418,7 @@ fn read_name(
         return Err(Diagnostic::error("the name is empty", location)
             .with_hint("write `@` for the zone itself"));
     }
-    names::parse_in_zone(text, zone).map_err(|error| match error {
-        NameInZoneError::OutsideZone(message) => Diagnostic::error(message, location),
-        NameInZoneError::Invalid(reason) => {
-            Diagnostic::error(format!("invalid name: {reason}"), location)
-        }
-    })
+    names::parse_in_zone(text, zone).map_err(|message| Diagnostic::error(message, location))
 }
 
 #[cfg(test)]

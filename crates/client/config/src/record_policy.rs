@@ -77,7 +77,7 @@ pub(super) fn check_cleanup_policies(
             let message =
                 format!("`{option}`: {} does not support deleting records", record.account);
             let hint = format!("set `{option} = \"keep\"` for this record");
-            reader.add(Diagnostic::error(message, &record.location).with_hint(hint));
+            reader.add_error(message, &record.location, hint);
         }
     }
 
@@ -89,7 +89,7 @@ pub(super) fn check_cleanup_policies(
         let message =
             format!("`max_deletions`: 0 allows no deletions, but `{option}` requires them");
         let hint = format!("set `max_deletions` to 1 or more, or `{option}` to `keep`");
-        reader.add(Diagnostic::error(message, location).with_hint(hint));
+        reader.add_error(message, location, hint);
     }
 
     let deletes_on_stop =
@@ -101,7 +101,7 @@ pub(super) fn check_cleanup_policies(
         let message = "`lease` cannot be combined with `on_stop = \"delete\"`";
         let hint = "set `on_stop` to `keep`: when one replica stops, another one keeps the records \
                     up to date";
-        reader.add(Diagnostic::error(message, location).with_hint(hint));
+        reader.add_error(message, location, hint);
     }
 }
 
@@ -122,5 +122,5 @@ pub(super) fn ineffective_on_no_address_notice(
     let message =
         format!("`on_no_address` has no effect: {subject} detect that there is no address");
     let hint = "add a source that reads the addresses of this machine, such as `interface:eth0`";
-    Some(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint))
+    Some(Diagnostic::note(message, &record.location).with_hint(hint))
 }

@@ -73,7 +73,7 @@ impl RecordSources {
     /// A label cannot choose a fixed address, because a container could then lead visitors
     /// anywhere.
     fn find(&self, value: &LocatedValue, is_configured: bool) -> Result<Source, Diagnostic> {
-        let name = value.text()?.trim();
+        let name = value.trimmed_text()?;
         let fixed = format!("static:{}", name.trim_start_matches("static:"));
         if is_configured && (name == fixed || name.parse::<IpAddr>().is_ok()) {
             return parse_spec(

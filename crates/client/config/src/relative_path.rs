@@ -52,5 +52,5 @@ pub(super) fn relative_path_notice(
     );
     let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let hint = format!("write the complete path, such as `{}`", absolute.display());
-    Some(ConfigNotice::new_note(message, Some(location)).with_hint(hint))
+    Some(Diagnostic::note(message, location).with_hint(hint))
 }

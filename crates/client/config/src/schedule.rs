@@ -4,7 +4,7 @@ use crate::calendar::{CronSchedule, Schedule, ScheduleError, ScheduleTimeZone};
 use crate::diagnostic::Diagnostic;
 use crate::environment::Environment;
 use crate::layers::Layers;
-use crate::origin::{ConfigInput, ConfigLocation, ConfigText, Setting};
+use crate::origin::{ConfigInput, ConfigLocation, Setting};
 use crate::reader::ConfigReader;
 use crate::shown_value::EffectiveSetting;
 use crate::value::LocatedValue;
@@ -64,7 +64,7 @@ pub(super) fn effective_settings(
 ) -> Vec<EffectiveSetting> {
     let row = |key: &'static str| {
         let value = layers.values(key).last()?;
-        Some(EffectiveSetting::new(key, value.text().ok()?.trim(), &value.location.origin()))
+        Some(EffectiveSetting::new(key, value.trimmed_text().ok()?, &value.location.origin()))
     };
     match &schedule.value {
         Schedule::Every(interval) => {
@@ -85,10 +85,9 @@ fn parse_time_zone(value: &LocatedValue) -> Result<ScheduleTimeZone, Diagnostic>
 fn system_time_zone(environment: &Environment) -> Result<ScheduleTimeZone, Diagnostic> {
     let variable = environment.setting("TZ");
     ScheduleTimeZone::of_system(variable).map_err(|error| {
-        let text =
-            ConfigText::new(ConfigInput::Variable("TZ".into()), variable.unwrap_or_default());
-        Diagnostic::error(error.message, &ConfigLocation::new(&text, error.at))
-            .with_hint(error.hint)
+        let input = ConfigInput::Variable("TZ".into());
+        let location = ConfigLocation::of_text(input, variable.unwrap_or_default());
+        Diagnostic::error(error.message, &location).with_hint(error.hint)
     })
 }
 

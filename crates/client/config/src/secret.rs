@@ -404,8 +404,7 @@ impl SecretReference {
         if is_readable_by_all(&file) {
             let message =
                 format!("every user on this machine can read {} in `{path_text}`", self.noun);
-            let notice =
-                ConfigNotice::new_note(message, Some(&self.location)).with_exposed_secret();
+            let notice = Diagnostic::note(message, &self.location).with_exposed_secret();
             notes.push(notice.with_hint(format!("run {}", protect_command(path))));
         }
 
@@ -552,14 +551,12 @@ impl SecretReference {
 
         if !removed.is_empty() {
             let message = format!("removed {} from {}", removed.join(" and "), self.noun);
-            notes.push(ConfigNotice::new_note(message, Some(&self.location)));
+            notes.push(Diagnostic::note(message, &self.location));
         }
         // A password may really contain it.
         if let Some(character) = pasted::describe_lookalike(clean) {
-            let notice = ConfigNotice::new_note(
-                format!("{} contains {character}", self.noun),
-                Some(&self.location),
-            );
+            let notice =
+                Diagnostic::note(format!("{} contains {character}", self.noun), &self.location);
             notes.push(
                 notice.with_hint("if it is rejected, copy it again from where it was created"),
             );

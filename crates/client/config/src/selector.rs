@@ -2,7 +2,7 @@
 //! the types if they are given.
 
 use crate::names;
-use crate::record::{RecordSettings, full_name};
+use crate::record::{ADDRESS_TYPES, RecordSettings, full_name};
 use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::split_options;
 use dynflare_messages::record::RecordIdentity;
@@ -49,7 +49,7 @@ impl RecordSelector {
 
     /// Selects the A and AAAA records of a name.
     pub fn for_addresses(account: Option<&str>, name: &str) -> Self {
-        let types = vec![RecordType::A, RecordType::Aaaa];
+        let types = ADDRESS_TYPES.to_vec();
         Self { account: account.map(str::to_owned), name: name.to_owned(), types }
     }
 

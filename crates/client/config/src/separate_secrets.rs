@@ -2,9 +2,10 @@
 //! rest. The system service needs this: systemd passes the secrets to it, and it reads the
 //! configuration again whenever that changes.
 
-use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::diagnostic::Diagnostic;
 use crate::editor::ConfigEditor;
 use crate::environment::Environment;
+use crate::numbered_names::unused_name;
 use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
 use crate::secret::{SecretReference, SecretReferenceFormat, secret_from_variables};
 use crate::{accounts, file, mask};
@@ -32,14 +33,12 @@ impl SeparatedConfig {
     /// Adds a secret, and returns the reference to it. If another secret has the same name, its
     /// name gets a number.
     fn add_secret(&mut self, default_name: &str, secret: &Secret) -> String {
-        let numbered = (2_u32..).map(|number| format!("{default_name}-{number}"));
-        let is_free = |name: &String| {
+        let is_free = |name: &str| {
             self.secrets
                 .iter()
                 .all(|(other, value)| other != name || value.expose() == secret.expose())
         };
-        let mut names = std::iter::once(default_name.to_owned()).chain(numbered);
-        let name = names.find(is_free).expect("there is always a free number");
+        let name = unused_name(default_name, is_free);
 
         if self.secrets.iter().all(|(other, _)| *other != name) {
             self.secrets.push((name.clone(), secret.clone()));
@@ -84,7 +83,7 @@ pub fn separate_secrets(
     path: &Path,
     environment: &Environment,
 ) -> Result<SeparatedConfig, Vec<Diagnostic>> {
-    let (text, _) = file::load(path).map_err(|reason| {
+    let text = file::read_config_text(path).map_err(|reason| {
         let message = format!("cannot read the configuration file `{}`: {reason}", path.display());
         vec![Diagnostic::without_location(message)]
     })?;
@@ -218,7 +217,7 @@ impl SecretSeparator<'_> {
             noun: format!("`{}`", path.last().copied().unwrap_or_default()).into(),
         };
 
-        match reference.read(self.environment, &mut Vec::<ConfigNotice>::new()) {
+        match reference.read(self.environment, &mut Vec::new()) {
             Ok(secret) => {
                 let name = text
                     .trim()

@@ -108,7 +108,7 @@ fn as_table(value: &LocatedValue) -> Option<ConfigTable> {
 
 fn parse_name(value: &LocatedValue) -> Result<DomainName, Diagnostic> {
     let name =
-        names::parse_absolute(value.text()?.trim()).map_err(|message| value.error(message))?;
+        names::parse_absolute(value.trimmed_text()?).map_err(|message| value.error(message))?;
     if name.is_wildcard() { Err(value.error("a wildcard is not allowed here")) } else { Ok(name) }
 }
 

@@ -36,7 +36,7 @@ declare_keys! {
                       `proxy-protocol`",
     }
     command: String {
-        parse: parse_text,
+        parse: LocatedValue::parse,
         visibility: Secret,
         description: "`tunnel:URL`: program that opens the tunnel, with `{port}` for the local \
                       port; runs without a shell",
@@ -51,12 +51,12 @@ declare_keys! {
                       address to the header, 1 (default) to 16",
     }
     ipv4: String {
-        parse: parse_text,
+        parse: LocatedValue::parse,
         description: "built-in source: base URL for IPv4; `echo:` and `url:`: separate URL for \
                       IPv4",
     }
     ipv6: String {
-        parse: parse_text,
+        parse: LocatedValue::parse,
         description: "built-in source: base URL for IPv6; `echo:` and `url:`: separate URL for \
                       IPv6",
     }
@@ -92,7 +92,7 @@ declare_keys! {
     trust { description: "`vote` (default), or `witness`: its answers are shown but not counted" }
     url { description: "built-in source: base URL for both address families" }
     url_contains: String {
-        parse: parse_text,
+        parse: LocatedValue::parse,
         description: "`tunnel:PROGRAM …`: text in the tunnel's URL, if the program prints several \
                       URLs",
     }
@@ -136,13 +136,9 @@ pub(super) fn read_source_settings(
     }
 }
 
-fn parse_text(value: &LocatedValue) -> Result<String, Diagnostic> {
-    Ok(value.text()?.trim().to_owned())
-}
-
 /// Parses a line into the texts before and after the address.
 fn parse_line(value: &LocatedValue) -> Result<(String, String), Diagnostic> {
-    match value.text()?.trim().split_once("{ip}") {
+    match value.trimmed_text()?.split_once("{ip}") {
         Some((before, after)) if !after.contains("{ip}") => {
             Ok((before.to_owned(), after.to_owned()))
         }
@@ -155,8 +151,7 @@ fn parse_pattern(
     has_line: bool,
     spec: &str,
 ) -> Result<LinePattern, Diagnostic> {
-    let pattern =
-        value.text()?.parse::<LinePattern>().map_err(|error| value.error(error.to_string()))?;
+    let pattern = value.text()?.parse::<LinePattern>().map_err(|error| value.error(error))?;
     match (has_line, spec.contains('#')) {
         (false, false) => Ok(pattern),
         (true, _) => Err(value.error("cannot be used together with `line`")),

@@ -1,7 +1,7 @@
 //! The sources that users choose: the pool, their own sources, and other URLs for built-in sources.
 
 use crate::accounts::all_credential_variables;
-use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::diagnostic::Diagnostic;
 use crate::layers::Layers;
 use crate::origin::Setting;
 use crate::privacy::AllowedOperators;
@@ -67,8 +67,7 @@ pub(super) fn configured_sources(
         } else if !used.contains(name.as_str()) {
             let message =
                 format!("the source `{name}` is not used because `pool` does not contain it");
-            let note = ConfigNotice::new_note(message, Some(&table.location));
-            reader.add(note.with_hint("add it to `pool`"));
+            reader.add_note(message, &table.location, "add it to `pool`");
         }
     }
     (Setting { value: pool, origin }, for_records)
@@ -142,10 +141,7 @@ fn read_tables(
 /// Whether the pool of any layer contains this source.
 fn is_in_pool(name: &str, layers: &Layers) -> bool {
     let names = |value: &LocatedValue| value.items().unwrap_or_default();
-    layers
-        .values("pool")
-        .flat_map(names)
-        .any(|item| item.text().is_ok_and(|text| text.trim() == name))
+    layers.values("pool").flat_map(names).any(|item| item.trimmed_text() == Ok(name))
 }
 
 /// A built-in source with other URLs.
@@ -197,7 +193,7 @@ fn custom_source(
     let mut source =
         reader.read(table, "spec", |value| parse_spec(value, &settings))?.with_id(name);
 
-    let parse_operator = |value: &LocatedValue| match value.text()?.trim() {
+    let parse_operator = |value: &LocatedValue| match value.trimmed_text()? {
         "" => Err(Diagnostic::error("the value is empty", &table.location)),
         // `Hetzner` and `hetzner` are the same operator, with one vote.
         operator => Ok(operator.to_lowercase()),

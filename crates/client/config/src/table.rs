@@ -3,6 +3,7 @@
 use crate::diagnostic::Diagnostic;
 use crate::origin::ConfigLocation;
 use crate::value::{LocatedValue, TableEntry};
+use std::fmt::Display;
 
 /// A named table of the file. Its keys are known and unique.
 #[derive(Clone, Debug)]
@@ -44,7 +45,7 @@ impl ConfigTable {
     }
 
     /// An error about the whole table.
-    pub(super) fn error(&self, message: impl Into<String>, hint: impl Into<String>) -> Diagnostic {
+    pub(super) fn error(&self, message: impl Display, hint: impl Into<String>) -> Diagnostic {
         Diagnostic::error(message, &self.location).with_hint(hint)
     }
 

@@ -72,6 +72,6 @@ fn parse_key_text(text: &str, location: &ConfigLocation) -> Result<TsigKey, Diag
 pub(super) fn check_key(key: TsigKey, location: &ConfigLocation) -> Result<TsigKey, Diagnostic> {
     match key.signer() {
         Ok(_) => Ok(key),
-        Err(error) => Err(Diagnostic::error(error.to_string(), location)),
+        Err(error) => Err(Diagnostic::error(error, location)),
     }
 }

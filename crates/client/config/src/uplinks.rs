@@ -151,12 +151,12 @@ pub(super) fn validate(
             used.extend(layers.uplinks.keys().map(String::as_str));
             if layers.uplinks.is_empty() {
                 let message = "`uplink`: no uplinks are configured";
-                reader.add(Diagnostic::error(message, &record.location).with_hint(UPLINK_HINT));
+                reader.add_error(message, &record.location, UPLINK_HINT);
             }
         }
 
         for item in &record.options.uplinks {
-            let name = item.text().map(str::trim).unwrap_or_default();
+            let name = item.trimmed_text().unwrap_or_default();
             if let Some((name, _)) = layers.uplinks.get_key_value(name) {
                 used.insert(name);
             } else if name != ALL {
@@ -172,7 +172,7 @@ pub(super) fn validate(
     for (name, table) in layers.uplinks.iter().filter(|(name, _)| !used.contains(name.as_str())) {
         let message = format!("no record uses the uplink `{name}`");
         let hint = format!("add `uplink={name}` to a record");
-        reader.add(ConfigNotice::new_note(message, Some(&table.location)).with_hint(hint));
+        reader.add_note(message, &table.location, hint);
     }
 }
 
@@ -208,7 +208,7 @@ fn ineffective_provider_calls_notice(
          its provider is contacted over the default route",
         record.key()
     );
-    Some(ConfigNotice::new_note(message, Some(&record.location)))
+    Some(Diagnostic::note(message, &record.location))
 }
 
 /// The hint if there are no uplinks.

@@ -84,7 +84,7 @@ impl LocatedValue {
     }
 
     /// An error about this value.
-    pub(super) fn error(&self, message: impl Into<String>) -> Diagnostic {
+    pub(super) fn error(&self, message: impl Display) -> Diagnostic {
         Diagnostic::error(message, &self.location)
     }
 
@@ -98,6 +98,11 @@ impl LocatedValue {
             ConfigValue::Untyped(text) | ConfigValue::Text(text) => Ok(text),
             _ => Err(self.type_error("a string")),
         }
+    }
+
+    /// The text without the spaces around it.
+    pub(super) fn trimmed_text(&self) -> Result<&str, Diagnostic> {
+        self.text().map(str::trim)
     }
 
     /// A whole number within `range`.
@@ -168,8 +173,7 @@ impl LocatedValue {
 
     /// Parses a type that implements `FromStr`. Its error becomes the message.
     pub(super) fn parse<T: FromStr<Err: Display>>(&self) -> Result<T, Diagnostic> {
-        let text = self.text()?.trim();
-        text.parse().map_err(|error| self.error(format!("{error}")))
+        self.trimmed_text()?.parse().map_err(|error| self.error(error))
     }
 
     /// Parses the items of a list.
@@ -203,7 +207,7 @@ impl LocatedValue {
         examples: &[&str],
     ) -> Result<Vec<SocketAddr>, Diagnostic> {
         let parse = |item: &Self| {
-            let text = item.text()?.trim();
+            let text = item.trimmed_text()?;
             text.parse().map_err(|_| {
                 let message = format!("expected an address and a port, found `{text}`");
                 let examples = suggest::quoted_alternatives(examples.iter().copied());
@@ -215,7 +219,7 @@ impl LocatedValue {
 
     /// One of several words.
     pub(super) fn one_of<T: Clone>(&self, words: &[(&str, T)]) -> Result<T, Diagnostic> {
-        let text = self.text()?.trim();
+        let text = self.trimmed_text()?;
         if let Some((_, value)) = words.iter().find(|(word, _)| *word == text) {
             return Ok(value.clone());
         }

@@ -5,7 +5,7 @@
 //! and of the system.
 
 use crate::default_paths::{SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR};
-use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::diagnostic::Diagnostic;
 use crate::environment::{Environment, NOTIFICATION_URLS};
 use crate::general::KEYS;
 use crate::key::{self, ConfigKey};
@@ -67,7 +67,7 @@ fn read_setting(setting: &ConfigKey, environment: &Environment, layers: &mut Lay
 
         if has_single_value && let Some(previous) = previous {
             let message = format!("${previous} is ignored because ${name} is set");
-            layers.diagnostics.push(ConfigNotice::new_note(message, Some(&value.location)));
+            layers.diagnostics.push(Diagnostic::note(message, &value.location));
         }
         layers.values.push((setting.name, value));
         previous = Some(name);
@@ -126,10 +126,12 @@ fn report_unknown_variables(environment: &Environment, errors: &mut Vec<Diagnost
 
 /// The variables of the provider that has Dynflare's name, and therefore its prefix.
 fn variables_of_own_server() -> impl Iterator<Item = String> {
-    let of_provider =
-        |info: &'static ProviderInfo| info.fields.iter().flat_map(|field| field.variables(info.id));
-    let names = registry::find("dynflare").into_iter().flat_map(of_provider);
+    let names = registry::find("dynflare").into_iter().flat_map(field_variables);
     names.flat_map(|name| [format!("{name}_FILE"), name])
+}
+
+fn field_variables(info: &ProviderInfo) -> impl Iterator<Item = String> {
+    info.fields.iter().flat_map(|field| field.variables(info.id))
 }
 
 /// The hint for an unknown variable that has Dynflare's prefix.
@@ -166,9 +168,7 @@ fn is_setting(name: &str, credentials: &BTreeSet<String>) -> bool {
 
 /// The names of all variables for credentials, without the suffix `_FILE`.
 fn credential_variables() -> BTreeSet<String> {
-    let of_provider =
-        |info: &'static ProviderInfo| info.fields.iter().flat_map(|field| field.variables(info.id));
-    let of_providers = registry::all().into_iter().flat_map(of_provider);
+    let of_providers = registry::all().into_iter().flat_map(field_variables);
     accounts::key_variables().map(str::to_owned).chain(of_providers).collect()
 }
 

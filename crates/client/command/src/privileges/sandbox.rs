@@ -14,6 +14,8 @@ use linux as kernel;
 #[cfg(not(target_os = "linux"))]
 use unsupported as kernel;
 
+pub use dynflare_config::is_root;
+
 use dynflare_config::{
     self as config, ConfigNotice, Environment, Origin, PlatformSettings, SERVICE_CONFIG,
     SERVICE_STATE_DIR, Settings,
@@ -316,12 +318,4 @@ fn linked_files(directory: &Path) -> impl Iterator<Item = PathBuf> {
     #[cfg(unix)]
     let links = links.filter(|link| atomic_file::foreign_owner(link).is_none());
     links.filter_map(|link| link.canonicalize().ok()).filter(|target| target.is_file())
-}
-
-/// Whether this process runs as root.
-pub fn is_root() -> bool {
-    #[cfg(unix)]
-    return rustix::process::geteuid().is_root();
-    #[cfg(not(unix))]
-    false
 }

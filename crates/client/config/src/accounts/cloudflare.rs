@@ -27,6 +27,7 @@ use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::cloudflare::{CloudflareCredential, CloudflareSettings, INFO};
+use std::fmt::Display;
 
 declare_keys! {
     pub(super) const KEYS;
@@ -93,12 +94,12 @@ struct Part {
 }
 
 impl Part {
-    fn error(&self, message: impl Into<String>) -> Diagnostic {
+    fn error(&self, message: impl Display) -> Diagnostic {
         Diagnostic::error(message, &self.reference.location)
     }
 
     fn note(&self, message: &str) -> ConfigNotice {
-        ConfigNotice::new_note(message, Some(&self.reference.location))
+        Diagnostic::note(message, &self.reference.location)
     }
 
     /// The number of its layer. A higher one has priority.

@@ -101,7 +101,7 @@ fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSettings> {
     if write.as_ref().is_some_and(|write| !uses_placeholder(write, &["ip", "value"])) {
         let message = "`url`: the request does not contain the address";
         let hint = "add `{ip}` or `{value}` to `url`, `headers` or `body`";
-        reader.add(Diagnostic::error(message, table.location_of("url")).with_hint(hint));
+        reader.add_error(message, table.location_of("url"), hint);
     }
     let read = values.read.and_then(|table| parse_read_request(&table, &entries, reader));
 
@@ -217,7 +217,7 @@ fn parse_url(
     value: &LocatedValue,
     secrets: &[TableEntry],
 ) -> Result<(BaseUrl, CustomApiTemplate), Diagnostic> {
-    let text = value.text()?.trim();
+    let text = value.trimmed_text()?;
     let start = text.find("://").map_or(0, |index| index + 3);
     let end = text[start..].find(['/', '?', '#']).map_or(text.len(), |index| start + index);
 
@@ -229,7 +229,7 @@ fn parse_url(
         return Err(value.error("the URL cannot have a fragment (`#`)"));
     }
 
-    let base: BaseUrl = text[..end].parse().map_err(|error| value.error(format!("{error}")))?;
+    let base: BaseUrl = text[..end].parse().map_err(|error| value.error(error))?;
     let is_invalid = |c: char| !c.is_ascii_graphic();
     if text[end..].contains(is_invalid) {
         return Err(value.error("spaces and non-ASCII characters must be percent-encoded"));

@@ -2,7 +2,7 @@
 //! three settings.
 
 use crate::accounts::{AccountFormat, AccountReader, FIELDS, PROXY, TYPE, parse_credential};
-use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::diagnostic::Diagnostic;
 use crate::key::declare_keys;
 use crate::names;
 use crate::origin::ConfigLocation;
@@ -149,9 +149,8 @@ fn check_server(
     transport: Rfc2136Transport,
     location: &ConfigLocation,
 ) -> Result<String, Diagnostic> {
-    let server = text
-        .parse::<Rfc2136Server>()
-        .map_err(|error| Diagnostic::error(error.to_string(), location))?;
+    let server =
+        text.parse::<Rfc2136Server>().map_err(|error| Diagnostic::error(error, location))?;
     match server.certificate_name {
         // Without TLS, nothing would verify the name.
         Some(name) if transport != Rfc2136Transport::Tls => {
@@ -174,9 +173,7 @@ fn read_key(
     if key.algorithm == TsigAlgorithm::Sha1 {
         let message = format!("{KEY_NOUN} uses hmac-sha1, which is no longer recommended");
         let hint = "if the server supports it, create a key with `tsig-keygen -a hmac-sha256`";
-        account
-            .reader
-            .add(ConfigNotice::new_note(message, Some(&reference.location)).with_hint(hint));
+        account.reader.add_note(message, &reference.location, hint);
     }
     Some(key)
 }
@@ -191,7 +188,7 @@ fn parse_algorithm(value: &LocatedValue) -> Result<TsigAlgorithm, Diagnostic> {
 }
 
 fn parse_key_name(value: &LocatedValue) -> Result<String, Diagnostic> {
-    let name = names::parse_absolute(value.text()?.trim());
+    let name = names::parse_absolute(value.trimmed_text()?);
     name.map(|name| name.to_string())
         .map_err(|error| value.error(format!("invalid key name: {error}")))
 }

@@ -173,7 +173,7 @@ fn parse_definition(
 /// Gives an error the location of the key that it is about.
 fn to_diagnostic(error: &DefinitionError, table: &ConfigTable) -> Diagnostic {
     let key = error.key.split(['.', '[']).next().unwrap_or_default();
-    let diagnostic = Diagnostic::error(error.to_string(), table.location_of(key));
+    let diagnostic = Diagnostic::error(error, table.location_of(key));
     let Some((word, known)) = &error.unknown_word else { return diagnostic };
     diagnostic.with_suggestion(word, known.iter().map(String::as_str))
 }

@@ -1,11 +1,12 @@
 //! Adds the notification targets of `$DYNFLARE_NOTIFY`, as if the configuration file contained
 //! their tables.
 
-use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::diagnostic::Diagnostic;
 use crate::environment::Environment;
 use crate::file::document::{DocumentSource, parse_document};
 use crate::layers::Layers;
 use crate::notify::skipped_notice;
+use crate::numbered_names::unused_name;
 use crate::origin::{ConfigLocation, ConfigText, MASK};
 use crate::pasted;
 
@@ -43,26 +44,15 @@ pub(crate) fn add_notification_tables(
 
     let source = masked_source(&reference.location);
     for table in tables {
-        let name = free_target_name(table.kind, layers);
+        let name = unused_name(table.kind, |name| !layers.notify.contains_key(name));
         let document = format!("version = 1\n[notify.{name}]\n{}", table.toml);
         parse_document(&document, &source, layers);
 
         for remark in &table.remarks {
             let message = format!("`{name}`: {remark}");
-            layers.diagnostics.push(ConfigNotice::new_note(message, Some(&reference.location)));
+            layers.diagnostics.push(Diagnostic::note(message, &reference.location));
         }
     }
-}
-
-/// The kind, with a number if another target has this name already.
-fn free_target_name(kind: &str, layers: &Layers) -> String {
-    let mut name = kind.to_owned();
-    let mut number = 1;
-    while layers.notify.contains_key(&name) {
-        number += 1;
-        name = format!("{kind}-{number}");
-    }
-    name
 }
 
 /// The source of a document that was created from a secret value.

@@ -41,7 +41,7 @@ pub(crate) fn parse_file(
 
 /// Whether the file exists and is recognized as the configuration of another client.
 pub fn belongs_to_other_client(path: &Path, environment: &Environment) -> bool {
-    let Ok((text, _)) = crate::file::load(path) else { return false };
+    let Ok(text) = crate::file::read_config_text(path) else { return false };
     let conversion = convert(&path.to_string_lossy(), &text, environment);
     matches!(conversion, Some(FileConversion::Converted(_) | FileConversion::Refused(_)))
 }

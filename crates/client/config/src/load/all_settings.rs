@@ -314,16 +314,12 @@ impl<'a> ConfigReader<'a> {
 
     pub(super) fn state_dir(&mut self) -> Setting<Option<PathBuf>> {
         let configured = self.setting("state_dir", None, |value| parse_path(value).map(Some));
-        if configured.origin != Origin::Default {
-            if let (Some(path), Some(location)) =
-                (&configured.value, self.layers.location("state_dir"))
-            {
-                self.add_all(relative_path_notice("state_dir", path, location));
-            }
-            return configured;
-        }
+        let Some(path) = &configured.value else { return self.default_state_dir() };
 
-        self.default_state_dir()
+        if let Some(location) = self.layers.location("state_dir") {
+            self.add_all(relative_path_notice("state_dir", path, location));
+        }
+        configured
     }
 
     fn default_state_dir(&self) -> Setting<Option<PathBuf>> {
@@ -352,5 +348,5 @@ fn parse_operator_count(value: &LocatedValue) -> Result<Option<usize>, Diagnosti
 }
 
 fn parse_owner(value: &LocatedValue) -> Result<OwnerMark, Diagnostic> {
-    OwnerMark::of(value.text()?.trim()).map_err(|error| value.error(error.to_string()))
+    OwnerMark::of(value.trimmed_text()?).map_err(|error| value.error(error))
 }

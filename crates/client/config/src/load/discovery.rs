@@ -4,7 +4,6 @@
 use crate::diagnostic::Diagnostic;
 use crate::discovery::{
     DISCOVERY_KEYS, DiscoveryDomain, DiscoverySettings, DiscoveryValues, EXAMPLE_LABEL,
-    SERVICE_TYPES,
 };
 use crate::key::key_names;
 use crate::load::SecretsToRead;
@@ -17,6 +16,7 @@ use dynflare_core::desired::{OwnerMark, TakeoverPolicy};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_provider::registry::AdapterKind;
+use itertools::Itertools;
 
 impl ConfigReader<'_> {
     /// Reads the table, if there is one. Its domains are still missing: the records of an example
@@ -125,10 +125,10 @@ impl ConfigReader<'_> {
                 return None;
             }
             if requires_zone(info) {
-                let types = SERVICE_TYPES.into_iter().filter(|rtype| info.is_default_type(*rtype));
-                let types: Vec<&str> = types.map(RecordType::as_str).collect();
-                let record =
-                    format!("{}:{domain}:{}:{EXAMPLE_LABEL}", first.account, types.join("+"));
+                let types =
+                    record::ADDRESS_TYPES.into_iter().filter(|rtype| info.is_default_type(*rtype));
+                let types = types.map(RecordType::as_str).join("+");
+                let record = format!("{}:{domain}:{types}:{EXAMPLE_LABEL}", first.account);
                 examples = parse(record).unwrap_or_default();
             }
         }
@@ -168,7 +168,7 @@ fn parse_excluded(
     examples: &[RecordSettings],
 ) -> Result<DomainName, Diagnostic> {
     let error = |message| item.error(message);
-    let name = names::parse_absolute(item.text()?.trim()).map_err(error)?;
+    let name = names::parse_absolute(item.trimmed_text()?).map_err(error)?;
     let mut domains = examples.iter().filter_map(|example| example.key().name.parent());
     if domains.any(|domain| name.is_within(&domain)) {
         return Ok(name);

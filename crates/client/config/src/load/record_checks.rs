@@ -1,7 +1,7 @@
 //! Checks the records: each name occurs once, its account exists, and its provider supports the
 //! options.
 
-use crate::diagnostic::{ConfigNotice, Diagnostic};
+use crate::diagnostic::Diagnostic;
 use crate::provider_support::check_provider_support;
 use crate::reader::ConfigReader;
 use crate::record::RecordSettings;
@@ -34,7 +34,7 @@ impl ConfigReader<'_> {
                 record.key()
             );
             let hint = "use a different record name for each instance";
-            self.add(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
+            self.add_note(message, &record.location, hint);
         }
     }
 
@@ -81,7 +81,7 @@ impl ConfigReader<'_> {
     fn report_duplicate(&mut self, first: &mut RecordSettings, second: RecordSettings) {
         let message = format!("{} at {} is listed twice", second.key(), second.account);
         if first.is_equivalent(&second) {
-            self.add(ConfigNotice::new_note(message, Some(&second.location)));
+            self.add(Diagnostic::note(message, &second.location));
             first.duplicate_texts.push(second.text);
             return;
         }
@@ -89,7 +89,7 @@ impl ConfigReader<'_> {
         let message = format!("{message} with different settings");
         let origin = first.location.origin();
         let hint = format!("remove one of them; the first is `{}` ({origin})", first.text);
-        self.add(Diagnostic::error(message, &second.location).with_hint(hint));
+        self.add_error(message, &second.location, hint);
     }
 
     /// The errors if the account of a record is unknown, or its provider does not support it.
@@ -139,7 +139,7 @@ impl ConfigReader<'_> {
             };
             let hint = update_url::one_name_hint(provider).map_or(hint, str::to_owned);
             if let Some(last) = of_account.last() {
-                self.add(Diagnostic::error(message, &last.location).with_hint(hint));
+                self.add_error(message, &last.location, hint);
             }
         }
     }
@@ -165,10 +165,10 @@ impl ConfigReader<'_> {
                     record.key()
                 );
                 let hint = "move the name to another provider, or remove the record";
-                self.add(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
+                self.add_note(message, &record.location, hint);
             }
             if let Some(warning) = info.warning {
-                self.add(ConfigNotice::new_note(warning, Some(&record.location)).before_changes());
+                self.add(Diagnostic::note(warning, &record.location).before_changes());
             }
         }
     }
@@ -185,15 +185,14 @@ impl ConfigReader<'_> {
 
             if let Some(fault) = update_url::subdomain_fault(info.id, name) {
                 self.add(
-                    ConfigNotice::new_note(fault.what, Some(&record.location))
-                        .with_optional_hint(fault.hint),
+                    Diagnostic::note(fault.what, &record.location).with_optional_hint(fault.hint),
                 );
             }
             if let Some(warning) = update_url::ipv6_only_warning(info.id)
                 && !with_ipv4.contains(&(&record.account, name))
             {
                 let message = format!("{name} only gets an IPv6 address: {warning}");
-                self.add(ConfigNotice::new_note(message, Some(&record.location)).before_changes());
+                self.add(Diagnostic::note(message, &record.location).before_changes());
             }
         }
     }
@@ -213,7 +212,7 @@ impl ConfigReader<'_> {
             let message =
                 format!("`{relative}` is relative to the zone `{zone}`: this record is `{name}`");
             let hint = format!("if you mean `{relative}` itself, write its own zone");
-            self.add(ConfigNotice::new_note(message, Some(&record.location)).with_hint(hint));
+            self.add_note(message, &record.location, hint);
         }
     }
 

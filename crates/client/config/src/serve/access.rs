@@ -6,11 +6,11 @@ use crate::key::declare_keys;
 use crate::names;
 use crate::origin::ConfigLocation;
 use crate::reader::{ConfigReader, SecretAccess};
+use crate::record::ADDRESS_TYPES;
 use crate::serve::{display_name, named_tables};
 use crate::table::ConfigTable;
 use crate::tsig_key::parse_key;
 use crate::value::LocatedValue;
-use dynflare_core::address::HostIdError;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_net::secret::Secret;
@@ -21,9 +21,6 @@ use dynflare_server_settings::{
 };
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
-
-/// The record types that an account may set.
-const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];
 
 declare_keys! {
     /// The keys of an account of the update endpoint.
@@ -139,7 +136,7 @@ pub(super) fn accounts(
             {
                 let message =
                     format!("`{key}`: expected the hash of the {key}, not the {key} itself");
-                reader.add(Diagnostic::error(message, table.location_of(key)).with_hint(&hint));
+                reader.add_error(message, table.location_of(key), &hint);
             }
         }
 
@@ -239,7 +236,7 @@ fn parse_key_name(
     value: &LocatedValue,
     keys: Option<&BTreeMap<String, DnsKeyOptions>>,
 ) -> Result<String, Diagnostic> {
-    let text = value.text()?.trim();
+    let text = value.trimmed_text()?;
     let Some(keys) = keys else { return Ok(text.to_owned()) };
     if keys.contains_key(text) {
         return Ok(text.to_owned());
@@ -252,7 +249,7 @@ fn parse_key_name(
 
 /// Parses an address with an optional port; the default is 53.
 fn parse_server(value: &LocatedValue) -> Result<SocketAddr, Diagnostic> {
-    let text = value.text()?.trim();
+    let text = value.trimmed_text()?;
     let without_port = |_| text.parse::<IpAddr>().map(|address| SocketAddr::new(address, 53));
     text.parse().or_else(without_port).map_err(|_| {
         let hint = "write it like `192.0.2.54`, `192.0.2.54:5353` or `[2001:db8::54]:5353`";
@@ -268,18 +265,16 @@ enum DevicePolicy {
 }
 
 fn parse_pattern(item: &LocatedValue, devices: DevicePolicy) -> Result<NamePattern, Diagnostic> {
-    let text = item.text()?.trim();
-    let to_error = |message| item.error(message);
+    let text = item.trimmed_text()?;
+    let to_error = |message: String| item.error(message);
     if let Some((name, option)) = text.split_once('?') {
         let (Some(host_id), DevicePolicy::Allowed) = (option.strip_prefix("host_id="), devices)
         else {
             return Err(to_error(format!("unknown option `{option}`")));
         };
-        let host_id = host_id.parse().map_err(|error: HostIdError| to_error(error.to_string()))?;
+        let host_id = host_id.parse().map_err(|error| item.error(error))?;
         return match names::parse_absolute(name).map_err(to_error)? {
-            name if name.is_wildcard() => {
-                Err(to_error("a wildcard cannot have a host ID".to_owned()))
-            }
+            name if name.is_wildcard() => Err(item.error("a wildcard cannot have a host ID")),
             name => Ok(NamePattern::Device(name, host_id)),
         };
     }
@@ -287,9 +282,7 @@ fn parse_pattern(item: &LocatedValue, devices: DevicePolicy) -> Result<NamePatte
     match text.strip_prefix("*.") {
         Some(base) => names::parse_absolute(base).map(NamePattern::Subdomains).map_err(to_error),
         None => match names::parse_absolute(text).map_err(to_error)? {
-            name if name.is_wildcard() => {
-                Err(to_error("a wildcard must have the form `*.NAME`".to_owned()))
-            }
+            name if name.is_wildcard() => Err(item.error("a wildcard must have the form `*.NAME`")),
             name => Ok(NamePattern::Exact(name)),
         },
     }

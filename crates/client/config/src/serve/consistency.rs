@@ -17,8 +17,7 @@ pub(super) fn check(serve: &ServeSettings, table: &ConfigTable, reader: &mut Con
     if serve.connect_back.value && !table.has("echo_key") {
         let hint = "create one with `dynflare serve --new-key hmac-sha256`";
         let location = table.location_of("connect_back");
-        reader
-            .add(Diagnostic::error("`connect_back` requires `echo_key`", location).with_hint(hint));
+        reader.add_error("`connect_back` requires `echo_key`", location, hint);
     }
     if serve.whoami.is_some() && serve.dns.value.is_empty() {
         reader.add(table.error("`whoami` requires `dns`", "add `dns = [\"[::]:53\"]`"));
@@ -48,7 +47,7 @@ fn check_encryption(serve: &ServeSettings, table: &ConfigTable, reader: &mut Con
     if matches!(serve.tls, Some(ServeTlsSettings::Acme(_))) && serve.name.is_none() {
         let message = "a certificate requires the name of the server";
         let hint = "add `name` to `[serve]`, for example `name = \"ddns.example.org\"`";
-        reader.add(Diagnostic::error(message, table.location_of("tls")).with_hint(hint));
+        reader.add_error(message, table.location_of("tls"), hint);
     }
 }
 
@@ -65,13 +64,13 @@ fn check_name_server(serve: &ServeSettings, table: &ConfigTable, reader: &mut Co
     if serve.dns.value.is_empty() {
         let message = format!("the zone `{zone}` requires a name server, but `dns` is not set");
         let hint = "add `dns = [\"[::]:53\"]` to `[serve]`";
-        reader.add(Diagnostic::error(message, location).with_hint(hint));
+        reader.add_error(message, location, hint);
     }
     if serve.addresses.value.is_empty() {
         let message = format!("the name server of `{zone}` has no address");
         let hint =
             "add `addresses = [\"…\"]` with the public addresses of this server to `[serve]`";
-        reader.add(Diagnostic::error(message, location).with_hint(hint));
+        reader.add_error(message, location, hint);
     }
     if serve.database.is_some() {
         let message = format!(
@@ -79,7 +78,7 @@ fn check_name_server(serve: &ServeSettings, table: &ConfigTable, reader: &mut Co
              this machine"
         );
         let hint = "use a name server that all instances can update, or remove `database`";
-        reader.add(Diagnostic::error(message, location).with_hint(hint));
+        reader.add_error(message, location, hint);
     }
 }
 
@@ -93,7 +92,7 @@ fn check_permitted_names(
         for pattern in &options.names {
             if serve.zone_of(pattern.base()).is_none() {
                 let message = outside_zones_message(pattern, &format!("the account `{account}`"));
-                reader.add(Diagnostic::error(message, location).with_hint(zones_hint(serve)));
+                reader.add_error(message, location, zones_hint(serve));
             }
         }
     }

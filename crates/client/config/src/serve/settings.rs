@@ -180,14 +180,13 @@ fn read_database(
     let url = reader.secret(value, "the URL of the database", secret_access)?;
     // If secrets are not read, there is no URL to check.
     if secret_access == SecretAccess::Read {
-        let password =
-            database_url::password_in(&url).map_err(|error| value.error(error.to_string()))?;
+        let password = database_url::password_in(&url).map_err(|error| value.error(error))?;
         reader.secrets.extend(password);
     }
     Ok(url)
 }
 
 fn parse_address(value: &LocatedValue) -> Result<IpAddr, Diagnostic> {
-    let text = value.text()?.trim();
+    let text = value.trimmed_text()?;
     text.parse().map_err(|_| value.error(format!("`{text}` is not an IP address")))
 }

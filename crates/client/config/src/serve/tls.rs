@@ -49,7 +49,7 @@ declare_keys! {
                       authority requires it",
     }
     eab_key_id: String {
-        parse: |value| match value.text()?.trim() {
+        parse: |value| match value.trimmed_text()? {
             "" => Err(value.error("the key ID is empty")),
             key_id => Ok(key_id.to_owned()),
         },
@@ -131,7 +131,7 @@ fn parse_file(value: &LocatedValue) -> Result<PathBuf, Diagnostic> {
 }
 
 fn parse_contact(value: &LocatedValue) -> Result<String, Diagnostic> {
-    let text = value.text()?.trim();
+    let text = value.trimmed_text()?;
     let address = text.strip_prefix("mailto:").unwrap_or(text);
     if address.split_once('@').is_some_and(|(user, domain)| !user.is_empty() && !domain.is_empty())
     {
@@ -141,7 +141,7 @@ fn parse_contact(value: &LocatedValue) -> Result<String, Diagnostic> {
 }
 
 fn parse_directory(value: &LocatedValue) -> Result<String, Diagnostic> {
-    let text = value.text()?.trim();
+    let text = value.trimmed_text()?;
     if text.starts_with("https://") {
         return Ok(text.to_owned());
     }

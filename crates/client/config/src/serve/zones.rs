@@ -36,7 +36,7 @@ declare_keys! {
         description: "TTL of new records in seconds (default for local zones: 60)",
     }
     zone_id: String {
-        parse: |value| Ok(value.text()?.trim().to_owned()),
+        parse: LocatedValue::parse,
         description: "the provider's ID of the zone; makes a lookup unnecessary",
     }
 }
@@ -116,7 +116,7 @@ pub(super) fn read(
 
 /// Parses the name of an account, or [`LOCAL`].
 fn parse_provider(value: &LocatedValue, layers: &Layers) -> Result<String, Diagnostic> {
-    let text = value.text()?.trim();
+    let text = value.trimmed_text()?;
     // An error in the table of an account is reported there.
     if text == LOCAL || layers.providers.contains_key(text) || layers.provider(text).is_some() {
         return Ok(text.to_owned());
