@@ -165,8 +165,6 @@ struct PageListener {
 impl PageListener {
     fn open(&self) -> io::Result<HttpServer> {
         let listener = std::net::TcpListener::bind(self.address)?;
-        listener.set_nonblocking(true)?;
-        let listener = tokio::net::TcpListener::from_std(listener)?;
         let server = pages::serve_on_listener(listener, self.data.clone())?;
         (self.log)(format!("status pages at http://{}", link_address(server.address())));
         if container::current().is_some() && self.address.ip().is_unspecified() {

@@ -177,10 +177,7 @@ fn open_inherited_listeners(
     data: &StatusPageData,
     log_notice: &dyn Fn(String),
 ) -> Vec<http_server::listen::HttpServer> {
-    let open = |listener: std::net::TcpListener| {
-        listener.set_nonblocking(true)?;
-        status_pages::serve_on_listener(tokio::net::TcpListener::from_std(listener)?, data.clone())
-    };
+    let open = |listener| status_pages::serve_on_listener(listener, data.clone());
 
     let mut pages = Vec::new();
     for (name, socket) in config::inherited(environment) {

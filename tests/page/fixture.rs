@@ -427,10 +427,9 @@ impl Stage {
         for one in news {
             recent_events.add(one);
         }
-        let server =
-            status_pages::bind(at, StatusPageData { recent_events, ..StatusPageData::from(seen) })
-                .await
-                .expect("the socket can be bound");
+        let listener = std::net::TcpListener::bind(at).expect("the socket can be bound");
+        let data = StatusPageData { recent_events, ..StatusPageData::from(seen) };
+        let server = status_pages::serve_on_listener(listener, data).expect("the server starts");
         Self { server, status }
     }
 

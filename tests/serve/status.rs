@@ -98,9 +98,9 @@ struct Stage {
 impl Stage {
     async fn new(at: &str) -> Self {
         let (status, seen) = watch::channel(Arc::new(snapshot(now())));
-        let server = status_pages::bind(at.parse().expect("an address"), seen)
-            .await
-            .expect("the socket can be bound");
+        let listener = std::net::TcpListener::bind(at).expect("the socket can be bound");
+        let server =
+            status_pages::serve_on_listener(listener, seen.into()).expect("the server starts");
         Self { server, status }
     }
 
@@ -297,9 +297,8 @@ async fn on_other_addresses_accepts_only_configured_host_names() {
     let (_status, seen) = watch::channel(Arc::new(snapshot(now())));
     let shown = status_pages::StatusPageData::from(seen);
     let names = shown.allowed_hosts.clone();
-    let server = status_pages::bind("0.0.0.0:0".parse().expect("an address"), shown)
-        .await
-        .expect("the socket can be bound");
+    let listener = std::net::TcpListener::bind("0.0.0.0:0").expect("the socket can be bound");
+    let server = status_pages::serve_on_listener(listener, shown).expect("the server starts");
     let to = ([127, 0, 0, 1], server.address().port()).into();
     let ask = async |host: &str| {
         exchange(to, format!("GET /healthz HTTP/1.1\r\nHost: {host}\r\n\r\n").as_bytes()).await
@@ -331,10 +330,9 @@ async fn refuses_post_requests_and_large_headers() {
 
 #[tokio::test]
 async fn serves_the_pages_on_an_inherited_listener() {
-    let listener =
-        tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("loopback has free ports");
     let (_status, seen) = watch::channel(Arc::new(snapshot(now())));
-    let server = status_pages::serve_on_listener(listener, seen).expect("the server starts");
+    let server = status_pages::serve_on_listener(listener, seen.into()).expect("the server starts");
     assert!(get(server.address(), "/healthz", "").await.starts_with("HTTP/1.1 200 "));
 }
 

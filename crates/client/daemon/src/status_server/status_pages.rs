@@ -24,7 +24,6 @@ use maud::html;
 use parking_lot::RwLock;
 use serde_json::json;
 use std::io;
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -131,23 +130,21 @@ pub struct StatusPageService {
     thread: PageThread,
 }
 
-/// Opens a listener and serves the pages. Needs a tokio runtime.
-pub async fn bind(address: SocketAddr, data: impl Into<StatusPageData>) -> io::Result<HttpServer> {
-    serve_on_listener(TcpListener::bind(address).await?, data)
-}
-
 /// Serves the pages at an open listener, such as one from socket activation. Needs a tokio runtime.
 pub fn serve_on_listener(
-    listener: TcpListener,
-    data: impl Into<StatusPageData>,
+    listener: std::net::TcpListener,
+    data: StatusPageData,
 ) -> io::Result<HttpServer> {
+    listener.set_nonblocking(true)?;
+    let listener = TcpListener::from_std(listener)?;
+
     let limits = form_limits();
     let watchers = Arc::new(Semaphore::new(limits.connections / 2));
     HttpServer::start(
         listener,
         None,
         limits,
-        Arc::new(StatusPageService { data: data.into(), watchers, thread: PageThread::default() }),
+        Arc::new(StatusPageService { data, watchers, thread: PageThread::default() }),
     )
 }
 
