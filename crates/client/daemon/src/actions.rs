@@ -82,21 +82,18 @@ pub trait DaemonActions: Send + Sync {
     fn load(&self, load: ConfigLoader) -> BoxFuture<'static, ConfigLoadResult> {
         Box::pin(async move {
             // A secret may come from a slow program, or from a file on an unreachable server.
-            let result = timeout(LOAD_TIMEOUT, tokio::task::spawn_blocking(move || load())).await;
-            let Ok(result) = result else {
-                return Err(
-                    format!("loading it took longer than {} s", LOAD_TIMEOUT.as_secs()).into()
-                );
+            let loading = tokio::task::spawn_blocking(move || load());
+            let reason = match timeout(LOAD_TIMEOUT, loading).await {
+                Ok(Ok(result)) => return result,
+                Ok(Err(_)) => "an internal error interrupted loading it".to_owned(),
+                Err(_) => format!("loading it took longer than {} s", LOAD_TIMEOUT.as_secs()),
             };
-            result.unwrap_or_else(|_| {
-                Err("an internal error interrupted loading it".to_owned().into())
-            })
+            Err(reason.into())
         })
     }
 }
 
 /// The actions of the real daemon.
-#[derive(Clone, Copy, Debug, Default)]
 pub struct DefaultDaemonActions;
 
 impl DaemonActions for DefaultDaemonActions {}

@@ -31,6 +31,7 @@ use dynflare_core::service_names::{
 };
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
+use serde_json::Value;
 pub(crate) use silent_platform::silent_platform;
 pub use single_run::{ServiceProblems, find_services, forget_deleted_names};
 use std::collections::{BTreeMap, BTreeSet};
@@ -146,6 +147,11 @@ pub(crate) fn open(
         }
         PlatformSettings::Traefik(server) => Box::new(traefik::Traefik(api(server))),
     })
+}
+
+/// The items of a JSON array. Any other value has none.
+fn items(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
 }
 
 /// Notes the last answers of all platforms in the saved state, and returns a message for each

@@ -15,6 +15,7 @@ use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::desired::DesiredRrSet;
 use dynflare_core::dns_state::DnsState;
 use dynflare_core::fault::FaultClass;
+use dynflare_core::incident::SentNotification;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning, SavedState};
@@ -356,6 +357,11 @@ fn current_values<'a>(event: &'a RecordEvent, state: &'a SavedState) -> Option<&
         Some(existing) => Some(&existing.values),
         None => state.published(&event.account_rrset_key()),
     }
+}
+
+/// Whether the record has an incident of which the user was notified.
+pub(super) fn has_notified_incident(state: &SavedState, key: &AccountRrSetKey) -> bool {
+    state.troubles.of(key).is_some_and(|entry| entry.incident.known != SentNotification::Nothing)
 }
 
 /// Whether a failure is temporary, and the record has the address.

@@ -85,7 +85,7 @@ enum BackgroundOutcome {
 }
 
 /// Why the configuration is loaded again.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 struct ReloadState {
     /// Whether the user has requested it and expects a message about the result.
     is_requested: bool,

@@ -33,7 +33,7 @@ mod notify_socket {
         }
     }
 
-    pub(super) fn monotonic_microseconds() -> u64 {
+    pub(super) fn monotonic_microseconds() -> u128 {
         0
     }
 }

@@ -1,10 +1,9 @@
 //! Evaluates a single run, for example from a crontab, like the first round of a daemon: which
 //! notifications to send, and what the next run must know.
 
-use crate::record_tracker::is_harmless_failure;
+use crate::record_tracker::{has_notified_incident, is_harmless_failure};
 use crate::recorder::Recorder;
 use dynflare_config::Settings;
-use dynflare_core::incident::SentNotification;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport};
@@ -66,11 +65,7 @@ pub fn evaluate_single_run(
 /// Whether a failure may end before it does harm: it is temporary and not notified yet, and the
 /// record has the address.
 fn can_wait(event: &RecordEvent, state: &SavedState) -> bool {
-    let key = event.account_rrset_key();
-    let is_notified = state
-        .troubles
-        .of(&key)
-        .is_some_and(|entry| entry.incident.known != SentNotification::Nothing);
+    let is_notified = has_notified_incident(state, &event.account_rrset_key());
 
     is_harmless_failure(event, state) && !is_notified && event.dns_error().is_none()
 }

@@ -74,7 +74,7 @@ pub type TriggerSender = mpsc::Sender<Trigger>;
 pub type WatcherState = Result<(), String>;
 
 /// The triggers, with the names that `dynflare status` shows, and in its alphabetical order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::Display)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
 #[strum(serialize_all = "kebab-case")]
 pub enum TriggerKind {
     /// The sites of Caddy.

@@ -14,6 +14,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_SIZE: usize = 64 * 1024 * 1024;
 
 /// The API of a platform.
+#[derive(Clone)]
 pub(super) struct PlatformApi {
     pub(super) network: Network,
     pub(super) server: ServerAddress,

@@ -1,7 +1,9 @@
 //! Caddy: the hosts of its sites, read from its admin API (<https://caddyserver.com/docs/api>). A
 //! Caddyfile results in the same configuration as JSON.
 
-use crate::discovery::{PlatformApi, Service, ServiceGroup, ServiceListing, ServicePlatform};
+use crate::discovery::{
+    PlatformApi, Service, ServiceGroup, ServiceListing, ServicePlatform, items,
+};
 use async_trait::async_trait;
 use dynflare_core::service_names::PlatformProcess;
 use serde_json::Value;
@@ -32,15 +34,13 @@ impl ServicePlatform for Caddy {
         }
         let process =
             PlatformProcess { may_have_restarted: start.is_none() && hosts.is_empty(), start };
-        let names: Vec<String> = hosts.into_iter().map(str::to_owned).collect();
-        let service = (!names.is_empty()).then(|| Service {
-            title: "Caddy".to_owned(),
-            names,
-            ..Service::default()
-        });
-        let group =
-            service.map(|service| ServiceGroup { part: String::new(), services: vec![service] });
-        Ok(ServiceListing::complete(group.into_iter().collect(), process))
+        let mut groups = Vec::new();
+        if !hosts.is_empty() {
+            let names = hosts.into_iter().map(str::to_owned).collect();
+            let service = Service { title: "Caddy".to_owned(), names, ..Service::default() };
+            groups.push(ServiceGroup { part: String::new(), services: vec![service] });
+        }
+        Ok(ServiceListing::complete(groups, process))
     }
 }
 
@@ -49,7 +49,6 @@ fn add_hosts<'c>(routes: &'c Value, depth: usize, hosts: &mut BTreeSet<&'c str>)
     if depth > MAX_DEPTH {
         return;
     }
-    let items = |value: &'c Value| value.as_array().into_iter().flatten();
     for route in items(routes) {
         // `not` contains matchers as well, but this only reads the direct ones.
         let of_route = items(&route["match"]).flat_map(|matcher| items(&matcher["host"]));

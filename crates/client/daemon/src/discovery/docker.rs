@@ -27,10 +27,8 @@ const RECONNECT: Duration = Duration::from_secs(1);
 #[serde(rename_all = "PascalCase")]
 struct Container {
     id: String,
-    #[serde(default)]
     names: Option<Vec<String>>,
     state: String,
-    #[serde(default)]
     labels: Option<BTreeMap<String, String>>,
 }
 
@@ -76,7 +74,7 @@ impl ServicePlatform for Docker {
         let prefix = self.prefix().await?;
         if self.events.is_none() && self.has_events {
             // Before the list, so that no later change is missed.
-            self.events = Some(ContainerEvents::subscribe(&self.api, &prefix));
+            self.events = Some(ContainerEvents::subscribe(self.api.clone(), &prefix));
         }
         let containers: Vec<Container> =
             self.api.read(&format!("{prefix}/containers/json?all=true")).await?;

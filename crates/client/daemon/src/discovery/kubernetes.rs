@@ -92,40 +92,40 @@ impl Kubernetes {
     fn groups(&mut self) -> Option<Result<Vec<ServiceGroup>, String>> {
         let (mut groups, mut problems) = (Vec::new(), Vec::new());
         let states = self.states.borrow_and_update();
-        self.has_read_gateways |= matches!(states.get(GATEWAYS.plural)?, KindState::Known(_));
+        let gateways = states.get(GATEWAYS.plural)?;
+        self.has_read_gateways |= matches!(gateways, KindState::Known(_));
 
         for kind in KINDS {
             let part = kind.plural;
-            let (objects, gateways) = match (states.get(part)?, states.get(GATEWAYS.plural)?) {
-                (KindState::Missing, _) => continue,
-                (KindState::Forbidden(reason) | KindState::Unreadable(reason), _) => {
+            let objects = match states.get(part)? {
+                KindState::Known(objects) => objects,
+                KindState::Missing => continue,
+                KindState::Forbidden(reason) | KindState::Unreadable(reason) => {
                     problems.push(format!("cannot read {part}: {reason}"));
                     continue;
                 }
-                (KindState::Known(routes), KindState::Forbidden(_))
-                    if kind.is_route() && !self.has_read_gateways =>
-                {
-                    let services =
-                        routes.values().flat_map(|route| gateways::own_services(kind, route));
-                    groups
-                        .push(ServiceGroup { part: part.to_owned(), services: services.collect() });
-                    continue;
+            };
+
+            let services = match gateways {
+                KindState::Forbidden(_) if kind.is_route() && !self.has_read_gateways => {
+                    objects.values().flat_map(|route| gateways::own_services(kind, route)).collect()
                 }
-                (
-                    KindState::Known(routes),
-                    KindState::Forbidden(reason) | KindState::Unreadable(reason),
-                ) if kind.is_route() && !routes.is_empty() => {
+                KindState::Forbidden(reason) | KindState::Unreadable(reason)
+                    if kind.is_route() && !objects.is_empty() =>
+                {
                     problems.push(format!("cannot read the gateways of {part}: {reason}"));
                     continue;
                 }
-                (KindState::Known(objects), KindState::Known(gateways)) => {
-                    (objects, Some(gateways))
-                }
-                (KindState::Known(objects), _) => (objects, None),
+                KindState::Known(known) => objects
+                    .values()
+                    .flat_map(|object| gateways::services(kind, object, Some(known)))
+                    .collect(),
+                _ => objects
+                    .values()
+                    .flat_map(|object| gateways::services(kind, object, None))
+                    .collect(),
             };
-            let services =
-                objects.values().flat_map(|object| gateways::services(kind, object, gateways));
-            groups.push(ServiceGroup { part: part.to_owned(), services: services.collect() });
+            groups.push(ServiceGroup { part: part.to_owned(), services });
         }
         if groups.is_empty() && !problems.is_empty() {
             return Some(Err(problems.swap_remove(0)));

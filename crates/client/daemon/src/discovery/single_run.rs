@@ -2,7 +2,6 @@
 
 use crate::discovery::{ServiceListing, note_listings, open, silent_platform};
 use dynflare_config::{DiscoverySettings, Settings};
-use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::Network;
 use dynflare_report::status::DaemonProblem;
@@ -63,11 +62,15 @@ pub fn forget_deleted_names(
     let before = state.services.clone();
     state.forget_ended_services(grace);
     let ended = settings.records.iter().enumerate().filter(|(_, record)| record.has_ended());
-    let (done, open): (Vec<_>, Vec<_>) = ended.partition(|(index, _)| is_done(*index));
-    let open: BTreeSet<&DomainName> =
-        open.into_iter().map(|(_, record)| &record.key().name).collect();
-    let done =
-        done.into_iter().map(|(_, record)| &record.key().name).filter(|name| !open.contains(name));
-    done.for_each(|name| state.services.forget_ended(name, grace));
+    let mut done = BTreeSet::new();
+    let mut open = BTreeSet::new();
+    for (index, record) in ended {
+        let names = if is_done(index) { &mut done } else { &mut open };
+        names.insert(&record.key().name);
+    }
+
+    for name in done.difference(&open) {
+        state.services.forget_ended(name, grace);
+    }
     state.services != before
 }

@@ -16,7 +16,7 @@ const STATE: &str = "dynflare/state";
 pub(super) const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A lease with the state that belongs to it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) struct LeaseObject {
     pub(super) lease: StoredLease,
     pub(super) state: Option<String>,

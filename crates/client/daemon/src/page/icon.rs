@@ -3,8 +3,9 @@
 
 use maud::{Markup, html};
 
-/// An icon for a state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// An icon for a state. Its name is the CSS class that colours it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum StatusIcon {
     /// Up to date.
     Good,
@@ -15,15 +16,6 @@ pub enum StatusIcon {
 }
 
 impl StatusIcon {
-    /// The CSS class that colours it.
-    fn class(self) -> &'static str {
-        match self {
-            Self::Good => "good",
-            Self::Bad => "bad",
-            Self::Waiting => "waiting",
-        }
-    }
-
     /// The filled outline, and the lines on it.
     fn paths(self) -> (&'static str, &'static str) {
         match self {
@@ -39,7 +31,7 @@ impl StatusIcon {
     pub fn render(self) -> Markup {
         let (outline, lines) = self.paths();
         html! {
-            svg.icon.(self.class()) viewBox="0 0 16 16" aria-hidden="true" {
+            svg.icon.(self) viewBox="0 0 16 16" aria-hidden="true" {
                 path d=(outline) {} path.lines d=(lines) {}
             }
         }
@@ -47,7 +39,7 @@ impl StatusIcon {
 
     /// The icon with a text in the same colour.
     pub fn with_text(self, text: &str) -> Markup {
-        html! { span.state.(self.class()) { (self.render()) (text) } }
+        html! { span.state.(self) { (self.render()) (text) } }
     }
 }
 

@@ -177,13 +177,12 @@ impl<'a> NameRow<'a> {
     fn render_state(&self, page: PageContent<'_>) -> Markup {
         let is_partly_paused =
             self.0.iter().any(|record| record.condition() == RecordCondition::Paused);
-        let (icon, state) = match (self.worst().condition(), self.worst().record.rtype.as_str()) {
-            (RecordCondition::UpToDate, _) if is_partly_paused => {
-                (StatusIcon::Waiting, "Partly paused")
-            }
-            (RecordCondition::AddressGone, "A") => (StatusIcon::Waiting, "IPv4 is gone"),
-            (RecordCondition::AddressGone, "AAAA") => (StatusIcon::Waiting, "IPv6 is gone"),
-            _ => describe_state(self.worst()),
+        let worst = self.worst();
+        let (icon, state) = match worst.condition() {
+            RecordCondition::UpToDate if is_partly_paused => (StatusIcon::Waiting, "Partly paused"),
+            RecordCondition::UpToDate => (StatusIcon::Good, describe_state(worst)),
+            condition if condition.is_problem() => (StatusIcon::Bad, describe_state(worst)),
+            _ => (StatusIcon::Waiting, describe_state(worst)),
         };
         let confirmations = self.0.iter().filter_map(|record| record.confirmation.as_ref());
         let incomplete = confirmations
@@ -214,22 +213,26 @@ fn describe_source(source: &str) -> String {
     }
 }
 
-fn describe_state(record: &RecordStatus) -> (StatusIcon, &'static str) {
+fn describe_state(record: &RecordStatus) -> &'static str {
     match record.condition() {
-        RecordCondition::UpToDate => (StatusIcon::Good, "Up to date"),
-        RecordCondition::Skipped => (StatusIcon::Waiting, "No address"),
-        RecordCondition::AddressGone => (StatusIcon::Waiting, "Address is gone"),
-        RecordCondition::EndsSoon => (StatusIcon::Waiting, "Will be deleted"),
-        RecordCondition::NotChecked => (StatusIcon::Waiting, "Not checked yet"),
-        RecordCondition::AwaitsProvider => (StatusIcon::Waiting, "Waiting for the provider"),
-        RecordCondition::AwaitsWriter => (StatusIcon::Waiting, "Waiting for another replica"),
-        RecordCondition::Paused => (StatusIcon::Waiting, "Paused"),
-        RecordCondition::NotConfigured => (StatusIcon::Waiting, "Not in this configuration"),
-        RecordCondition::AwaitsDns => (StatusIcon::Waiting, "Waiting for DNS"),
-        RecordCondition::WrongInDns => (StatusIcon::Bad, "Wrong in DNS"),
-        RecordCondition::Different => (StatusIcon::Bad, "Not up to date"),
-        RecordCondition::Outdated => (StatusIcon::Bad, "Outdated"),
-        RecordCondition::Failing => (StatusIcon::Bad, "Failing"),
+        RecordCondition::UpToDate => "Up to date",
+        RecordCondition::Skipped => "No address",
+        RecordCondition::AddressGone => match record.record.rtype.as_str() {
+            "A" => "IPv4 is gone",
+            "AAAA" => "IPv6 is gone",
+            _ => "Address is gone",
+        },
+        RecordCondition::EndsSoon => "Will be deleted",
+        RecordCondition::NotChecked => "Not checked yet",
+        RecordCondition::AwaitsProvider => "Waiting for the provider",
+        RecordCondition::AwaitsWriter => "Waiting for another replica",
+        RecordCondition::Paused => "Paused",
+        RecordCondition::NotConfigured => "Not in this configuration",
+        RecordCondition::AwaitsDns => "Waiting for DNS",
+        RecordCondition::WrongInDns => "Wrong in DNS",
+        RecordCondition::Different => "Not up to date",
+        RecordCondition::Outdated => "Outdated",
+        RecordCondition::Failing => "Failing",
     }
 }
 

@@ -1,9 +1,8 @@
 //! Saves what DNS has shown about a record, and creates the events for its news.
 
-use crate::record_tracker::RecordTracker;
+use crate::record_tracker::{RecordTracker, has_notified_incident};
 use dynflare_core::dns_finding::{DnsFinding, DnsObstacle};
 use dynflare_core::dns_state::{DnsNews, DnsState};
-use dynflare_core::incident::SentNotification;
 use dynflare_core::plan::PlanNote;
 use dynflare_core::saved_state::SavedState;
 use dynflare_messages::clean::Cleaner;
@@ -40,10 +39,7 @@ impl RecordTracker {
         // The news wait during a failure. If that was notified, the notification of its end
         // includes them.
         let is_failing = self.status.condition().is_failure();
-        let ends_notified_failure = state
-            .troubles
-            .of(&key)
-            .is_some_and(|entry| entry.incident.known != SentNotification::Nothing);
+        let ends_notified_failure = has_notified_incident(state, &key);
         let details = if is_failing { None } else { take_news(&mut dns, event, cleaner) };
 
         state.note_dns_state(&key, dns);

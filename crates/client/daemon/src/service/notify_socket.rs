@@ -47,9 +47,6 @@ fn abstract_name(_: &[u8]) -> io::Result<SocketAddr> {
 }
 
 /// `CLOCK_MONOTONIC` in microseconds, with which the service manager distinguishes reloads.
-pub(super) fn monotonic_microseconds() -> u64 {
-    let now = clock_gettime(ClockId::Monotonic);
-    let part = |number: i64, scale: fn(u64) -> u64| u64::try_from(number).map_or(0, scale);
-    part(now.tv_sec, |seconds| seconds * 1_000_000)
-        + part(now.tv_nsec, |nanoseconds| nanoseconds / 1_000)
+pub(super) fn monotonic_microseconds() -> u128 {
+    Duration::try_from(clock_gettime(ClockId::Monotonic)).unwrap_or_default().as_micros()
 }

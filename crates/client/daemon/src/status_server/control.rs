@@ -106,7 +106,9 @@ impl ControlSocket {
         let abstract_path = abstract_path(folder);
         // The directory may have become writable since the other daemon started.
         abstract_path.iter().try_for_each(|path| require_no_daemon(path, folder))?;
-        let mut listener = remove_stale_socket(&path, folder).and_then(|()| listen(&path));
+        let system = |error| ControlSocketError::System { path: path.clone(), error };
+        let mut listener =
+            remove_stale_socket(&path, folder).and_then(|()| listen(&path).map_err(system));
         // If another kind of file has the name, the user has to decide.
         if let (Err(ControlSocketError::System { error, .. }), Some(abstract_path)) =
             (&listener, abstract_path)
@@ -120,8 +122,7 @@ impl ControlSocket {
             }
         }
         let listener = listener?;
-        let file =
-            fs::symlink_metadata(&path).ok().map(|metadata| (metadata.dev(), metadata.ino()));
+        let file = file_identity(&path);
         let serve_client = move |stream, _| {
             let (status, triggers) = (status.clone(), triggers.clone());
             async move {
@@ -139,9 +140,7 @@ impl ControlSocket {
 
     /// Whether the socket file still exists. It may have been removed or replaced.
     fn exists(&self) -> bool {
-        let Some(file) = self.file else { return true };
-        fs::symlink_metadata(&self.path)
-            .is_ok_and(|metadata| (metadata.dev(), metadata.ino()) == file)
+        self.file.is_none() || file_identity(&self.path) == self.file
     }
 
     /// Keeps the socket available: creates it again if it is missing. Logs once if another daemon
@@ -183,6 +182,11 @@ impl Drop for ControlSocket {
             fs::remove_file(&self.path).ok();
         }
     }
+}
+
+/// The device and the inode of a file.
+fn file_identity(path: &Path) -> Option<(u64, u64)> {
+    fs::symlink_metadata(path).ok().map(|metadata| (metadata.dev(), metadata.ino()))
 }
 
 /// The address of a socket without a file (unix(7), "abstract"). It contains the identity of the
@@ -256,22 +260,20 @@ fn listening_process(address: &SockAddr) -> io::Result<Option<UCred>> {
 }
 
 /// Sets the permissions between `bind` and `listen`, when no client can connect yet.
-fn listen(path: &Path) -> Result<UnixListener, ControlSocketError> {
-    let system = |error| ControlSocketError::System { path: path.to_owned(), error };
-    let address =
-        SockAddr::unix(path).map_err(|_| ControlSocketError::TooLong { path: path.to_owned() })?;
-    let socket = Socket::new(Domain::UNIX, Type::STREAM, None).map_err(system)?;
-    socket.set_nonblocking(true).map_err(system)?;
-    socket.bind(&address).map_err(system)?;
+fn listen(path: &Path) -> io::Result<UnixListener> {
+    let address = SockAddr::unix(path)?;
+    let socket = Socket::new(Domain::UNIX, Type::STREAM, None)?;
+    socket.set_nonblocking(true)?;
+    socket.bind(&address)?;
     if !is_abstract(path) {
-        fs::set_permissions(path, fs::Permissions::from_mode(0o600)).map_err(system)?;
+        fs::set_permissions(path, fs::Permissions::from_mode(0o600))?;
         // If root starts a daemon in the directory of the service, the service must notice it.
         if let Some((user, group)) = atomic_file::foreign_owner(path) {
             std::os::unix::fs::lchown(path, Some(user), Some(group)).ok();
         }
     }
-    socket.listen(64).map_err(system)?;
-    UnixListener::from_std(OwnedFd::from(socket).into()).map_err(system)
+    socket.listen(64)?;
+    UnixListener::from_std(OwnedFd::from(socket).into())
 }
 
 async fn serve(
@@ -294,19 +296,15 @@ async fn serve(
     let mut response = match line.trim_ascii() {
         b"status" => {
             let status = Arc::clone(&status.borrow());
-            serde_json::to_vec(&*status).map_err(io::Error::other)?
+            serde_json::to_vec(&status)
         }
-        b"kick" => kick(triggers).to_string().into_bytes(),
-        b"config" => {
-            serde_json::to_vec(&ConfigReport::of(&status.borrow())).map_err(io::Error::other)?
-        }
-        b"reload" => {
-            serde_json::to_vec(&reload(status.clone(), triggers).await).map_err(io::Error::other)?
-        }
-        _ => json!({ "error": "expected `status`, `kick`, `config` or `reload`" })
-            .to_string()
-            .into_bytes(),
-    };
+        b"kick" => serde_json::to_vec(&kick(triggers)),
+        b"config" => serde_json::to_vec(&ConfigReport::of(&status.borrow())),
+        b"reload" => serde_json::to_vec(&reload(status.clone(), triggers).await),
+        _ => serde_json::to_vec(
+            &json!({ "error": "expected `status`, `kick`, `config` or `reload`" }),
+        ),
+    }?;
     response.push(b'\n');
     writer.write_all(&response).await
 }

@@ -23,7 +23,7 @@ pub(super) struct WatcherReporter {
 }
 
 /// Why a watcher has ended.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(super) enum WatcherExit {
     /// It is not supported or not necessary here. The text is the reason in one line.
     NotNeeded(String),

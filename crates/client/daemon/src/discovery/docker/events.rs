@@ -1,9 +1,8 @@
 //! The events of containers, which arrive as one JSON object per line.
 
 use crate::discovery::PlatformApi;
-use dynflare_net::streamed_response::{self, ServerAddress};
-use dynflare_net::{NetError, Network};
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use dynflare_net::encoding::percent;
+use dynflare_net::{NetError, streamed_response};
 use serde::Deserialize;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -44,14 +43,12 @@ pub(super) struct ContainerEvents {
 
 impl ContainerEvents {
     /// `prefix` is the beginning of the path.
-    pub(super) fn subscribe(api: &PlatformApi, prefix: &str) -> Self {
-        let (network, server) = (api.network.clone(), api.server.clone());
-        let path =
-            format!("{prefix}/events?filters={}", utf8_percent_encode(FILTERS, NON_ALPHANUMERIC));
+    pub(super) fn subscribe(api: PlatformApi, prefix: &str) -> Self {
+        let path = format!("{prefix}/events?filters={}", percent(FILTERS));
         // Events in quick succession need a single notice.
         let (sender, notices) = mpsc::channel(1);
         let task = async move {
-            if read(&network, &server, &path, &sender).await == Ok(EventNotice::Refused) {
+            if read(&api, &path, &sender).await == Ok(EventNotice::Refused) {
                 let _ended = sender.send(EventNotice::Refused).await;
             }
         };
@@ -65,12 +62,11 @@ impl ContainerEvents {
 
 /// Reads the events until the end of the stream.
 async fn read(
-    network: &Network,
-    server: &ServerAddress,
+    api: &PlatformApi,
     path: &str,
     sender: &mpsc::Sender<EventNotice>,
 ) -> Result<EventNotice, NetError> {
-    let mut response = streamed_response::get(network, server, path, &[]).await?;
+    let mut response = streamed_response::get(&api.network, &api.server, path, &[]).await?;
     if response.status != 200 {
         return Ok(EventNotice::Refused);
     }

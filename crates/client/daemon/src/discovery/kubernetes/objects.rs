@@ -1,6 +1,6 @@
 //! Reads the names that Kubernetes objects request.
 
-use crate::discovery::labels;
+use crate::discovery::{items, labels};
 use serde_json::Value;
 
 /// A kind of objects.
@@ -86,10 +86,6 @@ pub(super) struct ClusterObject {
     pub(super) parents: Option<Vec<Value>>,
     /// The listeners of a Gateway.
     pub(super) listeners: Vec<Value>,
-}
-
-fn items(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
 }
 
 /// The namespace and the name of an object.

@@ -2,7 +2,7 @@
 //! path.
 
 use std::collections::BTreeSet;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 /// The maximum number of symbolic links, as in the kernel (`path_resolution(7)`).
 const MAX_LINKS: u32 = 40;
@@ -28,12 +28,8 @@ fn step(path: &Path, found: &mut BTreeSet<PathBuf>) -> Option<PathBuf> {
     let mut folder = PathBuf::from(".");
     let mut components = path.components();
     while let Some(component) = components.next() {
-        let current = match component {
-            Component::RootDir | Component::Prefix(_) => PathBuf::from(component.as_os_str()),
-            Component::CurDir | Component::ParentDir | Component::Normal(_) => {
-                folder.join(component)
-            }
-        };
+        // The root replaces the folder.
+        let current = folder.join(component);
         if let Ok(target) = std::fs::read_link(&current) {
             let next = folder.join(target).join(components.as_path());
             found.insert(folder);

@@ -12,6 +12,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{HeaderMap, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use itertools::Itertools as _;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -142,14 +143,8 @@ impl CallbackHandler {
 
 /// The subscription ID and the sequence number. `None` if this is not an event (§4.3.2).
 fn parse_headers(headers: &HeaderMap) -> Option<(String, Option<u32>)> {
-    let one = |name: &str| {
-        let mut found = headers.get_all(name).iter();
-        found
-            .next()
-            .filter(|_| found.next().is_none())
-            .and_then(|value| value.to_str().ok())
-            .map(str::trim)
-    };
+    let one =
+        |name: &str| headers.get_all(name).iter().exactly_one().ok()?.to_str().ok().map(str::trim);
     let is =
         |name: &str, value: &str| one(name).is_some_and(|sent| sent.eq_ignore_ascii_case(value));
     let event = is("nt", "upnp:event") && is("nts", "upnp:propchange");
