@@ -60,9 +60,7 @@ impl NotificationJob {
     pub(super) fn supersedes(&self, older: &Self) -> bool {
         match (self, older) {
             // The start of a round does not replace the result of the previous round.
-            (Self::Ping(Ping::Started), Self::Ping(_)) => {
-                matches!(older, Self::Ping(Ping::Started))
-            }
+            (Self::Ping(Ping::Started), Self::Ping(older)) => *older == Ping::Started,
             (Self::Ping(_), Self::Ping(_)) | (Self::RecordStates(_), Self::RecordStates(_)) => true,
             (Self::Message(_) | Self::Ping(_) | Self::RecordStates(_), _) => false,
         }

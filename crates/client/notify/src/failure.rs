@@ -4,6 +4,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
 use dynflare_messages::problem::Problem;
+use dynflare_net::{Endpoint, NetError, RequestEffect};
 
 /// The error for a notification that was not delivered.
 pub fn problem(name: &str, kind: &str, fault: &Fault, cleaner: &Cleaner) -> Problem {
@@ -16,6 +17,11 @@ pub fn log_line(name: &str, kind: &str, fault: &Fault, cleaner: &Cleaner) -> Str
     let hint =
         fault.hint.as_ref().map(|hint| format!("; {}", cleaner.clean(hint))).unwrap_or_default();
     format!("{}: {cause}{hint}", title(name, kind, fault))
+}
+
+/// The fault for a connection that has ended before the server could receive a message.
+pub(super) fn connection_closed(server: &Endpoint) -> Fault {
+    NetError::ConnectionClosed { to: server.to_string() }.into_fault(RequestEffect::Read)
 }
 
 /// The start of all such messages.

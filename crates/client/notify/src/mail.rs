@@ -5,6 +5,7 @@
 //! else.
 
 use crate::channel::{NotificationChannel, NotificationJob};
+use crate::failure::connection_closed;
 use crate::message::NotificationMessage;
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -286,7 +287,7 @@ fn header(name: &'static str, value: &str) -> HeaderValue {
 /// Converts an error of the library. The server has rejected the e-mail, or has not received its
 /// text yet.
 fn fault(error: &SmtpError, server: &Endpoint) -> Fault {
-    let status = error.status().map(|code| code.to_string());
+    let status = error.status().map(|code| format!("SMTP {code}"));
     let message = std::error::Error::source(error).map(ToString::to_string);
     let fault = if error.is_permanent() {
         Fault::new(FaultClass::Invalid, "the mail server rejected the message")
@@ -301,12 +302,9 @@ fn fault(error: &SmtpError, server: &Endpoint) -> Fault {
         Fault::new(FaultClass::Unexpected, format!("{server} does not respond with SMTP"))
             .with_hint("check `server` and `security`")
     } else {
-        return NetError::ConnectionClosed { to: server.to_string() }
-            .into_fault(RequestEffect::Read);
+        return connection_closed(server);
     };
-    let fault =
-        status.into_iter().fold(fault, |fault, status| fault.with_status(format!("SMTP {status}")));
-    message.into_iter().fold(fault, Fault::with_reply)
+    Fault { status, said: message, ..fault }
 }
 
 /// Converts an error during the login.

@@ -105,9 +105,8 @@ impl NotificationQueue {
             let collects_until = {
                 let mut state = self.state.lock();
                 let collects_until = state.waiting.front().and_then(|next| next.collects_until);
-                let is_complete = state.deadline.is_some()
-                    || collects_until.is_none_or(|end| end <= Instant::now());
-                if is_complete && (state.deadline.is_some() || !state.waiting.is_empty()) {
+                let is_complete = collects_until.is_none_or(|end| end <= Instant::now());
+                if state.deadline.is_some() || (is_complete && !state.waiting.is_empty()) {
                     let job = state.waiting.pop_front()?.job;
                     return Some(QueuedJob { job, dropped: std::mem::take(&mut state.dropped) });
                 }

@@ -78,10 +78,8 @@ pub(super) fn check_notification_response(
 
     let fault = (row.explain)(fault, response.status, json.as_ref().unwrap_or(&Value::Null));
     let fault = fault.with_status(format!("HTTP {}", response.status));
-    Err(match error_message(response, json.as_ref()) {
-        Some(message) => fault.with_reply(message),
-        None => fault,
-    })
+    let said = error_message(response, json.as_ref()).or(fault.said);
+    Err(Fault { said, ..fault })
 }
 
 /// The refusal in a response with a successful status. `DingTalk` and `WeCom` always send

@@ -1,8 +1,8 @@
 //! The connection for the SMTP library, and the exchange before STARTTLS (RFC 3207).
 
+use crate::failure::connection_closed;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::ByteStream;
-use dynflare_net::{Endpoint, NetError, RequestEffect};
+use dynflare_net::{ByteStream, Endpoint};
 use lettre::transport::smtp::client::AsyncTokioStream;
 use parking_lot::Mutex;
 use std::io;
@@ -90,14 +90,11 @@ pub(super) async fn request_starttls(
     name: &str,
     server: &Endpoint,
 ) -> Result<Box<dyn ByteStream>, Fault> {
-    let connection_error =
-        |_| NetError::ConnectionClosed { to: server.to_string() }.into_fault(RequestEffect::Read);
+    let connection_error = |_| connection_closed(server);
     let mut tcp = BufReader::new(tcp);
-    let (code, _) = read_reply(&mut tcp).await.map_err(connection_error)?;
-    expect_code(code, 220, "does not respond like a mail server", server)?;
+    expect_reply(&mut tcp, 220, "does not respond like a mail server", server).await?;
     tcp.write_all(format!("EHLO {name}\r\n").as_bytes()).await.map_err(connection_error)?;
-    let (code, extensions) = read_reply(&mut tcp).await.map_err(connection_error)?;
-    expect_code(code, 250, "does not support EHLO", server)?;
+    let extensions = expect_reply(&mut tcp, 250, "does not support EHLO", server).await?;
     if !extensions.iter().any(|extension| extension.eq_ignore_ascii_case("STARTTLS")) {
         let fault = Fault::new(FaultClass::Invalid, format!("{server} does not offer STARTTLS"));
         return Err(fault.with_hint(
@@ -106,8 +103,7 @@ pub(super) async fn request_starttls(
         ));
     }
     tcp.write_all(b"STARTTLS\r\n").await.map_err(connection_error)?;
-    let (code, _) = read_reply(&mut tcp).await.map_err(connection_error)?;
-    expect_code(code, 220, "rejected STARTTLS", server)?;
+    expect_reply(&mut tcp, 220, "rejected STARTTLS", server).await?;
     if !tcp.buffer().is_empty() {
         let message = format!(
             "{server} sent data before TLS was set up; the connection may have been manipulated"
@@ -117,9 +113,16 @@ pub(super) async fn request_starttls(
     Ok(tcp.into_inner())
 }
 
-fn expect_code(code: u16, expected: u16, problem: &str, server: &Endpoint) -> Result<(), Fault> {
+/// Reads a reply, and returns its lines if it has the expected code.
+async fn expect_reply(
+    tcp: &mut BufReader<Box<dyn ByteStream>>,
+    expected: u16,
+    problem: &str,
+    server: &Endpoint,
+) -> Result<Vec<String>, Fault> {
+    let (code, lines) = read_reply(tcp).await.map_err(|_| connection_closed(server))?;
     if code == expected {
-        return Ok(());
+        return Ok(lines);
     }
     let class =
         if (400..500).contains(&code) { FaultClass::Unavailable } else { FaultClass::Unexpected };

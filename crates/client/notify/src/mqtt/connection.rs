@@ -1,6 +1,7 @@
 //! A connection to the broker. It stays open between two deliveries, so that it shows whether the
 //! broker was restarted in the meantime.
 
+use crate::failure::connection_closed;
 use crate::mqtt::packet::{self, MqttAck};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::ByteStream;
@@ -24,7 +25,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const PING_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A message for the broker.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(super) struct Publication {
     pub(super) topic: String,
     pub(super) payload: String,
@@ -56,9 +57,7 @@ impl MqttConnection {
             read_ack(&mut stream).await
         };
         // Nothing is published yet, so a retry cannot cause duplicates.
-        let response = response.await.map_err(|_| {
-            NetError::ConnectionClosed { to: server.to_string() }.into_fault(RequestEffect::Read)
-        })?;
+        let response = response.await.map_err(|_| connection_closed(server))?;
         let refusal = |class, reason: &str| {
             Err(Fault::new(class, format!("the broker rejected the connection: {reason}")))
         };
