@@ -24,7 +24,7 @@ mod run_services;
 mod sources;
 mod update;
 
-use args::{CliCommand, EarlyExit, ParsedArguments};
+use args::{CliCommand, EarlyExit, NotifyCommand, ParsedArguments};
 use dynflare_command::daemon_config::DaemonConfig;
 pub use dynflare_command::exit;
 use dynflare_command::failure::{print_notices, report_errors};
@@ -193,7 +193,7 @@ fn continue_in_unit(input: UnitInput, environment: &Environment) -> Exit {
     read_surroundings(&with_input.clone().with(UNIT_INPUT_VARIABLE, "set"));
     let environment = &with_input;
 
-    match args::parse(input.words.into_iter().map(OsString::from).collect::<Vec<_>>()) {
+    match args::parse(input.words.into_iter().map(OsString::from)) {
         Ok(ParsedArguments { command, ref invocation }) => dispatch(
             &command,
             &CommandContext {
@@ -296,17 +296,23 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
         CliCommand::Login(arguments) => edit(EditCommand::Login(arguments)),
         #[cfg(feature = "setup")]
         CliCommand::Page(arguments) => edit(EditCommand::Page(arguments)),
-        #[cfg(feature = "setup")]
-        CliCommand::Notify { command: args::NotifyCommand::Add { url } } => {
-            edit(EditCommand::AddNotification(url.as_deref()))
-        }
-        #[cfg(feature = "setup")]
-        CliCommand::Notify { command: args::NotifyCommand::Remove { names } } => {
-            edit(EditCommand::RemoveNotifications(names))
-        }
-        CliCommand::Notify { command: args::NotifyCommand::List } => {
-            list_notification_targets(context)
-        }
+        CliCommand::Notify { command } => match command {
+            #[cfg(feature = "setup")]
+            NotifyCommand::Add { url } => edit(EditCommand::AddNotification(url.as_deref())),
+            #[cfg(feature = "setup")]
+            NotifyCommand::Remove { names } => edit(EditCommand::RemoveNotifications(names)),
+            NotifyCommand::List => list_notification_targets(context),
+            NotifyCommand::Test { names } => {
+                let test = async |settings: &Settings, output: &Output| {
+                    notify::test(names, settings, output).await
+                };
+                context.run_confined(
+                    SandboxUse::NotificationTest,
+                    SecretsToRead::Notifications,
+                    test,
+                )
+            }
+        },
         CliCommand::Update(arguments) => context.run_round(update_command, *arguments),
         CliCommand::Plan => context.run_round(RoundCommand::Plan, update::Args::default()),
         CliCommand::Records => context.run(SecretsToRead::ReadRecords, records::run),
@@ -338,12 +344,6 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
             }),
         CliCommand::Sources => context.run_blocking(SecretsToRead::None, sources::run),
         CliCommand::Config => context.run_blocking(SecretsToRead::None, check::print_settings),
-        CliCommand::Notify { command: args::NotifyCommand::Test { names } } => {
-            let test = async |settings: &Settings, output: &Output| {
-                notify::test(names, settings, output).await
-            };
-            context.run_confined(SandboxUse::NotificationTest, SecretsToRead::Notifications, test)
-        }
         CliCommand::Providers { id } => providers::run(id.as_deref(), &plain),
         CliCommand::History(arguments) => {
             context.run(SecretsToRead::None, async |settings, output| {

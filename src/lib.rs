@@ -10,11 +10,9 @@ pub mod cli;
 pub mod fuzzing;
 
 pub use dynflare_config as config;
-pub use dynflare_daemon::{self as daemon, discovery, page, status_server};
-#[cfg(feature = "setup")]
-pub use dynflare_diagnose::findings as doctor;
+pub use dynflare_daemon::{self as daemon, page, status_server};
 pub use dynflare_engine::{confirm, round, state_file};
 pub use dynflare_notify as notify;
 pub use dynflare_report::{self as report, history};
 #[cfg(feature = "serve")]
-pub use dynflare_server_commands::{demo_servers as demo, zone_updates};
+pub use dynflare_server_commands::demo_servers as demo;

@@ -190,6 +190,7 @@ pub enum NotifyCommand {
 
 #[derive(Args, Debug)]
 #[command(next_help_heading = "General options")]
+#[command(mut_args = |argument| argument.global(true))]
 #[expect(
     clippy::struct_excessive_bools,
     reason = "command line flags, which are converted to enums in `Invocation`"
@@ -200,73 +201,67 @@ pub enum NotifyCommand {
 )]
 struct Global {
     /// Name to update, or PROVIDER:ZONE:TYPE:NAME[?OPTION=VALUE&…]; may be repeated
-    #[arg(short, long, global = true, value_name = "RECORD")]
+    #[arg(short, long, value_name = "RECORD")]
     record: Vec<String>,
     /// Service to ask for the address: ID, url:… or another kind; may be repeated
-    #[arg(short, long, global = true, value_name = "SOURCE")]
+    #[arg(short, long, value_name = "SOURCE")]
     source: Vec<String>,
     /// Who may learn your address: open (any service) or provider-only [default: open]
-    #[arg(long, global = true, value_name = "MODE")]
+    #[arg(long, value_name = "MODE")]
     privacy: Option<String>,
     /// Number of services that are asked for the address [default: 5]
-    #[arg(long, global = true, value_name = "NUMBER")]
+    #[arg(long, value_name = "NUMBER")]
     panel: Option<String>,
     /// Number of these services that must agree [default: more than half of the panel]
-    #[arg(long, global = true, value_name = "NUMBER")]
+    #[arg(long, value_name = "NUMBER")]
     quorum: Option<String>,
     /// How votes are counted: majority or plurality [default: majority]
-    #[arg(long, global = true, value_name = "RULE")]
+    #[arg(long, value_name = "RULE")]
     rule: Option<String>,
     /// Time limit for detecting the address [default: 12s]
-    #[arg(long, global = true, value_name = "DURATION")]
+    #[arg(long, value_name = "DURATION")]
     deadline: Option<String>,
     /// Accept addresses in this network although they are not public; may be repeated
-    #[arg(long, global = true, value_name = "PREFIX")]
+    #[arg(long, value_name = "PREFIX")]
     allow: Vec<String>,
     /// Reject addresses in this network; may be repeated
-    #[arg(long, global = true, value_name = "PREFIX")]
+    #[arg(long, value_name = "PREFIX")]
     deny: Vec<String>,
     /// Owner to mark records with, if several instances share a name (Cloudflare)
-    #[arg(long, global = true, value_name = "NAME")]
+    #[arg(long, value_name = "NAME")]
     owner: Option<String>,
     /// Configuration file, also that of ddclient and other clients
-    #[arg(short, long, global = true, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// Directory for state kept between runs
-    #[arg(long, global = true, value_name = "DIRECTORY")]
+    #[arg(long, value_name = "DIRECTORY")]
     state_dir: Option<String>,
     /// File with additional CA certificates to trust; may be repeated
-    #[arg(long, global = true, value_name = "FILE")]
+    #[arg(long, value_name = "FILE")]
     ca_file: Vec<String>,
     /// Show changes without applying them
-    #[arg(long, global = true, alias = "dry")]
+    #[arg(long, alias = "dry")]
     dry_run: bool,
     /// Same as the command records
-    #[arg(short, long, global = true)]
+    #[arg(short, long)]
     print: bool,
     /// Print JSON
-    #[arg(long, global = true)]
+    #[arg(long)]
     json: bool,
     /// Show more details; -vv shows everything
-    #[arg(short, long, global = true, action = ArgAction::Count, conflicts_with = "quiet")]
+    #[arg(short, long, action = ArgAction::Count, conflicts_with = "quiet")]
     verbose: u8,
     /// Show only errors
-    #[arg(short, long, global = true)]
+    #[arg(short, long)]
     quiet: bool,
     /// Cloudflare API token; better set CLOUDFLARE_API_TOKEN, because every user can see arguments
-    #[arg(long, global = true, value_name = "TOKEN", value_parser = secret, hide_short_help = true)]
+    #[arg(long, value_name = "TOKEN", value_parser = secret, hide_short_help = true)]
     cloudflare_api_token: Option<Secret>,
     /// E-mail address of the Cloudflare account, for a global API key
-    #[arg(
-        long,
-        global = true,
-        value_name = "ADDRESS",
-        value_parser = secret,
-        hide_short_help = true
-    )]
+    #[arg(long, value_name = "ADDRESS", value_parser = secret, hide_short_help = true)]
     cloudflare_email: Option<Secret>,
     /// Cloudflare global API key; better set CLOUDFLARE_API_KEY
-    #[arg(long, global = true, value_name = "KEY", value_parser = secret, hide_short_help = true)]
+    #[arg(long, value_name = "KEY", value_parser = secret, hide_short_help = true)]
     cloudflare_api_key: Option<Secret>,
 }
 

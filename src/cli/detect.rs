@@ -150,8 +150,8 @@ fn router_value(report: &RouterReport, output: &Output) -> Value {
         })
     });
     json!({
-        "gateway": report.gateway.map(|address| address.to_string()),
-        "external": report.external.map(|address| address.to_string()),
+        "gateway": report.gateway,
+        "external": report.external,
         "protocol": report.protocol.map(RouterProtocol::as_str),
         "faults": faults.collect::<Vec<_>>(),
     })

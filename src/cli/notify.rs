@@ -98,7 +98,7 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
         }
         OutputFormat::Text => {
             for (name, result) in &results {
-                let kind = settings.notify.get(name).map_or("", |target| target.kind.title);
+                let kind = settings.notify[name].kind.title;
                 match result {
                     Ok(()) => output.line(&format!("{name}: {kind} accepted the test message")),
                     Err(fault) => {

@@ -14,12 +14,13 @@ use serde_json::{Value, json};
 pub(super) fn run(id: Option<&str>, output: &Output) -> Exit {
     let with_name =
         |name: &str| all().into_iter().find(|info| info.name.eq_ignore_ascii_case(name));
-    let chosen = id.map_or_else(all, |id| find(id).or_else(|| with_name(id)).into_iter().collect());
-    if let Some(id) = id
-        && chosen.is_empty()
-    {
-        return report_errors(&[unknown_provider_error(id)], output.format);
-    }
+    let chosen = match id {
+        None => all(),
+        Some(id) => match find(id).or_else(|| with_name(id)) {
+            Some(info) => vec![info],
+            None => return report_errors(&[unknown_provider_error(id)], output.format),
+        },
+    };
 
     match (output.format, id) {
         (OutputFormat::Json, _) => {

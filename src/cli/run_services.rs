@@ -63,13 +63,8 @@ impl RunServices {
     /// and ended before the correction.
     pub(super) fn report_corrected_config(&mut self, settings: &Settings, cleaner: &Cleaner) {
         if settings.state_dir.value.as_deref().is_some_and(history::ends_with_invalid_config) {
-            let details = HistoryEventDetails::ConfigRight;
-            let event = HistoryEvent {
-                at: dynflare_engine::now(),
-                record: None,
-                details,
-                ballots: Vec::new(),
-            };
+            let event =
+                HistoryEvent::new(dynflare_engine::now(), None, HistoryEventDetails::ConfigRight);
             self.reporter.event(&LogEvent::Incident(Box::new(event.clone())), cleaner);
             self.publish_events(&[event], cleaner);
         }

@@ -382,17 +382,8 @@ fn print_text(
 }
 
 fn print_json(outcome: &CommandOutcome, paused: &[RecordSettings], output: &Output) {
-    output.json(&value(&outcome.round, paused, outcome.exit, output));
-
-    if output.detail > DetailLevel::Quiet {
-        for note in &outcome.notes {
-            output.error(note);
-        }
-    }
-}
-
-fn value(outcome: &RoundOutcome, paused: &[RecordSettings], exit: Exit, output: &Output) -> Value {
-    let records = outcome.records.iter().map(|event| json::record(event, &output.cleaner));
+    let CommandOutcome { round, notes, exit, .. } = outcome;
+    let records = round.records.iter().map(|event| json::record(event, &output.cleaner));
     let paused = paused.iter().map(|record| {
         let mut value = json::paused_record(&RecordIdentity::from(&record.account_rrset_key()));
         if let Some(request) = &record.service {
@@ -400,12 +391,17 @@ fn value(outcome: &RoundOutcome, paused: &[RecordSettings], exit: Exit, output: 
         }
         value
     });
-    let detections =
-        outcome.detections.iter().map(|report| json::detection(report, &output.cleaner));
+    let detections = round.detections.iter().map(|report| json::detection(report, &output.cleaner));
 
-    json!({
-        "records": records.chain(paused).collect::<Vec<_>>(),
-        "detections": detections.collect::<Vec<_>>(),
+    output.json(&json!({
+        "records": records.chain(paused).collect::<Value>(),
+        "detections": detections.collect::<Value>(),
         "exit": exit.code(),
-    })
+    }));
+
+    if output.detail > DetailLevel::Quiet {
+        for note in notes {
+            output.error(note);
+        }
+    }
 }
