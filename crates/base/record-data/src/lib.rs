@@ -19,11 +19,11 @@ mod tsig_algorithm;
 
 pub use tsig_algorithm::{TsigAlgorithm, UnsupportedTsigAlgorithm};
 
+use domain::base::Rtype;
 use domain::base::charstr::DisplayQuoted;
 use domain::base::name::{Name, ParsedName};
 use domain::base::rdata::{ParseRecordData, RecordData};
 use domain::base::wire::ParseError;
-use domain::base::{CharStr, Rtype};
 use domain::dep::octseq::{Octets, Parser};
 use domain::rdata::{A, Aaaa, Caa, Cname, Https, Mx, Srv, Svcb, Txt};
 use dynflare_core::record::RecordType;
@@ -65,14 +65,11 @@ pub fn to_text(rtype: RecordType, octets: &[u8]) -> Result<String, PresentationE
 
 /// Converts the target, which is the second field, to lower case. The parameters keep their case.
 fn lower_target(text: &str) -> String {
-    let fields = text.splitn(3, ' ').enumerate();
-    let fields: Vec<String> = fields
-        .map(
-            |(position, field)| {
-                if position == 1 { field.to_ascii_lowercase() } else { field.to_owned() }
-            },
-        )
-        .collect();
+    let mut fields: Vec<String> = text.splitn(3, ' ').map(str::to_owned).collect();
+    if let Some(target) = fields.get_mut(1) {
+        target.make_ascii_lowercase();
+    }
+
     fields.join(" ")
 }
 
@@ -93,16 +90,16 @@ pub fn to_wire(rtype: RecordType, text: &str) -> Result<Vec<u8>, PresentationErr
         }
         (RecordType::Cname, [target]) => name(target),
         (RecordType::Mx, [preference, exchange]) => {
-            Ok([u16_octets(preference)?.to_vec(), name(exchange)?].concat())
+            Ok([u16_octets(preference)?, name(exchange)?].concat())
         }
         (RecordType::Srv, [priority, weight, port, target]) => {
-            let numbers = [u16_octets(priority)?, u16_octets(weight)?, u16_octets(port)?].concat();
-            Ok([numbers, name(target)?].concat())
+            Ok([u16_octets(priority)?, u16_octets(weight)?, u16_octets(port)?, name(target)?]
+                .concat())
         }
         (RecordType::Caa, [flags, tag, value]) => caa(flags, tag, value),
         (RecordType::Https | RecordType::Svcb, [priority, target, parameters @ ..]) => {
             let parameters = service_params::to_wire(parameters)?;
-            Ok([u16_octets(priority)?.to_vec(), name(target)?, parameters].concat())
+            Ok([u16_octets(priority)?, name(target)?, parameters].concat())
         }
         (RecordType::Txt, strings) => strings
             .iter()
@@ -128,7 +125,7 @@ fn form(rtype: RecordType) -> &'static str {
 }
 
 /// The data of a record in a message as text. Records of other types are skipped when parsing.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct RdataText {
     /// Its type.
     pub rtype: RecordType,
@@ -264,8 +261,8 @@ fn number<T: FromStr>(token: &str, description: &str) -> Result<T, PresentationE
     token.parse().map_err(|_| PresentationError(format!("{token:?} is not {description}")))
 }
 
-fn u16_octets(token: &Token) -> Result<[u8; 2], PresentationError> {
-    number::<u16>(token, "a number from 0 to 65535").map(u16::to_be_bytes)
+fn u16_octets(token: &Token) -> Result<Vec<u8>, PresentationError> {
+    Ok(number::<u16>(token, "a number from 0 to 65535")?.to_be_bytes().to_vec())
 }
 
 fn name(token: &Token) -> Result<Vec<u8>, PresentationError> {
@@ -275,10 +272,13 @@ fn name(token: &Token) -> Result<Vec<u8>, PresentationError> {
 }
 
 fn character_string(token: &Token) -> Result<Vec<u8>, PresentationError> {
-    let octets = octets(token)?;
-    let string = CharStr::from_octets(octets.as_slice())
-        .map_err(|_| PresentationError::new("a quoted string is longer than 255 bytes"))?;
-    Ok([&[u8::try_from(string.len()).expect("checked by CharStr")], octets.as_slice()].concat())
+    with_length(&octets(token)?)
+        .ok_or_else(|| PresentationError::new("a quoted string is longer than 255 bytes"))
+}
+
+/// The octets after one with their number (RFC 1035 §3.3). `None` if there are more than 255.
+fn with_length(octets: &[u8]) -> Option<Vec<u8>> {
+    Some([&[u8::try_from(octets.len()).ok()?], octets].concat())
 }
 
 /// Splits a text into as many strings as it needs.
@@ -287,11 +287,8 @@ fn plain_text(text: &str) -> Result<Vec<u8>, PresentationError> {
         return Err(PresentationError::new("the text is empty; write \"\" for an empty string"));
     }
     let chunks = text.as_bytes().chunks(255);
-    let octets: Vec<u8> = chunks
-        .flat_map(|chunk| {
-            [&[u8::try_from(chunk.len()).expect("chunks of at most 255")], chunk].concat()
-        })
-        .collect();
+    let octets: Vec<u8> =
+        chunks.flat_map(|chunk| with_length(chunk).expect("chunks of at most 255")).collect();
     if octets.len() > usize::from(u16::MAX) {
         return Err(PresentationError::new("the text is too long for a record"));
     }
@@ -300,12 +297,12 @@ fn plain_text(text: &str) -> Result<Vec<u8>, PresentationError> {
 
 fn caa(flags: &Token, tag: &Token, value: &Token) -> Result<Vec<u8>, PresentationError> {
     let flags: u8 = number(flags, "a number from 0 to 255")?;
-    if tag.is_empty() || tag.len() > 255 || !tag.bytes().all(|octet| octet.is_ascii_alphanumeric())
-    {
+    let is_word = !tag.is_empty() && tag.bytes().all(|octet| octet.is_ascii_alphanumeric());
+    let Some(tag) = with_length(tag.as_bytes()).filter(|_| is_word) else {
         return Err(PresentationError(format!("{tag:?} is not a valid CAA tag such as issue")));
-    }
-    let length = u8::try_from(tag.len()).expect("checked just above");
-    Ok([&[flags, length], tag.as_bytes(), octets(value)?.as_slice()].concat())
+    };
+
+    Ok([vec![flags], tag, octets(value)?].concat())
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Converts the service parameters of SVCB and HTTPS records (RFC 9460) between text and wire form.
 
-use crate::{PresentationError, Token, number, octets, quoted};
+use crate::{PresentationError, Token, number, octets, quoted, with_length};
 use domain::base::wire::ParseError;
 use domain::utils::base64;
 use std::collections::BTreeMap;
@@ -39,10 +39,7 @@ const INVALID: u16 = 65_535;
 pub(super) fn to_wire(fields: &[Token]) -> Result<Vec<u8>, PresentationError> {
     let mut parameters = BTreeMap::new();
     for field in fields {
-        let (key, value) = match field.split_once('=') {
-            Some((key, value)) => (key, Some(value)),
-            None => (field.as_str(), None),
-        };
+        let (key, value) = field.split_once('=').unwrap_or((field, ""));
         let number = key_number(key)?;
         if parameters.insert(number, encode(number, value)?).is_some() {
             return Err(PresentationError(format!("the service parameter {key} is given twice")));
@@ -110,17 +107,15 @@ fn key_number(name: &str) -> Result<u16, PresentationError> {
         .ok_or_else(|| PresentationError(format!("{name:?} is not a service parameter")))
 }
 
-fn encode(key: u16, value: Option<&str>) -> Result<Vec<u8>, PresentationError> {
+fn encode(key: u16, value: &str) -> Result<Vec<u8>, PresentationError> {
     let name = || key_name(key);
     if matches!(key, NO_DEFAULT_ALPN | OHTTP) {
         return match value {
-            None | Some("") => Ok(Vec::new()),
-            Some(_) => {
-                Err(PresentationError(format!("the service parameter {} takes no value", name())))
-            }
+            "" => Ok(Vec::new()),
+            _ => Err(PresentationError(format!("the service parameter {} takes no value", name()))),
         };
     }
-    let value = value.unwrap_or_default();
+
     if value.is_empty() && key <= DOHPATH {
         return Err(PresentationError(format!("the service parameter {} needs a value", name())));
     }
@@ -175,11 +170,10 @@ fn alpn(list: &[u8]) -> Result<Vec<u8>, PresentationError> {
     }
     let mut wire = Vec::new();
     for identifier in identifiers {
-        let length = u8::try_from(identifier.len()).ok().filter(|length| *length > 0);
-        wire.push(length.ok_or_else(|| {
+        let counted = with_length(&identifier).filter(|_| !identifier.is_empty());
+        wire.extend(counted.ok_or_else(|| {
             PresentationError::new("an alpn identifier must have 1 to 255 bytes")
         })?);
-        wire.extend(identifier);
     }
     Ok(wire)
 }

@@ -1,10 +1,10 @@
 //! The algorithms of transaction signatures (TSIG, RFC 8945).
 
-use std::fmt;
 use std::str::FromStr;
 
 /// The algorithms of RFC 8945 §6 that may be used and do not truncate signatures.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::Display)]
+#[strum(prefix = "hmac-", serialize_all = "lowercase")]
 pub enum TsigAlgorithm {
     /// `hmac-sha256`.
     #[default]
@@ -49,17 +49,6 @@ impl FromStr for TsigAlgorithm {
             "sha1" => Ok(Self::Sha1),
             _ => Err(UnsupportedTsigAlgorithm(text.to_owned())),
         }
-    }
-}
-
-impl fmt::Display for TsigAlgorithm {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(match self {
-            Self::Sha256 => "hmac-sha256",
-            Self::Sha384 => "hmac-sha384",
-            Self::Sha512 => "hmac-sha512",
-            Self::Sha1 => "hmac-sha1",
-        })
     }
 }
 
