@@ -36,7 +36,7 @@ pub type CredentialDigest = u64;
 pub type LoginOrigin = (IpAddr, CredentialDigest);
 
 /// An earlier login from one address, at this or another instance of the server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct PastLogin {
     /// The account.
     pub account: CredentialDigest,
@@ -59,7 +59,7 @@ pub enum LoginRefusal {
     Busy,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 struct FailureCount {
     failures: u32,
     last: Duration,

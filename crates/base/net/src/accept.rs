@@ -3,8 +3,8 @@
 //! While the limit is reached, no connection is accepted. The kernel queues some and rejects the
 //! others.
 
-use std::future::Future;
 use std::io;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
@@ -29,9 +29,9 @@ pub trait ConnectionListener: Send + 'static {
 
 impl ConnectionListener for TcpListener {
     type Stream = TcpStream;
-    type Peer = std::net::SocketAddr;
+    type Peer = SocketAddr;
 
-    async fn next(&self) -> io::Result<(TcpStream, std::net::SocketAddr)> {
+    async fn next(&self) -> io::Result<(TcpStream, SocketAddr)> {
         self.accept().await
     }
 }
@@ -41,13 +41,13 @@ impl ConnectionListener for UnixListener {
     type Stream = UnixStream;
     type Peer = tokio::net::unix::SocketAddr;
 
-    async fn next(&self) -> io::Result<(UnixStream, tokio::net::unix::SocketAddr)> {
+    async fn next(&self) -> io::Result<(UnixStream, Self::Peer)> {
         self.accept().await
     }
 }
 
 /// The limits for connections.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct AcceptLimits {
     /// The maximum number of simultaneous connections.
     pub connections: usize,

@@ -1,5 +1,6 @@
 //! The part of a URL that is the same for several requests: scheme, host, port and path prefix.
 
+use crate::error::host_and_port;
 use hyper::Uri;
 use std::str::FromStr;
 
@@ -127,10 +128,10 @@ impl BaseUrl {
     /// the scheme.
     pub fn authority(&self) -> String {
         let host = self.host.strip_suffix('.').unwrap_or(&self.host);
-        let (open, close) = if host.contains(':') { ("[", "]") } else { ("", "") };
         match self.port {
-            Some(port) => format!("{open}{host}{close}:{port}"),
-            None => format!("{open}{host}{close}"),
+            Some(port) => host_and_port(host, port),
+            None if host.contains(':') => format!("[{host}]"),
+            None => host.to_owned(),
         }
     }
 

@@ -266,7 +266,7 @@ async fn connect(
             // The CA certificates are loaded during the TCP handshake.
             network.trust_store().start_loading();
             let tcp = dial().await?;
-            *progress.lock() = network.trust_store().handshake_phase();
+            begin(network.trust_store().handshake_phase());
             let stream = network.handshake(tcp, base.host(), tls::HTTP).await?;
             if stream.get_ref().1.alpn_protocol() != Some(b"h2") {
                 let sender = start_http1(Box::new(stream)).await.map_err(to_error)?;

@@ -20,7 +20,7 @@ pub fn from_percent(text: &str) -> String {
 /// Decodes one key or value of a form: `%XX` and `+` (WHATWG URL,
 /// "application/x-www-form-urlencoded").
 pub fn from_form(text: &str) -> String {
-    percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned()
+    from_percent(&text.replace('+', " "))
 }
 
 /// Escapes text for a JSON string, without the quotes around it.

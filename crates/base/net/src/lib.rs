@@ -11,6 +11,7 @@
 pub mod accept;
 pub mod atomic_file;
 pub mod base_url;
+pub mod clock;
 pub mod connect_back;
 mod connection_log;
 mod connection_pool;
@@ -179,15 +180,15 @@ impl Network {
     /// Trusts the certificates in another PEM file, too.
     #[must_use]
     pub fn with_ca_file(&self, file: PathBuf) -> Self {
-        let files = [self.trust_store.files(), &[file]].concat();
-        let trust_store = tls::TrustStore::new(files, self.trust_store.key_exchange());
+        let files = [self.trust_store.ca_files.as_slice(), &[file]].concat();
+        let trust_store = tls::TrustStore::new(files, self.trust_store.key_exchange);
         Self { trust_store: Arc::new(trust_store), ..self.clone() }
     }
 
     /// Offers these key exchanges in all TLS connections.
     #[must_use]
     pub fn with_key_exchange(&self, key_exchange: tls::KeyExchange) -> Self {
-        let trust_store = tls::TrustStore::new(self.trust_store.files().to_vec(), key_exchange);
+        let trust_store = tls::TrustStore::new(self.trust_store.ca_files.clone(), key_exchange);
         Self { trust_store: Arc::new(trust_store), ..self.clone() }
     }
 

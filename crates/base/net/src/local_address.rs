@@ -10,10 +10,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 /// A distant address (k.root-servers.net), for which the kernel selects the same source address as
 /// for most others. Nothing is sent to it.
-const INTERNET_ADDRESSES: [IpAddr; 2] = [
-    IpAddr::V4(Ipv4Addr::new(193, 0, 14, 129)),
-    IpAddr::V6(Ipv6Addr::new(0x2001, 0x7fd, 0, 0, 0, 0, 0, 1)),
-];
+const INTERNET_V4: Ipv4Addr = Ipv4Addr::new(193, 0, 14, 129);
+const INTERNET_V6: Ipv6Addr = Ipv6Addr::new(0x2001, 0x7fd, 0, 0, 0, 0, 0, 1);
 
 /// The source address that the kernel selects for the Internet over this family and binding. `None`
 /// if there is no route.
@@ -21,12 +19,10 @@ const INTERNET_ADDRESSES: [IpAddr; 2] = [
 /// Uses a connected UDP socket: connecting looks up the route and the source address (RFC 6724 §5)
 /// without sending anything.
 pub fn for_internet(family: Family, binding: SocketBinding) -> Option<IpAddr> {
-    let [v4, v6] = INTERNET_ADDRESSES;
-    let target = match family {
-        Family::V4 => v4,
-        Family::V6 => v6,
+    let target: SocketAddr = match family {
+        Family::V4 => (INTERNET_V4, 53).into(),
+        Family::V6 => (INTERNET_V6, 53).into(),
     };
-    let target = SocketAddr::new(target, 53);
     let socket = Socket::new(Domain::for_address(target), Type::DGRAM, None).ok()?;
     binding.bind(&SockRef::from(&socket), family).ok()?;
     socket.connect(&target.into()).ok()?;

@@ -10,6 +10,7 @@
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::str::FromStr;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 /// The content of a header.
@@ -76,18 +77,21 @@ fn version_1(bytes: &[u8]) -> ProxyHeaderParse {
     let header = match line.split(' ').collect::<Vec<_>>().as_slice() {
         ["UNKNOWN", ..] => Some(ProxyHeader::Unknown),
         ["TCP4", from, to, from_port, to_port] if ports([from_port, to_port]) => {
-            let (from, to) = (from.parse::<Ipv4Addr>(), to.parse::<Ipv4Addr>());
-            from.ok().filter(|_| to.is_ok()).map(|from| ProxyHeader::From(IpAddr::V4(from)))
+            source::<Ipv4Addr>(from, to)
         }
         ["TCP6", from, to, from_port, to_port] if ports([from_port, to_port]) => {
-            let (from, to) = (from.parse::<Ipv6Addr>(), to.parse::<Ipv6Addr>());
-            from.ok()
-                .filter(|_| to.is_ok())
-                .map(|from| ProxyHeader::From(IpAddr::V6(from).to_canonical()))
+            source::<Ipv6Addr>(from, to)
         }
         _ => None,
     };
     header.map_or(ProxyHeaderParse::Invalid, |header| ProxyHeaderParse::Complete(header, end + 2))
+}
+
+/// The header with the source address, if both addresses belong to the family `A`.
+fn source<A: FromStr + Into<IpAddr>>(from: &str, to: &str) -> Option<ProxyHeader> {
+    let (Ok(from), Ok(_)) = (from.parse::<A>(), to.parse::<A>()) else { return None };
+
+    Some(ProxyHeader::From(from.into().to_canonical()))
 }
 
 fn ports(texts: [&str; 2]) -> bool {
@@ -116,13 +120,13 @@ fn version_2(bytes: &[u8]) -> ProxyHeaderParse {
         // §2.2: the content of a LOCAL header must be ignored.
         (0, _) => Some(ProxyHeader::Local),
         // TCP over IPv4: two addresses and two ports. The same applies to IPv6.
-        (1, 0x11) => block.first_chunk::<12>().map(|block| {
-            ProxyHeader::From(IpAddr::V4(Ipv4Addr::new(block[0], block[1], block[2], block[3])))
-        }),
+        (1, 0x11) => block
+            .first_chunk::<12>()
+            .map(|&[a, b, c, d, ..]| ProxyHeader::From([a, b, c, d].into())),
         (1, 0x21) => block
             .first_chunk::<36>()
             .and_then(|block| block.first_chunk::<16>())
-            .map(|source| ProxyHeader::From(IpAddr::V6(Ipv6Addr::from(*source)).to_canonical())),
+            .map(|source| ProxyHeader::From(IpAddr::from(*source).to_canonical())),
         (1, _) => Some(ProxyHeader::Unknown),
         _ => None,
     };

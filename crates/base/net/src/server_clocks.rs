@@ -1,12 +1,12 @@
 //! Collects the times that servers report (`Date`, RFC 9110 §6.6.1), to check this machine's clock.
 
+use crate::clock::unix_now;
 use crate::http_date;
 use hyper::HeaderMap;
 use hyper::header::AGE;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 /// How far the servers' clocks are ahead of this machine's. Clones share the collected times. The
 /// default collects nothing.
@@ -28,9 +28,7 @@ impl ServerClocks {
             .and_then(|age| age.to_str().ok()?.trim().parse::<i64>().ok())
             .unwrap_or(0);
         let Some(server_time) = http_date::of_server(headers) else { return };
-        let local_time =
-            SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-        let offset = age.saturating_add_unsigned(server_time).saturating_sub_unsigned(local_time);
+        let offset = age.saturating_add_unsigned(server_time).saturating_sub_unsigned(unix_now());
         // A delayed response makes the clock appear slow, so the latest time is the most accurate.
         offsets
             .lock()

@@ -6,6 +6,7 @@
 use crate::NetError;
 use crate::error::os_error_text;
 use dynflare_core::address::Family;
+use itertools::Itertools;
 use socket2::{Domain, SockRef, Socket, Type};
 use std::fmt;
 use std::io;
@@ -165,12 +166,8 @@ impl fmt::Display for SocketBinding {
             self.v6.map(|address| address.to_string()),
             self.mark.map(|mark| format!("mark {mark:#x}")),
         ];
-        let parts: Vec<String> = parts.into_iter().flatten().collect();
-        if parts.is_empty() {
-            f.write_str("the default route")
-        } else {
-            f.write_str(&parts.join(", "))
-        }
+        let text = parts.iter().flatten().join(", ");
+        f.write_str(if text.is_empty() { "the default route" } else { &text })
     }
 }
 

@@ -50,7 +50,7 @@ pub fn body_length_any_version(header: &[u8; HEADER]) -> Option<usize> {
 }
 
 /// One attribute (§14).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct StunAttribute<'a> {
     /// The type.
     pub kind: u16,
@@ -60,7 +60,7 @@ pub struct StunAttribute<'a> {
 
 /// An attribute that exceeds the message, or a FINGERPRINT that is incorrect or not the last
 /// attribute.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct InvalidStunAttribute;
 
 /// The attributes of a complete message, up to the first invalid one.

@@ -65,8 +65,8 @@ pub enum KeyExchange {
 /// The CA certificates, loaded when they are first used, and the key exchange.
 #[derive(Debug, Default)]
 pub struct TrustStore {
-    ca_files: Vec<PathBuf>,
-    key_exchange: KeyExchange,
+    pub(super) ca_files: Vec<PathBuf>,
+    pub(super) key_exchange: KeyExchange,
     loaded: OnceLock<watch::Receiver<Option<LoadResult>>>,
 }
 
@@ -79,21 +79,12 @@ impl TrustStore {
         Self { ca_files, key_exchange, loaded: OnceLock::new() }
     }
 
-    pub(super) fn key_exchange(&self) -> KeyExchange {
-        self.key_exchange
-    }
-
     /// The phase of a request during its handshake.
     pub fn handshake_phase(&self) -> RequestPhase {
         match self.key_exchange {
             KeyExchange::PostQuantum => RequestPhase::PostQuantumHandshake,
             KeyExchange::Classical => RequestPhase::TlsHandshake,
         }
-    }
-
-    /// The configured CA files.
-    pub(super) fn files(&self) -> &[PathBuf] {
-        &self.ca_files
     }
 
     /// Starts to load the certificates, unless this has already happened. Needs a tokio runtime.

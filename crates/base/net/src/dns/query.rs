@@ -16,7 +16,7 @@ pub const HEADER: usize = 12;
 const RANDOM: usize = 34;
 
 /// Whether the answer must repeat the letter case of the query.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub enum CaseMatching {
     /// Required, because answers could be forged.
     Exact,
@@ -34,7 +34,7 @@ pub enum Recursion {
 }
 
 /// The parameters of a query.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct DnsLookup<'a> {
     /// The domain name.
     pub name: &'a EncodedName,
@@ -60,7 +60,7 @@ pub struct DnsQuery {
 }
 
 /// How a message relates to a query.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub enum DnsResponseMatch<'a> {
     /// It does not answer the query. The answer may still arrive.
     Foreign,

@@ -35,7 +35,7 @@ use tokio::time::timeout;
 use tokio_io_timeout::TimeoutWriter;
 
 /// The limits of a server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct HttpServerLimits {
     /// Simultaneous connections.
     pub connections: usize,

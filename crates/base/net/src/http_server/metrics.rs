@@ -3,6 +3,7 @@
 //! <https://prometheus.io/docs/instrumenting/exposition_formats/> (0.0.4) and
 //! <https://prometheus.io/docs/specs/om/open_metrics_spec/> (1.0.0).
 
+use itertools::Itertools;
 use std::fmt::Write as _;
 
 /// The format of the metrics.
@@ -60,7 +61,7 @@ impl MetricKind {
 }
 
 /// A metric with its current samples.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct MetricFamily {
     /// The name, without the suffix of its type.
     pub name: &'static str,
@@ -109,12 +110,13 @@ pub fn write(page: &mut String, family: &MetricFamily, format: MetricsFormat) {
 pub fn head(page: &mut String, family: &MetricFamily, format: MetricsFormat) {
     // Prometheus expects the metric name with the suffix, OpenMetrics without it. Only OpenMetrics
     // has the type "info" and units.
-    let (name, kind) = match (format, family.kind) {
-        (MetricsFormat::Prometheus, MetricKind::Info) => {
-            (family.kind.full_name(family.name), "gauge")
-        }
-        (MetricsFormat::Prometheus, kind) => (family.kind.full_name(family.name), kind.as_str()),
-        (MetricsFormat::OpenMetrics, kind) => (family.name.to_owned(), kind.as_str()),
+    let name = match format {
+        MetricsFormat::Prometheus => family.kind.full_name(family.name),
+        MetricsFormat::OpenMetrics => family.name.to_owned(),
+    };
+    let kind = match (format, family.kind) {
+        (MetricsFormat::Prometheus, MetricKind::Info) => "gauge",
+        (_, kind) => kind.as_str(),
     };
     append(page, format_args!("# HELP {name} {}\n# TYPE {name} {kind}\n", family.help));
     if format == MetricsFormat::OpenMetrics && name.ends_with("_seconds") {
@@ -126,8 +128,8 @@ pub fn head(page: &mut String, family: &MetricFamily, format: MetricsFormat) {
 pub fn sample(page: &mut String, name: &str, labels: &[(&str, &str)], value: &str) {
     page.push_str(name);
     if !labels.is_empty() {
-        let pairs: Vec<String> =
-            labels.iter().map(|(label, value)| format!("{label}=\"{}\"", escaped(value))).collect();
+        let mut pairs =
+            labels.iter().map(|(label, value)| format!("{label}=\"{}\"", escaped(value)));
         append(page, format_args!("{{{}}}", pairs.join(",")));
     }
     append(page, format_args!(" {value}\n"));

@@ -46,7 +46,7 @@ pub trait TlsIdentity: std::fmt::Debug + Send + Sync {
 }
 
 /// How to continue a handshake.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub enum HandshakeAction {
     /// Complete the handshake and accept requests.
     Serve(Arc<ServerConfig>),

@@ -162,11 +162,8 @@ async fn log_in(stream: &mut impl ByteStream, login: &ProxyLogin) -> Result<(), 
     // Some servers close the connection instead of answering.
     match stream.read_exact(&mut answer).await {
         Ok(_) if answer[1] == 0 => Ok(()),
-        Ok(_) => Err(ProxyError::LoginRejected),
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
-            Err(ProxyError::LoginRejected)
-        }
-        Err(error) => Err(error.into()),
+        Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => Err(error.into()),
+        Ok(_) | Err(_) => Err(ProxyError::LoginRejected),
     }
 }
 

@@ -21,7 +21,7 @@ impl SecretMasker {
         for secret in secrets.iter().filter(|secret| secret.len() >= MIN_LENGTH) {
             let percent = encoding::percent(secret);
             // Forms encode a space as `+`, and some servers write `%2F` as `%2f`.
-            let lowercase: String = lower_escapes(&percent);
+            let lowercase = lower_escapes(&percent);
             let plus_encoded = percent.replace("%20", "+");
             let base64 = base64::encode_string(secret);
             let unpadded = base64.trim_end_matches('=').to_owned();
@@ -86,17 +86,14 @@ pub fn collect_query_values(target: &str) -> Vec<String> {
     query.split('&').flat_map(value).collect()
 }
 
-fn lower_escapes(text: &str) -> String {
-    let mut output = String::new();
-    let mut remaining = text;
-    while let Some((before, after)) = remaining.split_once('%') {
-        let (digits, after) = after.split_at(2.min(after.len()));
-        output.push_str(before);
-        output.push('%');
-        output.push_str(&digits.to_ascii_lowercase());
-        remaining = after;
+/// Converts the digits of each `%XX` in a percent-encoded text to lower case.
+fn lower_escapes(encoded: &str) -> String {
+    let mut text = encoded.to_owned();
+    for (at, _) in encoded.match_indices('%') {
+        text[at..at + 3].make_ascii_lowercase();
     }
-    output + remaining
+
+    text
 }
 
 #[cfg(test)]

@@ -7,7 +7,6 @@ use crate::interfaces::portable::{
 };
 use crate::local_address;
 use netdev::Interface;
-use std::fmt;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -66,16 +65,12 @@ fn raw_interface(interface: &Interface) -> RawInterface {
 }
 
 /// A subscription to changes of addresses.
+#[derive(derive_more::Debug)]
+#[debug("NetworkWatcher")]
 pub struct NetworkWatcher {
     changed: Arc<Notify>,
     /// Dropping it ends the subscription.
     _watch: netwatcher::WatchHandle,
-}
-
-impl fmt::Debug for NetworkWatcher {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("NetworkWatcher").finish_non_exhaustive()
-    }
 }
 
 impl NetworkWatcher {
