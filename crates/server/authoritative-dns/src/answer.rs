@@ -115,11 +115,10 @@ impl<'o> AnswerWriter<'o> {
         section: usize,
         owner: usize,
         set: RrSetRef<'_>,
-        ttl: u32,
     ) {
         for data in set.records() {
             self.out.extend_from_slice(&Self::pointer(owner));
-            self.body(section, set.rtype, ttl, data);
+            self.body(section, set.rtype, set.ttl, data);
         }
     }
 
@@ -226,12 +225,12 @@ pub(crate) fn from_zone(
                 deny(zone, writer);
             }
             for set in rrsets::iter(sets).take(max_sets) {
-                writer.write_rrset_with_pointer(1, owner, set, set.ttl);
+                writer.write_rrset_with_pointer(1, owner, set);
             }
             return Rcode::NoError;
         }
         if let Some(set) = rrsets::find(sets, rtype) {
-            writer.write_rrset_with_pointer(1, owner, set, set.ttl);
+            writer.write_rrset_with_pointer(1, owner, set);
             return Rcode::NoError;
         }
         let Some(alias) = rrsets::find(sets, code::CNAME) else {
@@ -248,10 +247,10 @@ pub(crate) fn from_zone(
 
 /// Adds the SOA record of a negative answer (RFC 2308 §3).
 fn deny(zone: &ZoneContents, writer: &mut AnswerWriter<'_>) {
-    if let Some(soa) = zone.soa() {
-        let ttl = soa.ttl.min(zone::minimum_of(soa.first()));
+    if let Some(mut soa) = zone.soa() {
+        soa.ttl = soa.ttl.min(zone::minimum_of(soa.first()));
         let at = writer.anchor.as_ref().map_or(HEADER_SIZE, |anchor| anchor.1);
-        writer.write_rrset_with_pointer(2, at, soa, ttl);
+        writer.write_rrset_with_pointer(2, at, soa);
     }
 }
 

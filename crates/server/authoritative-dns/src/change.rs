@@ -11,7 +11,7 @@ use dynflare_core::record::RrSet;
 const TTL: u32 = 60;
 
 /// Replaces the set with the same name and type.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct ZoneRrSetChange {
     /// The new set. Without values, the existing set is deleted.
     pub set: RrSet,

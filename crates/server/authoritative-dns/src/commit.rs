@@ -173,13 +173,11 @@ fn commit(
     let failure = written.err().map(|error| error.to_string());
     for one in outcomes {
         match (one, &failure) {
-            (CommitOutcome::Change(result, sender), _) => {
-                let written = |serial| {
-                    failure.clone().map_or(Ok(serial), |error| Err(ChangeError::Store(error)))
-                };
-                // The caller may have stopped waiting. The change is made anyway.
-                let _: Result<(), _> = sender.send(result.and_then(written));
+            // The caller may have stopped waiting. The change is made anyway.
+            (CommitOutcome::Change(Ok(_), sender), Some(error)) => {
+                drop(sender.send(Err(ChangeError::Store(error.clone()))));
             }
+            (CommitOutcome::Change(result, sender), _) => drop(sender.send(result)),
             (CommitOutcome::Update(Rcode::NoError, notify), Some(_)) => notify(Rcode::ServFail),
             (CommitOutcome::Update(rcode, notify), _) => notify(rcode),
         }

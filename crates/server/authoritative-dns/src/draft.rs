@@ -77,10 +77,7 @@ impl<'z> ZoneDraft<'z> {
         let before = Self::new(self.zone, self.batch);
         self.changes.retain(|key, sets| !is_same(before.sets(key).unwrap_or_default(), sets));
         let old = before.serial();
-        if self.changes.is_empty() {
-            return Ok(ZoneDraftOutcome { names: PendingNames::new(), serial: old });
-        }
-        if self.serial() == old {
+        if !self.changes.is_empty() && self.serial() == old {
             self.set_serial(zone::next_serial(old))?;
         }
         let serial = self.serial();

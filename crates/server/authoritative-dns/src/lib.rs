@@ -28,7 +28,6 @@ mod draft;
 mod edns_options;
 #[doc(hidden)]
 pub mod fuzzing;
-mod joined_thread;
 mod journal;
 mod message;
 mod name;

@@ -24,7 +24,7 @@ pub(crate) const QUERY: u8 = 0;
 pub(crate) const UPDATE: u8 = 5;
 
 /// Response codes (IANA registry "DNS RCODEs").
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the variants are the registered mnemonics")]
 #[repr(u16)]
 pub enum Rcode {

@@ -217,11 +217,15 @@ pub(crate) fn parent(key: &[u8]) -> Option<&[u8]> {
     Some(&key[..cut])
 }
 
+/// The key of a name, and those of all names above it. The closest comes first.
+pub(crate) fn ancestors(key: &[u8]) -> impl Iterator<Item = &[u8]> {
+    std::iter::successors(Some(key), |key| parent(key))
+}
+
 /// Appends the labels of a key in wire form, leftmost first, without the root label.
 pub(crate) fn push_labels(key: &[u8], out: &mut Vec<u8>) {
     let mut rest = key;
-    while !rest.is_empty() {
-        let above = parent(rest).expect("invariant: not empty");
+    while let Some(above) = parent(rest) {
         let label = if above.is_empty() { rest } else { &rest[above.len() + 1..] };
         let at = out.len();
         out.push(0);

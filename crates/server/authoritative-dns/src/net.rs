@@ -15,9 +15,8 @@ mod whoami;
 
 use self::request_handler::{DnsBackend, DnsRequestHandler};
 use self::tcp::TcpSlots;
-use crate::joined_thread::JoinedThread;
 use crate::server::NameServer;
-use dynflare_datagram::DatagramServer;
+use dynflare_datagram::{DatagramServer, JoinedThread};
 use socket2::{Domain, Protocol, Socket, Type};
 use std::io;
 use std::net::{SocketAddr, TcpListener, UdpSocket};

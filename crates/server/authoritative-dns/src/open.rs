@@ -146,8 +146,7 @@ fn without_servers(zone: &ZoneContents) -> PendingNames {
 
 /// The closest of these zones above a zone, by their keys.
 fn closest_above<'k>(zone: &'k [u8], served: &BTreeSet<Vec<u8>>) -> Option<&'k [u8]> {
-    std::iter::successors(name::parent(zone), |above| name::parent(above))
-        .find(|above| served.contains(*above))
+    name::ancestors(zone).skip(1).find(|above| served.contains(*above))
 }
 
 /// Computes the changes that make a zone match its settings and the zones inside it.

@@ -5,7 +5,6 @@ use crate::change::{ChangeError, EncodedRrSetChange, ZoneRrSetChange};
 use crate::commit::{
     self, DnsAnswerTemplate, MAX_WAITING, PreparedDnsUpdate, ZoneWriterCommand, ZoneWriterJob,
 };
-use crate::joined_thread::JoinedThread;
 use crate::message::{self, ParsedDnsRequest, Rcode};
 use crate::name::{self, NameKey, WireName};
 use crate::rdata::{self, code};
@@ -17,6 +16,7 @@ use crate::update::DnsUpdateRequest;
 use crate::{open, rrsets};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
+use dynflare_datagram::JoinedThread;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, RwLockReadGuard};
@@ -60,7 +60,7 @@ pub struct NameServer {
 }
 
 /// The current state of a zone.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct ServedZoneInfo {
     /// Its name.
     pub name: DomainName,

@@ -7,7 +7,6 @@ use crate::settings::{KeySettings, TransferPermission};
 use crate::zone::{ZoneContents, is_newer};
 use dynflare_core::name::DomainName;
 use std::collections::{BTreeMap, VecDeque};
-use std::iter;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 use tokio::sync::watch;
 
@@ -99,8 +98,7 @@ impl ZoneTable {
     /// The closest served zone that contains a name. Returns its contents and the key of the name
     /// relative to it.
     pub(crate) fn closest_zone<'k>(&self, key: &'k [u8]) -> Option<(&ZoneContents, &'k [u8])> {
-        let mut keys = iter::successors(Some(key), |key| name::parent(key));
-        let zone = keys.find_map(|key| self.served_zone(key))?;
+        let zone = name::ancestors(key).find_map(|key| self.served_zone(key))?;
         Some((&zone.zone, name::relative(key, zone.zone.origin_key())?))
     }
 
@@ -120,7 +118,13 @@ impl ZoneTable {
     /// The zone with this name. If it is missing, an empty one is added, which is not served.
     pub(crate) fn get_or_add(&mut self, origin: WireName) -> &mut AuthoritativeZone {
         let key = NameKey::from_wire(&origin).as_ref().into();
-        self.zones.entry(key).or_insert_with(|| AuthoritativeZone::new(ZoneContents::new(origin)))
+        self.zones.entry(key).or_insert_with(|| AuthoritativeZone {
+            zone: ZoneContents::new(origin),
+            name: None,
+            transfer: Vec::new(),
+            differences: VecDeque::new(),
+            differences_size: 0,
+        })
     }
 
     /// Applies changes that are durable.
@@ -132,16 +136,6 @@ impl ZoneTable {
 }
 
 impl AuthoritativeZone {
-    fn new(zone: ZoneContents) -> Self {
-        Self {
-            zone,
-            name: None,
-            transfer: Vec::new(),
-            differences: VecDeque::new(),
-            differences_size: 0,
-        }
-    }
-
     /// Makes written changes visible to readers, and keeps the difference for incremental
     /// transfers.
     pub(crate) fn apply(&mut self, pending: &PendingNames) {

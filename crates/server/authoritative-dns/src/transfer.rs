@@ -127,7 +127,7 @@ pub(crate) fn whole(zone: &AuthoritativeZone) -> Option<TransferRecords> {
         at = copy.len() - rest.len();
         Some(missing(key, sets, &[]))
     });
-    Some(Box::new(std::iter::once(first).chain(names.flatten()).chain(std::iter::once(last))))
+    Some(Box::new(std::iter::once(first).chain(names.flatten()).chain([last])))
 }
 
 /// The differences from a serial number to the current contents, one after the other (RFC 1995 §4).

@@ -13,7 +13,6 @@ use std::ops::Bound;
 
 /// A name and all its sets: the length of its key in two bytes, the key relative to the zone, then
 /// the sets.
-#[derive(Clone)]
 pub(crate) struct ZoneNode(Box<[u8]>);
 
 impl ZoneNode {
@@ -95,7 +94,7 @@ impl ZoneContents {
     /// An empty zone.
     pub(crate) fn new(origin: WireName) -> Self {
         let origin = origin.lower();
-        let key = name::NameKey::from_wire(&origin).to_vec().into_boxed_slice();
+        let key = name::NameKey::from_wire(&origin).as_ref().into();
         Self { origin, key, names: BTreeSet::new(), cuts: 0, wildcards: 0, size: 0 }
     }
 
@@ -140,9 +139,9 @@ impl ZoneContents {
         };
         let before = marks(old.as_ref().map_or(&[], |old| old.sets()));
         let after = marks(sets);
-        let length = |entry: &ZoneNode| entry.0.len();
+
         let new = if sets.is_empty() { 0 } else { 2 + key.len() + sets.len() };
-        self.size = self.size + new - old.as_ref().map_or(0, length);
+        self.size = self.size + new - old.as_ref().map_or(0, |old| old.0.len());
         self.cuts = self.cuts + after.0 - before.0;
         self.wildcards = self.wildcards + after.1 - before.1;
     }
@@ -175,20 +174,18 @@ impl ZoneContents {
             return ZoneLookupOutcome::NotFound;
         }
         // Only the wildcard of the closest encloser applies (RFC 4592 §3.3.1).
-        let mut encloser = name::parent(key);
-        while let Some(at) = encloser {
-            if at.is_empty() || self.sets(at).is_some() || self.has_below(at) {
-                let wildcard = if at.is_empty() { b"*".to_vec() } else { [at, b"\0*"].concat() };
-                return match self.sets(&wildcard) {
-                    Some(sets) => ZoneLookupOutcome::Sets(sets),
-                    // A wildcard without records that has names below it (§4.9).
-                    None if self.has_below(&wildcard) => ZoneLookupOutcome::Sets(&[]),
-                    None => ZoneLookupOutcome::NotFound,
-                };
-            }
-            encloser = name::parent(at);
+        let exists = |above: &&[u8]| self.sets(above).is_some() || self.has_below(above);
+        let wildcard = match name::ancestors(key).skip(1).find(exists) {
+            Some([]) | None => b"*".to_vec(),
+            Some(encloser) => [encloser, b"\0*"].concat(),
+        };
+
+        match self.sets(&wildcard) {
+            Some(sets) => ZoneLookupOutcome::Sets(sets),
+            // A wildcard without records that has names below it (§4.9).
+            None if self.has_below(&wildcard) => ZoneLookupOutcome::Sets(&[]),
+            None => ZoneLookupOutcome::NotFound,
         }
-        ZoneLookupOutcome::NotFound
     }
 
     /// The topmost delegation above a name or at it.

@@ -11,10 +11,12 @@
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
 mod bind;
+mod joined_thread;
 mod rate;
 mod server;
 mod stop;
 
 pub use bind::{bind, distinct_addresses};
+pub use joined_thread::JoinedThread;
 pub use rate::{AllowedRate, KeyedRateLimiter, client_subnet};
 pub use server::{DatagramServer, IncomingDatagram, ReplyHandle};

@@ -18,7 +18,7 @@ const GROUP_SIZE: usize = 8;
 const UNITS_PER_SECOND: u64 = 16_000;
 
 /// The permitted rate of one key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct AllowedRate {
     /// Tokens added per second, 1 to 16,000.
     pub per_second: u32,

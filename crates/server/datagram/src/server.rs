@@ -1,5 +1,6 @@
 //! The threads that receive and answer datagrams.
 
+use crate::joined_thread::JoinedThread;
 use crate::stop::{StopReceiver, StopSender, pipe};
 use quinn_udp::{BATCH_SIZE, RecvMeta, Transmit, UdpSocketState};
 use rustix::event::{PollFd, PollFlags, poll};
@@ -8,7 +9,6 @@ use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::JoinHandle;
 use std::time::Duration;
 
 /// Buffer size for one datagram, or for several that the kernel has combined (`UDP_GRO`). Memory
@@ -36,7 +36,7 @@ impl IncomingDatagram<'_> {
 }
 
 /// Sends an answer to the client at a later time.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct ReplyHandle {
     socket: Arc<Socket>,
     addresses: AddressPair,
@@ -105,11 +105,12 @@ impl Socket {
 /// Serves sockets, each on its own thread. The threads end when this is dropped.
 #[derive(Debug)]
 pub struct DatagramServer {
+    // Fields are dropped in this order.
     /// Wakes the waiting threads when it is dropped.
-    wake: Option<StopSender>,
+    _wake: StopSender,
     /// Stops threads that are too busy to wait.
     stop: Arc<AtomicBool>,
-    threads: Vec<JoinHandle<()>>,
+    threads: Vec<JoinedThread>,
 }
 
 impl DatagramServer {
@@ -123,16 +124,13 @@ impl DatagramServer {
         mut new_handler: impl FnMut() -> A,
     ) -> io::Result<Self> {
         let (stop_receiver, stop_sender) = pipe()?;
-        let mut serving =
-            Self { wake: Some(stop_sender), stop: Arc::default(), threads: Vec::new() };
+        let mut serving = Self { _wake: stop_sender, stop: Arc::default(), threads: Vec::new() };
         for socket in sockets {
             let socket = Arc::new(Socket::new(socket)?);
             let (stop, stop_receiver, answer) =
                 (Arc::clone(&serving.stop), stop_receiver.try_clone()?, new_handler());
-            let thread = std::thread::Builder::new().name(name.to_owned());
-            serving
-                .threads
-                .push(thread.spawn(move || serve(&socket, &stop, &stop_receiver, answer))?);
+            let work = move || serve(&socket, &stop, &stop_receiver, answer);
+            serving.threads.push(JoinedThread::spawn(name, work)?);
         }
         Ok(serving)
     }
@@ -141,11 +139,6 @@ impl DatagramServer {
 impl Drop for DatagramServer {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
-        drop(self.wake.take());
-        for thread in self.threads.drain(..) {
-            // Panics of the handler are caught, so the thread has ended normally.
-            let _ended = thread.join();
-        }
     }
 }
 

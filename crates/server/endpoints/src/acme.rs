@@ -45,12 +45,10 @@ pub struct ManagedCertificate {
 }
 
 /// The status of the certificate.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct CertificateStatus {
     /// When the certificate in use expires. `None` if there is none, and handshakes are refused.
     pub valid_until: Option<SystemTime>,
-    /// When the next order or attempt is due.
-    pub next_attempt: Option<SystemTime>,
     /// Why the last attempt failed. `None` if it succeeded.
     pub last_error: Option<String>,
     /// The number of certificates issued since the start.

@@ -5,6 +5,7 @@
 //! data, and reads none.
 
 use crate::update::rate::{ClientRateLimit, ClientRateLimiter, RateDecision};
+use dynflare_net::clock::unix_now;
 use dynflare_net::connect_back::{ConnectBackKey, ConnectBackRequest};
 use dynflare_net::echo_signature::{EchoSigner, WINDOW};
 use dynflare_net::http_server::ServerResponse;
@@ -12,7 +13,7 @@ use dynflare_net::local_address::{for_both_families, is_in_local_network};
 use dynflare_net::port_probe::{PortProtocol, PortState, probe};
 use parking_lot::Mutex;
 use std::net::IpAddr;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 /// The limit for all clients together. One check needs a connection for each address family.
 const RATE: ClientRateLimit = ClientRateLimit { burst: 10, interval: Duration::from_secs(5) };
@@ -41,8 +42,7 @@ impl ConnectBackService {
 
     /// Responds to the request of a client.
     pub(crate) async fn reply(&self, query: &str, client: IpAddr) -> ServerResponse {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-        let request = match self.accept(query, client, now) {
+        let request = match self.accept(query, client, unix_now()) {
             Ok(request) => request,
             Err(refusal) => return refusal,
         };

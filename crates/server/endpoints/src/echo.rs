@@ -9,6 +9,7 @@ use crate::connect_back::ConnectBackService;
 use crate::options::DEFAULT_LISTEN;
 use crate::sockets::{InheritedSockets, open_each};
 use crate::start_error::ServerStartError;
+use dynflare_net::clock::unix_now;
 use dynflare_net::connect_back;
 use dynflare_net::echo_signature::{EchoSigner, EchoStatement, Nonce};
 use dynflare_net::http_server::client_address::{ForwardingMethod, TrustedProxies, UNKNOWN_CLIENT};
@@ -91,8 +92,7 @@ impl EchoService {
                     "the nonce must have 64 lower-case hexadecimal digits",
                 );
             };
-            let time =
-                SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
+            let time = unix_now();
             document["time"] = time.into();
             document["nonce"] = nonce.as_str().into();
             if let Some(signer) = &self.signer {

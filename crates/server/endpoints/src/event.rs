@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 /// An event. The text is a sentence without the final period.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub enum ServerEvent {
     /// A problem that the user should know about.
     Problem(String),

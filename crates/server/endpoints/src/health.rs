@@ -9,6 +9,7 @@ use crate::update::counters::UpdateCounters;
 use crate::update::handler::{ZoneQueueStatus, ZoneWriter};
 use arc_swap::ArcSwap;
 use dynflare_core::name::DomainName;
+use dynflare_net::clock::unix_time;
 use dynflare_net::http_server::host_header::is_local_host;
 use dynflare_net::http_server::listen::{HttpServer, HttpServerLimits};
 use dynflare_net::http_server::metrics::{
@@ -20,7 +21,7 @@ use dynflare_net::http_server::{
 use serde_json::{Value, json};
 use std::io;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
@@ -186,11 +187,9 @@ fn families(
         family("dynflare_dns_limited", MetricKind::Counter, help, &["how"], limited);
     }
     if let Some(status) = certificate {
-        let seconds =
-            |at: SystemTime| at.duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
         let expiry_sample = status
             .valid_until
-            .map(|at| (Vec::new(), to_sample_value(seconds(at))))
+            .map(|at| (Vec::new(), to_sample_value(unix_time(at))))
             .into_iter()
             .collect();
         let help = "Unix time when the active certificate expires.";
@@ -209,6 +208,7 @@ mod tests {
     use dynflare_authoritative_dns::net::DnsCounters;
     use dynflare_core::fault::{Fault, FaultClass};
     use std::time::Duration;
+    use std::time::UNIX_EPOCH;
 
     const DAY: Duration = Duration::from_secs(86_400);
 

@@ -16,7 +16,7 @@ use std::time::SystemTime;
 pub(crate) const HTTP_PORT: u16 = 80;
 
 /// The options that determine the certificate.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(PartialEq, Eq)]
 pub(crate) struct HttpsIdentityInputs {
     tls: ServeTlsSettings,
     /// The name for an ACME certificate. Certificate files contain their names.

@@ -20,7 +20,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_server_settings::{DnsKey, DnsKeyOptions, NamePattern};
 use std::io;
-use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -288,12 +288,17 @@ fn open_sockets(
 /// Duplicates the handles of the sockets. The first server that reads from them gets the waiting
 /// requests.
 fn duplicate<'s>(all: impl IntoIterator<Item = &'s Sockets>) -> io::Result<Sockets> {
-    let (udp, tcp): (Vec<_>, Vec<_>) =
-        all.into_iter().map(|sockets| (&sockets.udp, &sockets.tcp)).unzip();
-    Ok(Sockets {
-        udp: udp.into_iter().flatten().map(UdpSocket::try_clone).collect::<io::Result<_>>()?,
-        tcp: tcp.into_iter().flatten().map(TcpListener::try_clone).collect::<io::Result<_>>()?,
-    })
+    let mut copy = Sockets::default();
+    for sockets in all {
+        for socket in &sockets.udp {
+            copy.udp.push(socket.try_clone()?);
+        }
+        for listener in &sockets.tcp {
+            copy.tcp.push(listener.try_clone()?);
+        }
+    }
+
+    Ok(copy)
 }
 
 fn start(

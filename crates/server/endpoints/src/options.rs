@@ -26,7 +26,7 @@ pub const DEFAULT_LISTEN: [SocketAddr; 2] = [
 ];
 
 /// All options of the server.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct ServerOptions {
     /// The server's own name, for its certificate and for the name server records of its zones.
     pub name: Option<DomainName>,
@@ -72,7 +72,7 @@ pub struct ServerOptions {
 }
 
 /// A zone of the name server.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct LocalZoneOptions {
     /// Its name.
     pub name: DomainName,

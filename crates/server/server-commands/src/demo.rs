@@ -84,7 +84,7 @@ struct DemoEnvironment {
     server: DemoNameServer,
     key: TsigKey,
     zone: DomainName,
-    name: DomainName,
+    record: RrSetKey,
     network: Network,
 }
 
@@ -92,16 +92,13 @@ impl DemoEnvironment {
     async fn new() -> io::Result<Self> {
         let zone = DomainName::parse("example.org").expect("a name");
         let name = DomainName::parse("home.example.org").expect("a name");
+        let record = RrSetKey { name, rtype: RecordType::A };
         let mut bytes = [0; 32];
         getrandom::fill(&mut bytes).map_err(io::Error::other)?;
         let secret = Secret::new(domain::utils::base64::encode_string(&bytes));
         let key = TsigKey { name: "demo".to_owned(), algorithm: TsigAlgorithm::Sha256, secret };
         let values = vec![OLD_ADDRESS.to_string()];
-        let before = RrSet {
-            key: RrSetKey { name: name.clone(), rtype: RecordType::A },
-            ttl: Some(TTL),
-            values,
-        };
+        let before = RrSet { key: record.clone(), ttl: Some(TTL), values };
         let server = DemoNameServer::start(&zone, &key, &[before])?;
         let [real_address, false_address] =
             [REAL_ADDRESS, FALSE_ADDRESS].map(|address| Arc::new(DemoAddress(address.into())));
@@ -130,7 +127,7 @@ impl DemoEnvironment {
             server,
             key,
             zone,
-            name,
+            record,
             network,
         })
     }
@@ -165,9 +162,8 @@ impl DemoEnvironment {
 
     /// Runs one round of the real program.
     async fn round(&self, mode: RoundMode) -> io::Result<RoundOutcome> {
-        let key = RrSetKey { name: self.name.clone(), rtype: RecordType::A };
-        let template =
-            RecordTemplate::new(key, OwnerMark::unnamed(), Vec::new()).map_err(io::Error::other)?;
+        let template = RecordTemplate::new(self.record.clone(), OwnerMark::unnamed(), Vec::new())
+            .map_err(io::Error::other)?;
         let round = Round {
             records: vec![ManagedRecord {
                 account: ACCOUNT.to_owned(),
@@ -214,13 +210,13 @@ impl DemoEnvironment {
     async fn published_values(&self) -> io::Result<Vec<String>> {
         let provider = self.provider()?;
         let zone = ProviderZone { name: self.zone.clone(), id: self.zone.to_string() };
-        let key = RrSetKey { name: self.name.clone(), rtype: RecordType::A };
-        Ok(provider.get(&zone, &key).await.map_err(io::Error::other)?.values)
+
+        Ok(provider.get(&zone, &self.record).await.map_err(io::Error::other)?.values)
     }
 
     fn dig_command(&self) -> String {
         let address = self.server.address();
-        format!("dig @{} -p {} {} A +short", address.ip(), address.port(), self.name)
+        format!("dig @{} -p {} {} A +short", address.ip(), address.port(), self.record.name)
     }
 
     /// The command on a line of its own. With `--once`, the name server stops before the user could
@@ -257,7 +253,11 @@ async fn show(arguments: &Args, output: &Output) -> io::Result<Exit> {
             .to_owned(),
     )]);
     let before = demo.published_values().await?.join(" ");
-    text_output.line(&format!("before   {} A {before}{}\n", demo.name, demo.dig_line(arguments)));
+    text_output.line(&format!(
+        "before   {} A {before}{}\n",
+        demo.record.name,
+        demo.dig_line(arguments)
+    ));
     let mut exit = step(&demo, arguments, &text_output).await?;
     if !arguments.once {
         exit = run_interactively(&demo, arguments, &text_output, exit).await?;
@@ -273,21 +273,23 @@ async fn step(demo: &DemoEnvironment, arguments: &Args, output: &Output) -> io::
     output.blocks(&blocks);
     let plan = demo.round(RoundMode::Plan).await?;
     output.line("\nPlanned change:");
-    plan.records.into_iter().for_each(|record| output.event(&LogEvent::Record(Box::new(record))));
+    print_records(plan, output);
     output.line("\nUpdate:");
-    let outcome = demo.round(RoundMode::Apply).await?;
-    outcome
-        .records
-        .into_iter()
-        .for_each(|record| output.event(&LogEvent::Record(Box::new(record))));
+    print_records(demo.round(RoundMode::Apply).await?, output);
     let published = demo.published_values().await?;
     output.line(&format!(
         "\nafter    {} A {}{}",
-        demo.name,
+        demo.record.name,
         published.join(" "),
         demo.dig_line(arguments)
     ));
     Ok(exit(demo, &published))
+}
+
+fn print_records(outcome: RoundOutcome, output: &Output) {
+    for record in outcome.records {
+        output.event(&LogEvent::Record(Box::new(record)));
+    }
 }
 
 fn exit(demo: &DemoEnvironment, published: &[String]) -> Exit {

@@ -29,7 +29,7 @@ pub struct DnsListenerSettings {
 }
 
 /// Counters since the start. They wrap around.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct DnsCounters {
     /// Received datagrams.
     pub datagrams: usize,

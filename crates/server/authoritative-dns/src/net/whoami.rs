@@ -31,20 +31,20 @@ pub(super) fn answer(whoami: &WireName, octets: &[u8], from: IpAddr, out: &mut V
     if !is_plain {
         return false;
     }
-    let (rtype, data) = match (question.rtype, from.to_canonical()) {
-        (code::A, IpAddr::V4(address)) => (code::A, address.octets().to_vec()),
-        (code::AAAA, IpAddr::V6(address)) => (code::AAAA, address.octets().to_vec()),
+    let data = match (question.rtype, from.to_canonical()) {
+        (code::A, IpAddr::V4(address)) => address.octets().to_vec(),
+        (code::AAAA, IpAddr::V6(address)) => address.octets().to_vec(),
         (code::TXT, address) => {
             let text = address.to_string();
             let length = u8::try_from(text.len()).expect("invariant: an address is shorter");
-            (code::TXT, [&[length], text.as_bytes()].concat())
+            [&[length], text.as_bytes()].concat()
         }
         _ => return false,
     };
     let mut writer = AnswerWriter::answering(&request, out);
     writer.anchor(&question.name, &question.name);
     writer.authoritative();
-    writer.record(1, &question.name, (rtype, 0), &data);
+    writer.record(1, &question.name, (question.rtype, 0), &data);
     debug_assert!(writer.len() < usize::from(PAYLOAD));
     writer.finish(request.edns, Rcode::NoError);
     true

@@ -14,7 +14,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use x509_parser::prelude::{ASN1Time, ParsedExtension, X509Certificate, parse_x509_certificate};
 
 /// A valid certificate with its private key.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct AcmeCertificate {
     pub(super) certified_key: Arc<CertifiedKey>,
     pub(super) validity: TimeRange,

@@ -5,7 +5,7 @@ use crate::acme::transport::AcmeTransportError;
 use instant_acme::{Error, Problem};
 
 /// A failed attempt.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct AcmeError {
     /// The reason for the user, as the end of a sentence.
     pub(super) reason: String,
@@ -106,7 +106,7 @@ pub(super) fn describe_problem(problem: &Problem) -> String {
         words = format!("{words} ({})", kind.rsplit(':').next().unwrap_or(kind));
     }
     // The text comes from the authority, so it is limited to one line and 600 characters.
-    let shown: String = words.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
+    let shown = words.replace(char::is_control, " ");
     if shown.chars().count() <= 600 {
         shown
     } else {

@@ -12,7 +12,7 @@ use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 use rustls::server::{ClientHello, ResolvesServerCertUsingSni};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use std::sync::Arc;
-use std::sync::OnceLock;
+use std::sync::LazyLock;
 
 /// The ALPN protocol of TLS-ALPN-01 (RFC 8737 §6.2).
 const CHALLENGE_PROTOCOL: &[u8] = b"acme-tls/1";
@@ -113,8 +113,10 @@ impl TlsIdentity for AcmeTlsIdentity {
 /// name. A self-signed certificate would teach users to disable verification, and they would then
 /// send their passwords to any server.
 fn refusing_config() -> Arc<ServerConfig> {
-    static REFUSAL: OnceLock<Arc<ServerConfig>> = OnceLock::new();
-    let without_certificates =
-        || tls::server_config(Arc::new(ResolvesServerCertUsingSni::new()), tls::HTTP);
-    Arc::clone(REFUSAL.get_or_init(|| Arc::new(without_certificates())))
+    static REFUSAL: LazyLock<Arc<ServerConfig>> = LazyLock::new(|| {
+        let no_certificates = ResolvesServerCertUsingSni::new();
+        Arc::new(tls::server_config(Arc::new(no_certificates), tls::HTTP))
+    });
+
+    Arc::clone(&REFUSAL)
 }

@@ -4,10 +4,11 @@
 use crate::acme::certificate::AcmeCertificate;
 use crate::acme::error::{AcmeError, AcmeErrorKind, describe_problem};
 use crate::acme::identity::{AcmeTlsIdentity, ChallengeProof};
-use crate::acme::schedule::{self, AcmeFailures, unix_time};
+use crate::acme::schedule::{self, AcmeFailures};
 use crate::acme::settings::{AcmeSettings, ChallengeKind};
 use crate::acme::store::{self, AcmeStore, StoredOrder};
 use crate::acme::transport::AcmeTransport;
+use dynflare_net::clock::unix_time;
 use instant_acme::{
     Account, AuthorizationStatus, CertificateIdentifier, ChallengeHandle, ChallengeStatus,
     ChallengeType, Error, ExternalAccountKey, Identifier, NewAccount, NewOrder, Order, OrderStatus,

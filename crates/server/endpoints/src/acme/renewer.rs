@@ -119,18 +119,18 @@ impl CertificateRenewer {
                  is issued"
             )),
         });
-        renewer.publish(renewer.due());
+        renewer.publish();
         Ok(renewer)
     }
 
     pub(super) async fn run(mut self, retry: Arc<Notify>) {
         loop {
-            let now = (self.dependencies.now)();
+            let now = self.now();
             if self.certificate.is_some() && self.next_suggestion <= now {
                 self.update_suggestion().await;
             }
             let due = self.due();
-            self.publish(due);
+            self.publish();
             if due <= now {
                 self.attempt().await;
                 continue;
@@ -140,7 +140,7 @@ impl CertificateRenewer {
             tokio::select! {
                 () = tokio::time::sleep(pause) => {}
                 () = retry.notified() => {
-                    let now = (self.dependencies.now)();
+                    let now = self.now();
                     self.earliest = self.failures.earliest_attempt(now);
                     self.next_suggestion = now;
                 }
@@ -154,7 +154,7 @@ impl CertificateRenewer {
             Some(certificate) if self.is_for_settings(certificate) => {
                 let due =
                     schedule::renewal(certificate.validity, self.suggested, certificate.jitter);
-                due.max(self.store.state.earliest_allowed_renewal((self.dependencies.now)()))
+                due.max(self.store.state.earliest_allowed_renewal(self.now()))
             }
             Some(_) | None => SystemTime::UNIX_EPOCH,
         };
@@ -186,7 +186,7 @@ impl CertificateRenewer {
         let _held = match self.store.lock() {
             Ok(Some(current)) => current,
             Ok(None) => {
-                self.earliest = (self.dependencies.now)() + LOCK_RETRY_INTERVAL;
+                self.earliest = self.now() + LOCK_RETRY_INTERVAL;
                 return;
             }
             Err(error) => {
@@ -195,7 +195,7 @@ impl CertificateRenewer {
             }
         };
         self.load_newer_certificate();
-        if self.due() > (self.dependencies.now)() {
+        if self.due() > self.now() {
             return;
         }
         if self.store.version_error().is_some() {
@@ -205,22 +205,23 @@ impl CertificateRenewer {
         if let Some(reason) = self.store.version_error() {
             return self.failed(AcmeError::local(reason)).await;
         }
-        let replaces = self.certificate.as_ref().and_then(|current| current.identifier.clone());
+        let replaces = self.certificate.as_ref().and_then(|current| current.identifier.as_ref());
         // Clear the waiting time that was requested before this attempt.
         self.transport.take_requested_wait();
+        let now = self.now();
         let attempt = OrderAttempt {
             settings: &self.settings,
             transport: &self.transport,
             store: &mut self.store,
             identity: &self.identity,
-            now: (self.dependencies.now)(),
-            replaces: replaces.as_ref(),
+            now,
+            replaces,
         };
         match attempt.run().await {
             Ok(NewCertificate { certificate, save_error }) => {
                 self.failures = AcmeFailures::default();
                 self.use_certificate(certificate);
-                let now = (self.dependencies.now)();
+                let now = self.now();
                 self.earliest = now;
                 self.next_suggestion = now;
                 self.status.send_modify(|status| {
@@ -253,7 +254,7 @@ impl CertificateRenewer {
     }
 
     async fn failed(&mut self, error: AcmeError) {
-        let now = (self.dependencies.now)();
+        let now = self.now();
         let requested_wait = self.transport.take_requested_wait();
         let jitter = self.certificate.as_ref().map_or(0, |certificate| certificate.jitter);
         self.earliest = self.failures.add(now, error.kind.cost(), requested_wait, jitter);
@@ -277,7 +278,7 @@ impl CertificateRenewer {
 
     /// Requests the suggested renewal time. Errors are ignored.
     async fn update_suggestion(&mut self) {
-        let now = (self.dependencies.now)();
+        let now = self.now();
         self.next_suggestion = now + SUGGESTION_INTERVAL;
         let identifier = self.certificate.as_ref().and_then(|current| current.identifier.clone());
         // A certificate of another authority is replaced anyway. No account is created just for
@@ -299,15 +300,18 @@ impl CertificateRenewer {
             now + retry_in.clamp(SUGGESTION_INTERVAL_LIMITS.0, SUGGESTION_INTERVAL_LIMITS.1);
     }
 
-    fn publish(&self, due: SystemTime) {
+    fn publish(&self) {
         self.status.send_modify(|status| {
             status.valid_until = self.certificate.as_ref().map(|current| current.validity.end);
-            status.next_attempt = Some(due);
         });
     }
 
     fn remaining_validity(&self, now: SystemTime) -> Option<Duration> {
         self.certificate.as_ref()?.validity.end.duration_since(now).ok()
+    }
+
+    fn now(&self) -> SystemTime {
+        (self.dependencies.now)()
     }
 
     fn report(&self, event: ServerEvent) {

@@ -5,6 +5,7 @@
 //! suggests (RFC 9773 §4.2). The exact time is derived from the certificate, so it stays the same
 //! after a restart and differs between servers.
 
+use dynflare_net::clock::unix_time;
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, SystemTime};
 
@@ -32,7 +33,7 @@ const MAX_RENEWAL_DELAY: Duration = Duration::from_secs(12 * 3600);
 const MAX_REQUESTED_WAIT: Duration = Duration::from_secs(7 * 86_400);
 
 /// A time span. `start` is before `end`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct TimeRange {
     pub(super) start: SystemTime,
     pub(super) end: SystemTime,
@@ -69,11 +70,6 @@ pub(super) fn renewal(
 pub(super) fn earliest_allowed_renewal(validity: TimeRange, now: SystemTime) -> SystemTime {
     let lifetime = validity.end.duration_since(validity.start).unwrap_or_default();
     now + (lifetime / 3).min(MAX_RENEWAL_DELAY)
-}
-
-/// A time in seconds since 1970.
-pub(super) fn unix_time(time: SystemTime) -> u64 {
-    time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs()
 }
 
 /// The failed attempts since the last success, with times in seconds since 1970. This is also their

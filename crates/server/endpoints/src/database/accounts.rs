@@ -3,14 +3,13 @@
 
 use crate::database::Database;
 use crate::database::connection::DatabaseError;
-use crate::database::records::is_true;
 use crate::options::to_update_account;
 use crate::update::account::UpdateAccount;
 use crate::update::permissions::UpdatePermissions;
 use crate::update::shared_logins::SharedAccounts;
-use dynflare_core::record::RecordType;
 use dynflare_net::secret::Secret;
-use dynflare_server_settings::{NamePattern, UpdateAccountOptions};
+use dynflare_server_settings::UpdateAccountOptions;
+use itertools::Itertools;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio_postgres::Row;
@@ -83,12 +82,12 @@ impl Database {
         let (password, token) = (text(&account.password), text(&account.token));
         let names: Vec<String> = account.names.iter().map(ToString::to_string).collect();
         let types: Vec<&str> = account.types.iter().map(|rtype| rtype.as_str()).collect();
-        is_true(&self.connection.query(ADD, &[&name, &password, &token, &names, &types]).await?)
+        self.connection.is_true(ADD, &[&name, &password, &token, &names, &types]).await
     }
 
     /// Removes an account and its waiting updates. Returns whether it existed.
     pub async fn remove_account(&self, name: &str) -> Result<bool, DatabaseError> {
-        is_true(&self.connection.query(REMOVE, &[&name]).await?)
+        self.connection.is_true(REMOVE, &[&name]).await
     }
 }
 
@@ -100,16 +99,8 @@ fn read_account(row: &Row) -> Option<(String, UpdateAccountOptions)> {
     let account = UpdateAccountOptions {
         password: secret(2)?,
         token: secret(3)?,
-        names: names
-            .iter()
-            .map(|text| text.parse::<NamePattern>())
-            .collect::<Result<_, _>>()
-            .ok()?,
-        types: types
-            .iter()
-            .map(|text| text.parse::<RecordType>())
-            .collect::<Result<_, _>>()
-            .ok()?,
+        names: names.iter().map(|text| text.parse()).try_collect().ok()?,
+        types: types.iter().map(|text| text.parse()).try_collect().ok()?,
     };
     Some((row.try_get(1).ok()?, account))
 }

@@ -9,9 +9,8 @@ use crate::event::{ServerEvent, ServerEventSink};
 use dynflare_net::error::os_error_text;
 use dynflare_net::http_server::tls::load_certified_key;
 use dynflare_net::tls::handshake_error;
-use dynflare_net::{Network, RequestEffect};
+use dynflare_net::{BoxFuture, Network, RequestEffect};
 use dynflare_server_settings::database_url::{DatabaseTlsFiles, DatabaseUrl};
-use std::future::Future;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -165,6 +164,18 @@ impl DatabaseConnection {
         self.run(async |client| client.query(statement, parameters).await).await
     }
 
+    /// Runs one statement, and returns whether the first column of its first row exists and is
+    /// true.
+    pub(super) async fn is_true(
+        &self,
+        statement: &str,
+        parameters: &[&dyn SqlParameter],
+    ) -> Result<bool, DatabaseError> {
+        let rows = self.query(statement, parameters).await?;
+
+        Ok(rows.first().map_or(Ok(false), |row| row.try_get(0))?)
+    }
+
     /// Reports an error in the data. The next call opens a new connection, which checks the tables.
     pub(super) async fn reject(&self, error: DatabaseError) -> DatabaseError {
         self.state.lock().await.client = None;
@@ -237,7 +248,7 @@ impl MakeTlsConnect<Socket> for TlsHandshake {
 impl TlsConnect<Socket> for TlsHandshake {
     type Stream = EncryptedSocket;
     type Error = io::Error;
-    type Future = Pin<Box<dyn Future<Output = io::Result<EncryptedSocket>> + Send>>;
+    type Future = BoxFuture<'static, io::Result<EncryptedSocket>>;
 
     fn connect(self, socket: Socket) -> Self::Future {
         Box::pin(async move {

@@ -235,7 +235,7 @@ pub enum StoreOutcome {
 }
 
 /// A record that must be written or checked.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct OpenRecord {
     /// The requested update.
     pub update: RequestedUpdate,
@@ -280,7 +280,7 @@ pub enum ZoneClaimState {
 }
 
 /// The result of a round for one record.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct FinishedRecord {
     /// The record.
     pub key: RrSetKey,
@@ -301,7 +301,7 @@ pub struct FinishedRecord {
 }
 
 /// The last outcome of a record.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct RecordAnswer {
     /// The number of the last value that was finished.
     pub done: i64,
@@ -456,9 +456,7 @@ impl Database {
         holder: &str,
         lease: Duration,
     ) -> Result<bool, DatabaseError> {
-        is_true(
-            &self.connection.query(RENEW, &[&zone.as_str(), &holder, &lease.as_secs_f64()]).await?,
-        )
+        self.connection.is_true(RENEW, &[&zone.as_str(), &holder, &lease.as_secs_f64()]).await
     }
 
     /// Saves what a later round needs if this one is interrupted. Returns whether the caller may
@@ -471,12 +469,9 @@ impl Database {
     ) -> Result<bool, DatabaseError> {
         let (names, types) = key_columns(states.iter().map(|(key, _)| key));
         let states: Vec<&str> = states.iter().map(|(_, state)| state.as_str()).collect();
-        is_true(
-            &self
-                .connection
-                .query(SAVE_STATES, &[&zone.as_str(), &holder, &names, &types, &states])
-                .await?,
-        )
+        self.connection
+            .is_true(SAVE_STATES, &[&zone.as_str(), &holder, &names, &types, &states])
+            .await
     }
 
     /// Saves the results of a round and ends the right to write the zone. With a fault, the whole
@@ -506,7 +501,7 @@ impl Database {
             &results.iter().map(|result| result.state.as_deref()).collect_vec(),
             &results.iter().map(|result| seconds(result.recheck)).collect_vec(),
         ];
-        is_true(&self.connection.query(FINISH, parameters).await?)
+        self.connection.is_true(FINISH, parameters).await
     }
 
     /// The last outcomes of these records.
@@ -549,9 +544,4 @@ fn read_key(row: &Row, column: usize) -> Result<Option<RrSetKey>, Error> {
     let name = name.and_then(|name| DomainName::parse(name).ok());
     let rtype = rtype.and_then(|rtype| rtype.parse::<RecordType>().ok());
     Ok(name.zip(rtype).map(|(name, rtype)| RrSetKey { name, rtype }))
-}
-
-/// Whether the first column of the first row exists and is true.
-pub(super) fn is_true(rows: &[Row]) -> Result<bool, DatabaseError> {
-    Ok(rows.first().map(|row| row.try_get(0)).transpose()?.unwrap_or_default())
 }

@@ -14,14 +14,15 @@ use crate::update::handler::{
 use crate::update::return_codes::{Dyndns2Code, Dyndns2Line};
 use dynflare_core::address::Family;
 use dynflare_core::record::RrSetKey;
+use dynflare_datagram::JoinedThread;
+use dynflare_net::clock::unix_now;
 use dynflare_net::rotating_file::{self, FileRotationPolicy};
 use serde::Serialize;
 use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::thread::JoinHandle;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 /// The name of the current file.
 pub const NAME: &str = "audit.jsonl";
@@ -39,7 +40,7 @@ const QUEUE_LENGTH: usize = 4096;
 const WRITE_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A line of the log.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub struct AuditEntry {
     /// The time in seconds since 1970-01-01 UTC.
     pub at: u64,
@@ -70,7 +71,7 @@ impl AuditEntry {
     /// A refused request.
     pub fn refused(account: Option<&str>, from: IpAddr, code: Dyndns2Code) -> Self {
         let account = account.map(str::to_owned);
-        Self { at: now(), account, from: Some(from), answer: code.into(), ..Self::default() }
+        Self { at: unix_now(), account, from: Some(from), answer: code.into(), ..Self::default() }
     }
 
     /// The outcome of an update. `None` if it changed nothing.
@@ -88,8 +89,8 @@ impl AuditEntry {
     ) -> Option<Self> {
         let address = |family| text(desired).filter(|_| key.rtype.family() == Some(family));
         (*outcome != UpdateOutcome::Unchanged).then(|| Self {
-            at: now(),
-            account: Some(identity.account.as_ref().to_owned()),
+            at: unix_now(),
+            account: Some(identity.account.to_string()),
             from: None,
             answer: Dyndns2Line::for_outcome(outcome, std::iter::empty()).code.into(),
             name: Some(key.name.to_string()),
@@ -108,8 +109,8 @@ impl AuditEntry {
 
     fn for_update(update: &HostnameUpdate, answer: &'static str) -> Self {
         Self {
-            at: now(),
-            account: Some(update.identity.account.as_ref().to_owned()),
+            at: unix_now(),
+            account: Some(update.identity.account.to_string()),
             from: Some(update.client_address),
             answer,
             name: Some(update.name.to_string()),
@@ -141,15 +142,12 @@ fn failure_reason(outcome: &UpdateOutcome) -> Option<String> {
     }
 }
 
-fn now() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
-}
-
 /// The log. Dropping it waits until all lines are written.
 #[derive(Debug)]
 pub struct AuditLog {
-    lines: Option<SyncSender<AuditEntry>>,
-    writer: Option<JoinHandle<()>>,
+    // Fields are dropped in this order. Closing the channel ends the thread.
+    lines: SyncSender<AuditEntry>,
+    _writer: JoinedThread,
     counters: Arc<UpdateCounters>,
 }
 
@@ -163,28 +161,14 @@ impl AuditLog {
     ) -> std::io::Result<Self> {
         let (lines, entries) = sync_channel(QUEUE_LENGTH);
         let path = folder.join(NAME);
-        let writer = std::thread::Builder::new()
-            .name("audit".to_owned())
-            .spawn(move || write(&path, &entries, &warn))?;
-        Ok(Self { lines: Some(lines), writer: Some(writer), counters })
+        let writer = JoinedThread::spawn("audit", move || write(&path, &entries, &warn))?;
+        Ok(Self { lines, _writer: writer, counters })
     }
 
     /// Adds a line without waiting.
     pub fn note(&self, entry: AuditEntry) {
-        let is_queued = self.lines.as_ref().is_some_and(|lines| lines.try_send(entry).is_ok());
-        if !is_queued {
+        if self.lines.try_send(entry).is_err() {
             self.counters.count_lost_line();
-        }
-    }
-}
-
-impl Drop for AuditLog {
-    fn drop(&mut self) {
-        // Closing the channel ends the thread.
-        drop(self.lines.take());
-        if let Some(writer) = self.writer.take() {
-            // If the thread has panicked, there is nothing to wait for.
-            let _ended = writer.join();
         }
     }
 }

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use strum::{Display, VariantArray};
 
 /// Why a request was rejected without processing it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Display, VariantArray)]
+#[derive(Clone, Copy, Debug, Display, VariantArray)]
 #[strum(serialize_all = "lowercase")]
 pub enum RequestRejection {
     /// The client exceeded the rate limit.

@@ -7,7 +7,7 @@ use hyper::HeaderMap;
 use hyper::header::AUTHORIZATION;
 
 /// The credentials of a client.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub enum ClientCredential {
     /// A user name and a password (RFC 7617).
     Password {

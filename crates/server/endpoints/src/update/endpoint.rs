@@ -70,7 +70,9 @@ pub struct UpdateEndpointSettings {
 /// The update endpoint.
 pub struct UpdateEndpoint {
     state: RwLock<Arc<State>>,
-    limiters: Mutex<Limiters>,
+    account_rates: Mutex<ClientRateLimiter<Arc<str>>>,
+    address_rates: Mutex<ClientRateLimiter<IpAddr>>,
+    lockouts: Mutex<LoginLockouts>,
     password_checker: PasswordChecker,
     handler: Arc<dyn UpdateHandler>,
     audit: Option<Arc<AuditLog>>,
@@ -117,12 +119,6 @@ impl State {
     }
 }
 
-struct Limiters {
-    per_account: ClientRateLimiter<Arc<str>>,
-    per_address: ClientRateLimiter<IpAddr>,
-    lockouts: LoginLockouts,
-}
-
 impl UpdateEndpoint {
     /// Creates an endpoint that passes updates to this handler. Needs a tokio runtime.
     pub fn new(
@@ -131,15 +127,11 @@ impl UpdateEndpoint {
         audit: Option<Arc<AuditLog>>,
         counters: Arc<UpdateCounters>,
     ) -> Result<Self, getrandom::Error> {
-        let limiters = Limiters {
-            per_account: ClientRateLimiter::new(settings.per_account),
-            per_address: ClientRateLimiter::new(settings.per_address),
-            lockouts: LoginLockouts::default(),
-        };
-        let state = State::new(settings, None)?;
         Ok(Self {
-            state: RwLock::new(Arc::new(state)),
-            limiters: Mutex::new(limiters),
+            account_rates: Mutex::new(ClientRateLimiter::new(settings.per_account)),
+            address_rates: Mutex::new(ClientRateLimiter::new(settings.per_address)),
+            lockouts: Mutex::default(),
+            state: RwLock::new(Arc::new(State::new(settings, None)?)),
             password_checker: PasswordChecker::default(),
             handler,
             audit,
@@ -165,10 +157,9 @@ impl UpdateEndpoint {
         let (per_account, per_address) = (settings.per_account, settings.per_address);
         let state = State::new(settings, Some(&self.state()))?;
         *self.state.write() = Arc::new(state);
-        let mut limiters = self.limiters.lock();
-        limiters.per_account.reconfigure(per_account);
-        limiters.per_address.reconfigure(per_address);
-        limiters.lockouts.forget_secrets();
+        self.account_rates.lock().reconfigure(per_account);
+        self.address_rates.lock().reconfigure(per_address);
+        self.lockouts.lock().forget_secrets();
         Ok(())
     }
 
@@ -252,7 +243,7 @@ impl UpdateEndpoint {
             return ServerResponse::text(400, format_args!("911 {UNKNOWN_CLIENT}"));
         };
         let now = self.now();
-        let allowed = self.limiters.lock().per_address.check(client_prefix(client_address), now);
+        let allowed = self.address_rates.lock().check(client_prefix(client_address), now);
         if let RateDecision::Rejected(wait) | RateDecision::Blocked(wait) = allowed {
             self.counters.count_rejection(RequestRejection::Rate);
             return return_codes::retry_later(Dyndns2Code::NineEleven, 429, wait);
@@ -274,15 +265,14 @@ impl UpdateEndpoint {
         };
         let account = account.await;
         let is_old = is_old || self.has_just_resumed() || self.now() > now + MAX_LOGIN_TIME;
-        let account = match account
-            .and_then(|account| if is_old { Err(LoginRefusal::Busy) } else { Ok(account) })
-        {
+        let account = if is_old { account.and(Err(LoginRefusal::Busy)) } else { account };
+        let account = match account {
             Ok(account) => account,
             Err(refusal) => {
-                return self.refuse(&state, client_address, (&credential, location), refusal);
+                return self.refuse(&state, client_address, &credential, location, refusal);
             }
         };
-        let allowed = self.limiters.lock().per_account.check(Arc::clone(&account.name), now);
+        let allowed = self.account_rates.lock().check(Arc::clone(&account.name), now);
         let (code, wait) = match allowed {
             RateDecision::Accepted => {
                 let UpdateEndpointSettings { trusted_proxies, allow, .. } = &state.settings;
@@ -311,8 +301,8 @@ impl UpdateEndpoint {
     ) -> Result<(), LoginRefusal> {
         let Some(store) = &state.settings.shared_logins else { return Ok(()) };
         let client = client_prefix(from);
-        let CredentialDigests { user, .. } = state.accounts.digests(credential);
-        let is_admitted = self.limiters.lock().lockouts.admit((client, user), self.now()).is_ok();
+        let origin = (client, state.accounts.digests(credential).user);
+        let is_admitted = self.lockouts.lock().admit(origin, self.now()).is_ok();
         if !is_admitted || state.accounts.check_cached(credential).is_some() {
             return Ok(());
         }
@@ -321,7 +311,7 @@ impl UpdateEndpoint {
         let logins = store.read_logins(client).await.ok_or(LoginRefusal::Busy)?;
         if matches!(credential, ClientCredential::Password { .. }) {
             let now = self.now();
-            self.limiters.lock().lockouts.restore((client, user), &logins, now);
+            self.lockouts.lock().restore(origin, &logins, now);
         }
         Ok(())
     }
@@ -335,22 +325,19 @@ impl UpdateEndpoint {
     ) -> Result<Arc<UpdateAccount>, LoginRefusal> {
         let client = client_prefix(from);
         let CredentialDigests { user, secret } = state.accounts.digests(credential);
+        let origin = (client, user);
         let ClientCredential::Password { secret: password, .. } = credential else {
             return state.accounts.check_cached(credential).ok_or_else(|| {
-                self.limiters.lock().lockouts.note_wrong_secret((client, user), secret, self.now());
+                self.lockouts.lock().note_wrong_secret(origin, secret, self.now());
                 LoginRefusal::Wrong
             });
         };
-        self.limiters
-            .lock()
-            .lockouts
-            .admit((client, user), self.now())
-            .map_err(LoginRefusal::Locked)?;
+        self.lockouts.lock().admit(origin, self.now()).map_err(LoginRefusal::Locked)?;
         if let Some(account) = state.accounts.check_cached(credential) {
-            self.limiters.lock().lockouts.note_right_secret((client, user));
+            self.lockouts.lock().note_right_secret(origin);
             return Ok(account);
         }
-        self.limiters.lock().lockouts.begin_check((client, user), secret, self.now())?;
+        self.lockouts.lock().begin_check(origin, secret, self.now())?;
         let _checking = PasswordCheck { endpoint: self, client };
         let hash = state.accounts.password_hash(credential);
         let result = self.password_checker.check(hash.clone(), password.clone()).await;
@@ -361,12 +348,12 @@ impl UpdateEndpoint {
         if let Some(store) = &state.settings.shared_logins {
             store.save_login(client, user, account.is_none().then_some(secret)).await;
         }
-        let mut limiters = self.limiters.lock();
+        let mut lockouts = self.lockouts.lock();
         if let Some(account) = account {
-            limiters.lockouts.note_right_secret((client, user));
+            lockouts.note_right_secret(origin);
             return Ok(account);
         }
-        limiters.lockouts.note_wrong_secret((client, user), secret, self.now());
+        lockouts.note_wrong_secret(origin, secret, self.now());
         Err(LoginRefusal::Wrong)
     }
 
@@ -374,7 +361,8 @@ impl UpdateEndpoint {
         &self,
         state: &State,
         from: IpAddr,
-        (credential, location): (&ClientCredential, HttpCredentialLocation),
+        credential: &ClientCredential,
+        location: HttpCredentialLocation,
         refusal: LoginRefusal,
     ) -> ServerResponse {
         match refusal {
@@ -498,7 +486,7 @@ struct PasswordCheck<'a> {
 
 impl Drop for PasswordCheck<'_> {
     fn drop(&mut self) {
-        self.endpoint.limiters.lock().lockouts.end_check(self.client);
+        self.endpoint.lockouts.lock().end_check(self.client);
     }
 }
 

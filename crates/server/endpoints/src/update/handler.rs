@@ -34,7 +34,7 @@ pub struct UpdateAccountIdentity {
 }
 
 /// An update of one name. At least one family is not [`DesiredAddress::Keep`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct HostnameUpdate {
     /// The account that requested it.
     pub identity: UpdateAccountIdentity,
@@ -133,7 +133,7 @@ pub trait ZoneWriter: UpdateHandler {
 }
 
 /// The status of a zone.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct ZoneQueueStatus {
     /// The number of updates that are not written yet.
     pub pending_updates: u64,

@@ -10,7 +10,7 @@ use std::hash::Hash;
 use std::time::Duration;
 
 /// A rate limit: a burst of requests, then one request per interval.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct ClientRateLimit {
     /// The number of requests that are accepted at once. At least one.
     pub burst: u32,

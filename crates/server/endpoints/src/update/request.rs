@@ -21,7 +21,7 @@ pub const MOST_NAMES: usize = 20;
 const MAX_QUOTED: usize = 48;
 
 /// The parameters of a request.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct Dyndns2Request {
     /// The host names in their order.
     pub names: Vec<String>,
@@ -45,7 +45,7 @@ pub struct Dyndns2Request {
 pub type SentAddress<A> = Option<Result<A, Dyndns2RequestError>>;
 
 /// The requested addresses, which apply to all names.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub enum RequestedAddresses {
     /// These addresses. A missing or invalid family stays unchanged. At least one is present.
     Addresses(SentAddress<Ipv4Addr>, SentAddress<Ipv6Addr>),

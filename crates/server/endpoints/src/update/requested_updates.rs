@@ -171,19 +171,14 @@ impl UpdateClient<'_> {
             }
             Ok(RequestedAddresses::Offline(families)) => {
                 let is_offline = |family| self.is_allowed(family) && families.contains(&family);
-                DesiredAddresses {
-                    v4: if is_offline(Family::V4) {
-                        DesiredAddress::Offline
-                    } else {
-                        DesiredAddress::Keep
-                    },
-                    v6: if is_offline(Family::V6) {
-                        DesiredAddress::Offline
-                    } else {
-                        DesiredAddress::Keep
-                    },
-                    refusal: None,
+                let mut desired = DesiredAddresses::default();
+                if is_offline(Family::V4) {
+                    desired.v4 = DesiredAddress::Offline;
                 }
+                if is_offline(Family::V6) {
+                    desired.v6 = DesiredAddress::Offline;
+                }
+                desired
             }
             Ok(RequestedAddresses::Addresses(Some(Ok(v4)), None))
                 if v4.is_private() && form.lan_prefix().is_none() =>

@@ -87,7 +87,7 @@ pub fn with_error_status(response: ServerResponse) -> ServerResponse {
 }
 
 /// A line of a response: a return code and its details.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Dyndns2Line {
     /// The return code.
     pub code: Dyndns2Code,

@@ -208,7 +208,7 @@ pub(super) async fn create(
     let instructions = if arguments.token {
         dynflare_client_example(server, &hosts)
     } else {
-        router_examples((server, &arguments.name), &hosts, secret)
+        router_examples(server, &arguments.name, &hosts, secret)
     };
     match output.format {
         OutputFormat::Json => {
@@ -275,22 +275,21 @@ fn dynflare_client_example(server: &str, hosts: &[String]) -> String {
         let (first, zone) = without_host_id(host).split_once('.').unwrap_or((host, ""));
         format!("\"dynflare:{zone}:A+AAAA:{first}\"")
     };
-    let records: Vec<String> = hosts.iter().map(record).collect();
+    let records = hosts.iter().map(record).join(", ");
     format!(
         "# dynflare.toml of a Dynflare client; save the token to the file below, readable only by \
          Dynflare\n\
          version = 1\n\
-         records = [{}]\n\
+         records = [{records}]\n\
          \n\
          [providers.dynflare]\n\
          server = \"{server}\"\n\
-         token = \"file:/etc/dynflare/token\"",
-        records.join(", ")
+         token = \"file:/etc/dynflare/token\""
     )
 }
 
 /// The settings of routers and other clients that support dyndns2.
-fn router_examples((server, name): (&str, &str), hosts: &[String], secret: &str) -> String {
+fn router_examples(server: &str, name: &str, hosts: &[String], secret: &str) -> String {
     let host = without_host_id(&hosts[0]);
     let has_devices = hosts.iter().any(|host| host.contains("?host_id="));
     let prefix = if has_devices { "&ip6lanprefix=<ip6lanprefix>" } else { "" };

@@ -8,13 +8,13 @@ use dynflare_command::failure::{print_notices, report_errors};
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_config::{self as config, Environment};
-use dynflare_core::address::Prefix;
 use dynflare_endpoints::connect_back::ConnectBackService;
 use dynflare_endpoints::echo::{self, EchoService};
 use dynflare_messages::problem::Problem;
 use dynflare_net::echo_signature::{EchoSigner, SigningKeyKind, generate_key};
 use dynflare_net::http_server::client_address::TrustedProxies;
 use dynflare_net::http_server::tls::{FileCertificate, TlsIdentity};
+use itertools::Itertools;
 use serde_json::json;
 use std::io;
 use std::sync::Arc;
@@ -58,12 +58,10 @@ fn prepare(
     output: &Output,
 ) -> Result<(EchoService, Option<Arc<dyn TlsIdentity>>), Exit> {
     let usage = |message: String| output.fail(&Problem::error(message), Exit::Usage);
-    let mut proxies: Vec<Prefix> = Vec::new();
-    for text in &arguments.trusted_proxy {
-        proxies.push(
-            text.parse().map_err(|error| usage(format!("--trusted-proxy `{text}`: {error}")))?,
-        );
-    }
+    let parse_proxy = |text: &String| {
+        text.parse().map_err(|error| usage(format!("--trusted-proxy `{text}`: {error}")))
+    };
+    let proxies = arguments.trusted_proxy.iter().map(parse_proxy).try_collect()?;
     let signer = match &arguments.key {
         None => None,
         Some(text) => {
@@ -86,7 +84,7 @@ fn prepare(
             })?;
             Some(Arc::new(loaded) as Arc<dyn TlsIdentity>)
         }
-        (Some(_) | None, None) | (None, Some(_)) => None,
+        _ => None,
     };
     let trusted_proxies =
         TrustedProxies { proxies, method: arguments.client_from.unwrap_or_default() };

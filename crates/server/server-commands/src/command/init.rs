@@ -118,7 +118,7 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Result<(), Exit> {
             "host": plan.host.to_string(),
             "exit": 0,
         })),
-        OutputFormat::Text => output.line(&instructions(&plan, arguments, (&delegation, &account))),
+        OutputFormat::Text => output.line(&instructions(&plan, arguments, &delegation, &account)),
     }
     Ok(())
 }
@@ -266,7 +266,8 @@ fn forwarding_note(plan: &NewServer) -> String {
 fn instructions(
     plan: &NewServer,
     arguments: &Args,
-    (delegation, account): (&[String], &account::GeneratedAccount),
+    delegation: &[String],
+    account: &account::GeneratedAccount,
 ) -> String {
     let NewServer { zone, host, .. } = plan;
     let folder = shell::quote_path(&arguments.into);

@@ -100,7 +100,7 @@ pub(super) async fn run_server(
 
         manager.reloading();
         let log = |event| reporter.event(&event, &cleaner);
-        match reload((invocation, environment), (&mut server, &dispatcher), cause, log).await {
+        match reload(invocation, environment, &mut server, &dispatcher, cause, log).await {
             Ok(new) => {
                 watchers.set_files(new.files());
                 cleaner = Cleaner::new(new.secrets());
@@ -167,8 +167,10 @@ fn report_addresses(server: &Server, output: &Output) {
 /// Loads the configuration again and applies it. Returns the new settings, or why they are not in
 /// use.
 async fn reload(
-    (invocation, environment): (&Invocation, &Environment),
-    (server, dispatcher): (&mut Server, &UpdateDispatcher),
+    invocation: &Invocation,
+    environment: &Environment,
+    server: &mut Server,
+    dispatcher: &UpdateDispatcher,
     cause: ReloadCause,
     log: impl Fn(LogEvent),
 ) -> Result<Settings, String> {

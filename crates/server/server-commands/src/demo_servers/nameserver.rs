@@ -12,6 +12,7 @@ use dynflare_authoritative_dns::{
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_provider::rfc2136::settings::TsigKey;
+use std::fmt::Display;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -34,9 +35,8 @@ impl DemoNameServer {
     /// In addition to `initial`, the zone contains its SOA and NS records and the address of the
     /// name server.
     pub fn start(zone: &DomainName, key: &TsigKey, initial: &[RrSet]) -> io::Result<Self> {
-        let primary = DomainName::parse("ns")
-            .and_then(|label| label.with_suffix(zone))
-            .map_err(|error| invalid(&error))?;
+        let primary =
+            DomainName::parse("ns").and_then(|label| label.with_suffix(zone)).map_err(invalid)?;
         let set_key = RrSetKey { name: primary.clone(), rtype: RecordType::A };
         let address =
             RrSet { key: set_key, ttl: Some(TTL), values: vec![Ipv4Addr::LOCALHOST.to_string()] };
@@ -57,7 +57,7 @@ impl DemoNameServer {
         }];
         let settings =
             nameserver::NameServerSettings { zones, keys, store: StorageLocation::Memory };
-        let engine = nameserver::NameServer::open(settings).map_err(|error| invalid(&error))?;
+        let engine = nameserver::NameServer::open(settings).map_err(invalid)?;
         let sockets = bind(&[SocketAddr::from((Ipv4Addr::LOCALHOST, 0))])?;
         DnsListener::start(engine, sockets, TcpLimits::default(), DnsListenerSettings::default())
             .map(Self)
@@ -71,11 +71,11 @@ impl DemoNameServer {
 
 /// Converts the key to the type of the name server.
 fn tsig_key(key: &TsigKey) -> io::Result<TsigHmacKey> {
-    let name = DomainName::parse(&key.name).map_err(|error| invalid(&error))?;
-    let secret = key.octets().map_err(|error| invalid(&error))?;
-    TsigHmacKey::new(name, key.algorithm, &secret).ok_or_else(|| invalid(&"the secret is empty"))
+    let name = DomainName::parse(&key.name).map_err(invalid)?;
+    let secret = key.octets().map_err(invalid)?;
+    TsigHmacKey::new(name, key.algorithm, &secret).ok_or_else(|| invalid("the secret is empty"))
 }
 
-fn invalid(error: &impl ToString) -> io::Error {
+fn invalid(error: impl Display) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidInput, error.to_string())
 }

@@ -15,7 +15,7 @@ pub(super) fn retry_delay(failures: u32, reason: &RetryReason) -> Duration {
 }
 
 /// The number of consecutive failures and the end of the cooldown.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub(super) struct UpdateCooldown {
     failures: u32,
     until: Option<Instant>,

@@ -31,6 +31,11 @@ impl WriteOutcome {
         }
     }
 
+    /// The outcome for a fault that only delays the updates of this name.
+    pub(super) fn retry_name(fault: Fault) -> Self {
+        Self::Retry(RetryReason { min_wait: fault.retry_after, fault, scope: RetryScope::Name })
+    }
+
     /// The outcome of an update that is no longer permitted.
     pub(super) fn no_permission() -> Self {
         let reason =
@@ -104,10 +109,10 @@ pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
         | RecordOutcome::Absent(_)
         | RecordOutcome::LeftOver(..)
         | RecordOutcome::Grace(..)
-        | RecordOutcome::NotAgreed(_) => {
-            let fault = Fault::new(FaultClass::Unexpected, "the record was not updated");
-            WriteOutcome::Retry(RetryReason { fault, scope: RetryScope::Name, min_wait: None })
-        }
+        | RecordOutcome::NotAgreed(_) => WriteOutcome::retry_name(Fault::new(
+            FaultClass::Unexpected,
+            "the record was not updated",
+        )),
     }
 }
 
@@ -117,7 +122,7 @@ fn safety_outcome(refusal: &safety::SafetyRefusal, event: &RecordEvent) -> Write
         None => WriteOutcome::Refused(UpdateRefusal::Rejected(cause)),
         min_wait @ Some(_) => {
             let fault = Fault::new(FaultClass::RateLimited, cause).with_retry_after(min_wait);
-            WriteOutcome::Retry(RetryReason { fault, scope: RetryScope::Name, min_wait })
+            WriteOutcome::retry_name(fault)
         }
     }
 }

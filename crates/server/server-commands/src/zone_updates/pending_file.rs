@@ -29,7 +29,7 @@ const VERSION: u32 = 1;
 const MAX_SIZE: u64 = 16 * 1024 * 1024;
 
 /// The file with the saved updates.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct PendingUpdatesFile {
     path: PathBuf,
     written: Vec<OpenUpdate>,

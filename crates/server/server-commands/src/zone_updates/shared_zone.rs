@@ -30,7 +30,6 @@ use dynflare_endpoints::update::permissions::UpdatePermissions;
 use dynflare_engine::state::StateHandle;
 use parking_lot::Mutex;
 use std::collections::HashMap;
-use std::future::Future;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;

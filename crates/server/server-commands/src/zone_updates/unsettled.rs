@@ -12,7 +12,7 @@
 //! * The addresses of these writes count as created by Dynflare, so that they are removed if they
 //!   appear.
 
-use crate::zone_updates::outcome::{RetryReason, RetryScope, WriteOutcome};
+use crate::zone_updates::outcome::WriteOutcome;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_endpoints::update::handler::UpdateOutcome;
 use serde::{Deserialize, Serialize};
@@ -84,11 +84,7 @@ impl UnsettledWrites {
                     FaultClass::Unconfirmed,
                     "the provider may still apply an earlier update",
                 );
-                *outcome = WriteOutcome::Retry(RetryReason {
-                    fault,
-                    scope: RetryScope::Name,
-                    min_wait: None,
-                });
+                *outcome = WriteOutcome::retry_name(fault);
             }
             WriteOutcome::Done(_) | WriteOutcome::Retry(_) => {}
         }
@@ -104,6 +100,7 @@ impl UnsettledWrites {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::zone_updates::outcome::{RetryReason, RetryScope};
 
     const START: u64 = 1_800_000_000;
 

@@ -219,7 +219,7 @@ impl ZoneRound<'_> {
                 on_no_address: CleanupPolicy::Delete,
                 grace: 0,
                 on_stop: CleanupPolicy::Keep,
-                refresh_after: if needs_refresh { Some(0) } else { None },
+                refresh_after: needs_refresh.then_some(0),
             },
         }
     }

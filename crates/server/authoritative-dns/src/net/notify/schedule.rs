@@ -18,7 +18,7 @@ const MAX_CHANGE_WAIT: Duration = Duration::from_secs(1);
 const MAX_ATTEMPTS: u32 = 14;
 
 /// The state of the notifications for one zone and one secondary.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct DnsNotifySchedule {
     serial: u32,
     /// The serial number that the secondary has acknowledged.

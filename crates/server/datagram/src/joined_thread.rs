@@ -4,10 +4,12 @@ use std::io;
 use std::thread::{self, JoinHandle};
 
 /// Dropping it waits until the thread has ended, so the thread must be stopped before.
-pub(crate) struct JoinedThread(Option<JoinHandle<()>>);
+#[derive(Debug)]
+pub struct JoinedThread(Option<JoinHandle<()>>);
 
 impl JoinedThread {
-    pub(crate) fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<Self> {
+    /// Starts a thread with this name.
+    pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<Self> {
         thread::Builder::new().name(name.to_owned()).spawn(work).map(|thread| Self(Some(thread)))
     }
 }
