@@ -131,7 +131,7 @@ impl VisitorPath {
     /// The result in one sentence.
     pub fn headline(&self) -> String {
         let untested = self.links().filter(|(_, outcome)| outcome.state == LinkState::NotTested);
-        let untested: Vec<String> = untested.map(|(link, _)| link.title().to_owned()).collect();
+        let untested: Vec<&str> = untested.map(|(link, _)| link.title()).collect();
         match self.first_broken() {
             Some((name, outcome)) => {
                 format!("{}: {}", name.consequence(outcome), outcome.message)

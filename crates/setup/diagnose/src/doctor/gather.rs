@@ -128,11 +128,10 @@ async fn spawn_check<T: Send + 'static>(
     subject: FindingSubject,
     check: impl Future<Output = T> + Send + 'static,
 ) -> Result<T, Finding> {
-    match tokio::spawn(check).await {
-        Ok(value) => Ok(value),
-        Err(_) => Err(Finding::error(subject, "an internal error interrupted this check")
-            .hint("please report this error")),
-    }
+    tokio::spawn(check).await.map_err(|_| {
+        Finding::error(subject, "an internal error interrupted this check")
+            .hint("please report this error")
+    })
 }
 
 /// The value from [`spawn_check`]. After a panic, it is empty, and the error is added to the

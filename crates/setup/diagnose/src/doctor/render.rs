@@ -96,9 +96,8 @@ fn headline(findings: &[Finding]) -> String {
 fn finding_text(finding: &Finding, detail: DetailLevel) -> String {
     let hint = finding
         .problem
-        .explanation
-        .hint
-        .clone()
+        .hint()
+        .cloned()
         .map(|hint| if detail.is_brief() { hint.shortened() } else { hint });
     let hint = hint_line(hint);
     format!("{}: {}: {}{hint}", finding.problem.level, finding.subject, finding.message())

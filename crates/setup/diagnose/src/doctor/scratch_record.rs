@@ -66,9 +66,7 @@ impl<'a> ScratchRecord<'a> {
         settings: &'a Settings,
         setup: &'a RoundSetup,
     ) -> Result<Self, Fault> {
-        let accounts =
-            setup.round(settings, Vec::new(), StateHandle::default(), RoundMode::Plan).accounts;
-        let adapter = &accounts[&configured.adapter_key()];
+        let adapter = setup.adapter(configured).expect("invariant: each record has an account");
         let configured_zone = (configured.zone.as_ref(), configured.zone_id.as_deref());
         let zone = lookup::zone(adapter, configured_zone, &configured.template.key().name).await?;
         let zone = zone.expect("invariant: only providers with zones are tested");

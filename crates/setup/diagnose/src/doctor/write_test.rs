@@ -12,8 +12,9 @@ use dynflare_command::progress;
 use dynflare_config::{AccountSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_edit::lookup;
-use dynflare_edit::signals::wait_for_interrupt;
+use dynflare_edit::signals::watch_signals;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
+use dynflare_engine::round::Interrupt;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::{Problem, ProblemLevel};
 use dynflare_provider::registry::{AdapterKind, ProviderInfo};
@@ -22,7 +23,6 @@ use dynflare_report::event::RecordEvent;
 use dynflare_report::status::confirmation_text;
 use dynflare_report::words::join_and;
 use dynflare_round_setup::RoundSetup;
-use tokio::sync::watch;
 
 const NARROW_CREDENTIALS: &str = "credentials that are limited to your names can update them, but \
                                   cannot pass this test, which needs a further name";
@@ -32,7 +32,7 @@ struct WriteTests<'a> {
     settings: &'a Settings,
     setup: &'a RoundSetup,
     output: &'a Output,
-    is_interrupted: watch::Receiver<bool>,
+    interrupt: Interrupt,
 }
 
 /// The results at one account.
@@ -59,9 +59,9 @@ pub(super) async fn run(
         return output.fail(&problem, Exit::Usage);
     }
 
-    let is_interrupted = watch_for_interrupt();
+    let interrupt = watch_signals();
     let setup = RoundSetup::new(settings, &RequestBudgets::new());
-    let tests = WriteTests { settings, setup: &setup, output, is_interrupted };
+    let tests = WriteTests { settings, setup: &setup, output, interrupt };
     let results = tests.run(if is_confirmed { None } else { ask }).await;
     setup.close().await;
 
@@ -71,17 +71,6 @@ pub(super) async fn run(
     let exit = crate::doctor::exit(&findings, true);
     crate::doctor::render::print_findings(&findings, &report, exit, output);
     exit
-}
-
-/// A flag that is set when the user interrupts the command.
-fn watch_for_interrupt() -> watch::Receiver<bool> {
-    let (sender, is_interrupted) = watch::channel(false);
-    let interrupt = wait_for_interrupt();
-    tokio::spawn(async move {
-        interrupt.await;
-        sender.send_replace(true);
-    });
-    is_interrupted
 }
 
 fn is_testable(provider: &ProviderInfo) -> bool {
@@ -131,10 +120,9 @@ impl<'a> WriteTests<'a> {
     }
 
     async fn unless_interrupted<T>(&self, work: impl Future<Output = T>) -> Option<T> {
-        let mut is_interrupted = self.is_interrupted.clone();
         tokio::select! {
             biased;
-            _ = is_interrupted.wait_for(|is_interrupted| *is_interrupted) => None,
+            () = self.interrupt.wait() => None,
             result = work => Some(result),
         }
     }
@@ -171,7 +159,7 @@ impl<'a> WriteTests<'a> {
 
     async fn test(&self, record: &mut ScratchRecord<'_>, results: &mut AccountResults<'_>) {
         let name = record.name();
-        if self.write(record, &name, results).await.is_none() && *self.is_interrupted.borrow() {
+        if self.write(record, &name, results).await.is_none() && self.interrupt.is_set() {
             results.steps.push("interrupted".to_owned());
             results.add(ProblemLevel::Error, "the test was interrupted", "run it again");
         }
@@ -227,7 +215,7 @@ impl<'a> WriteTests<'a> {
 
     /// `None` after an interruption.
     fn stop_if_interrupted(&self) -> Option<()> {
-        if *self.is_interrupted.borrow() { None } else { Some(()) }
+        if self.interrupt.is_set() { None } else { Some(()) }
     }
 
     async fn ask_name_servers(

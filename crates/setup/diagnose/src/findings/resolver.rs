@@ -3,7 +3,7 @@
 use crate::findings::Finding;
 use crate::findings::FindingSubject::Resolver;
 use dynflare_core::address::Family;
-use dynflare_messages::problem::{Problem, ProblemLevel};
+use dynflare_messages::problem::ProblemLevel;
 use dynflare_source::interception::InterceptionFinding;
 
 /// The finding if the pool does not contain the services that the check needs.
@@ -36,11 +36,13 @@ pub fn judge_interception(family: Family, found: &InterceptionFinding) -> Findin
 }
 
 /// The same finding for a pool whose answers cannot be intercepted.
-pub fn without_plain_sources(finding: Finding) -> Finding {
+pub fn without_plain_sources(mut finding: Finding) -> Finding {
     if finding.problem.level != ProblemLevel::Warning {
         return finding;
     }
-    Finding { problem: Problem { level: ProblemLevel::Note, ..finding.problem }, ..finding }.hint(
+
+    finding.problem.level = ProblemLevel::Note;
+    finding.hint(
         "no action needed: updates work, but Dynflare cannot compare your records with public DNS",
     )
 }

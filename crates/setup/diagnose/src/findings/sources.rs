@@ -2,7 +2,6 @@
 
 use crate::findings::{Finding, FindingSubject};
 use dynflare_core::fault::Fault;
-use dynflare_core::quorum::Opinion;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
 use dynflare_messages::problem::ProblemLevel;
@@ -55,8 +54,9 @@ pub fn judge(report: &DetectionReport, cleaner: &Cleaner) -> Vec<Finding> {
             SourceOutcome::Answered(opinion) => {
                 answered += 1;
                 let Some(agreed) = agreed.filter(|agreed| agreed != opinion) else { continue };
-                let finding = finding(ProblemLevel::Warning, disagreement(&id, *opinion, agreed));
-                findings.push(finding.hint(
+                let message =
+                    format!("{id} reports {opinion}, but the other services agree on {agreed}");
+                findings.push(finding(ProblemLevel::Warning, message).hint(
                     "its answer is ignored; check whether a VPN or proxy is used to reach it, or \
                      remove it from `pool`",
                 ));
@@ -120,18 +120,6 @@ fn add_failure(groups: &mut Vec<FailureGroup>, id: String, fault: &Fault, cleane
         }
         None => groups.push(FailureGroup { cause, ids: vec![id], hint, same_cause: true }),
     }
-}
-
-fn disagreement(id: &str, opinion: Opinion, agreed: Opinion) -> String {
-    let describe = |opinion| match opinion {
-        Opinion::Address(address) => address.to_string(),
-        Opinion::NoAddress => "no address".to_owned(),
-    };
-    format!(
-        "{id} reports {}, but the other services agree on {}",
-        describe(opinion),
-        describe(agreed)
-    )
 }
 
 #[cfg(test)]

@@ -66,21 +66,12 @@ pub enum LinkState {
 }
 
 impl LinkState {
-    pub(crate) fn as_str(self) -> &'static str {
-        match self {
-            Self::Ok => "ok",
-            Self::Broken => "broken",
-            Self::NotTested => "not tested",
-        }
-    }
-
     pub(super) fn paint(self) -> String {
-        let style = match self {
-            Self::Ok => Style::Good,
-            Self::Broken => Style::Bad,
-            Self::NotTested => Style::Warning,
-        };
-        style.paint(self.as_str())
+        match self {
+            Self::Ok => Style::Good.paint("ok"),
+            Self::Broken => Style::Bad.paint("broken"),
+            Self::NotTested => Style::Warning.paint("not tested"),
+        }
     }
 }
 
@@ -118,21 +109,11 @@ impl LinkOutcome {
     }
 
     pub(super) fn broken(message: impl Into<String>, fix: impl Into<Hint>) -> Self {
-        Self {
-            state: LinkState::Broken,
-            message: message.into(),
-            hint: Some(fix.into()),
-            relevance: LinkRelevance::OwnVisitors,
-        }
+        Self { state: LinkState::Broken, hint: Some(fix.into()), ..Self::ok(message) }
     }
 
     pub(super) fn not_tested(message: impl Into<String>) -> Self {
-        Self {
-            state: LinkState::NotTested,
-            message: message.into(),
-            hint: None,
-            relevance: LinkRelevance::OwnVisitors,
-        }
+        Self { state: LinkState::NotTested, ..Self::ok(message) }
     }
 
     pub(super) fn concerning(self, relevance: LinkRelevance) -> Self {

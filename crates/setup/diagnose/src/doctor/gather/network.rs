@@ -75,7 +75,7 @@ pub(super) async fn check_network(
     }
 
     let (ipv6_address, plain_dns) = tokio::join!(
-        check_ipv6_address(settings, default_report(&reports, Family::V6)),
+        check_ipv6_address(settings, &setup.filters, default_report(&reports, Family::V6)),
         check_plain_dns(settings, network, &reports),
     );
     findings.extend(ipv6_address);
@@ -159,6 +159,7 @@ async fn check_trust(settings: &Settings, network: &Network, cleaner: &Cleaner) 
 /// address.
 async fn check_ipv6_address(
     settings: &Settings,
+    filters: &AddressFilters,
     report: Option<&DetectionReport>,
 ) -> Option<Finding> {
     let is_published = |record: &RecordSettings| {
@@ -173,11 +174,7 @@ async fn check_ipv6_address(
         return Some(finding);
     }
 
-    let filters = AddressFilters {
-        allow: settings.general.allow.value.clone(),
-        deny: settings.general.deny.value.clone(),
-    };
-    let addresses = interface::judge_default_interface(Family::V6, &filters).await?;
+    let addresses = interface::judge_default_interface(Family::V6, filters).await?;
     Some(ipv6::judge_address_selection(&addresses, report.and_then(DetectionReport::address)))
 }
 
