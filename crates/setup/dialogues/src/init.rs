@@ -19,12 +19,12 @@ use crate::terminal::TerminalSession;
 use browser::LastPage;
 use choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
 use dynflare_command::exit::Exit;
-use dynflare_command::options::{Invocation, StepMode};
+use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
-use dynflare_config::{Environment, Installation, SERVICE_CONFIG, SecretsToRead};
+use dynflare_config::{Environment, Installation, SERVICE_CONFIG};
 use dynflare_edit::EditError;
 use dynflare_edit::add::AddOptions;
-use dynflare_edit::draft::{ConfigDraft, RECORDS_VARIABLES, default_path};
+use dynflare_edit::draft::{ConfigDraft, default_path, has_records_variable};
 use dynflare_edit::entries::{parse_address_types, split_records};
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::signals::until_interrupted;
@@ -133,7 +133,7 @@ async fn add_to_service(
     terminal.say(&format!(
         "{SERVICE_CONFIG} exists, so the names are added to it. To start again, use `--force`."
     ));
-    if !arguments.name.is_empty() || arguments.zone.is_some() || arguments.generate.is_some() {
+    if arguments.has_relative_names() || arguments.generate.is_some() {
         terminal.say("note: `--name`, `--zone` and `--generate` only apply to a new configuration");
     }
 
@@ -287,8 +287,7 @@ async fn write_and_install(
 }
 
 fn is_service_missing(terminal: &TerminalSession<'_>) -> bool {
-    terminal.invocation.steps == StepMode::Apply
-        && service::is_missing(&terminal.invocation.command_names)
+    !terminal.is_dry_run() && service::is_missing(&terminal.invocation.command_names)
 }
 
 fn read_given_answers(
@@ -297,15 +296,13 @@ fn read_given_answers(
 ) -> Result<GivenAnswers, EditError> {
     let draft = new_draft(terminal)?;
     // The daemon of a container has the same variables, so it would ignore the new file.
-    if Installation::current().container().is_some()
-        && RECORDS_VARIABLES.iter().any(|name| terminal.environment.get(name).is_some())
-    {
+    if Installation::current().container().is_some() && has_records_variable(terminal.environment) {
         ConfigDraft::open(terminal.environment, &terminal.invocation.arguments)?
             .check_can_change()?;
     }
 
     let mut options = add_options(arguments)?;
-    options.tests_writing = terminal.invocation.steps == StepMode::Apply;
+    options.tests_writing = !terminal.is_dry_run();
 
     let start = match arguments.generate.as_deref().map(StartMethod::parse_files) {
         Some(Ok(start)) => Some(start),
@@ -327,7 +324,7 @@ fn new_draft(terminal: &TerminalSession<'_>) -> Result<ConfigDraft, EditError> {
     draft.adapters = terminal.adapters.clone();
     // Reports errors in the arguments and the environment now, so that they do not seem to come
     // from an answer.
-    draft.settings(SecretsToRead::None)?;
+    draft.settings_without_secrets()?;
 
     set_arguments(&mut draft.file, &std::mem::take(&mut draft.arguments));
     if let Some((first, _)) = arguments.values().next() {

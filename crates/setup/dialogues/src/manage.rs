@@ -16,7 +16,7 @@ use crate::terminal::TerminalSession;
 pub use arguments::{AddArgs, EditCommand, LoginArgs, RemoveArgs, SetArgs};
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
-use dynflare_command::options::{OutputFormat, StepMode};
+use dynflare_command::options::OutputFormat;
 use dynflare_command::other_instances;
 use dynflare_config::{
     self as config, ConfigNotice, Installation, InstallationKind, SecretsToRead, Settings,
@@ -130,7 +130,7 @@ async fn change(
     let questions = prompt::questions_asked();
     let (mut edit, mut planned) =
         until_set(interrupt, Box::pin(prepare(command, answers, terminal))).await?;
-    if terminal.invocation.steps == StepMode::Show {
+    if terminal.is_dry_run() {
         let end = format!("{}\nnothing was changed", edit.draft.differences());
         let result = TaskResult { lines: planned.lines, ..TaskResult::default() };
         print_result(&edit, &result, &planned.concerns, &end, terminal);
@@ -246,7 +246,7 @@ pub(crate) async fn add_notifications(
     }
 
     let settings = edit.draft.settings(SecretsToRead::Notifications)?;
-    if terminal.invocation.steps == StepMode::Apply {
+    if !terminal.is_dry_run() {
         terminal.wait("sending a test message", notifications::test_new(&settings, &names)).await?;
         edit.note("a test message was sent; check that it has arrived");
     }

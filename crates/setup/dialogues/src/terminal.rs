@@ -3,7 +3,7 @@
 mod review;
 
 use crate::prompt::{self, PromptError};
-use dynflare_command::options::Invocation;
+use dynflare_command::options::{Invocation, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::Environment;
@@ -18,8 +18,7 @@ use std::sync::Arc;
 use tokio::sync::OnceCell;
 
 /// The input and the output of a command.
-#[derive(Clone, derive_more::Debug)]
-#[debug("TerminalSession {{ .. }}")]
+#[derive(Clone)]
 pub struct TerminalSession<'t> {
     pub(crate) invocation: &'t Invocation,
     pub(crate) environment: &'t Environment,
@@ -61,6 +60,11 @@ impl<'t> TerminalSession<'t> {
         }
     }
 
+    /// Whether the command only shows its steps.
+    pub(crate) fn is_dry_run(&self) -> bool {
+        self.invocation.steps == StepMode::Show
+    }
+
     /// Prints a message between the questions.
     pub(crate) fn say(&self, text: &str) {
         if !text.is_empty() {
@@ -94,6 +98,11 @@ impl<'t> TerminalSession<'t> {
         ignore_suspension();
         self.wait("waiting for another change", transaction::lock(draft)).await
     }
+}
+
+/// Cancels the command unless the user agrees.
+pub(crate) async fn require_yes(question: &str) -> Result<(), EditError> {
+    if prompt::confirm(question).await? { Ok(()) } else { Err(EditError::Cancelled) }
 }
 
 /// A function that asks a question, and returns whether the answer is yes. `None` without a

@@ -1,17 +1,15 @@
 //! Lists and adds the accounts of a draft.
 
 use crate::EditError;
-use crate::config_keys::provider_of;
+use crate::config_keys::names_account;
 use crate::draft::ConfigDraft;
 use crate::file_edit::FileEdit;
 use crate::prepared::PreparedEdit;
 use dynflare_command::output_file::unused_name;
-use dynflare_config::{SecretsToRead, secret_from_variables};
-use dynflare_core::record_notation::split_options;
+use dynflare_config::secret_from_variables;
 use dynflare_provider::registry::FieldLines;
 use dynflare_provider::registry::ProviderInfo;
 use std::collections::{BTreeMap, BTreeSet};
-use toml_edit::Item;
 
 /// The credentials that the user has entered for a provider.
 #[derive(Clone)]
@@ -31,26 +29,23 @@ pub(super) fn variables(info: &ProviderInfo) -> Vec<String> {
 
 /// The accounts with their providers: those with a table, and those from variables.
 pub fn all(draft: &ConfigDraft) -> Result<BTreeMap<String, &'static ProviderInfo>, EditError> {
-    let settings = draft.settings(SecretsToRead::None)?;
+    let settings = draft.settings_without_secrets()?;
     let used = settings.all_records().map(|record| record.account.as_str());
     let unused = settings.unused_accounts.iter().map(|account| account.value.as_str());
 
     let names: BTreeSet<&str> = used.chain(unused).chain(draft.file.keys(&["providers"])).collect();
     Ok(names
         .into_iter()
-        .filter_map(|name| Some((name.to_owned(), provider_of(&draft.file, name)?)))
+        .filter_map(|name| Some((name.to_owned(), draft.provider_of(name)?)))
         .collect())
 }
 
 /// Whether two accounts are at the same provider and server, so that a name can be the same record
 /// in both.
 pub(super) fn may_share_records(draft: &ConfigDraft, first: &str, second: &str) -> bool {
-    let server = |account: &str| {
-        let setting = |key| draft.file.get(&["providers", account, key]).and_then(Item::as_str);
-        ["base_url", "server"].map(setting)
-    };
+    let server = |account| ["base_url", "server"].map(|key| draft.account_setting(account, key));
 
-    match [first, second].map(|account| provider_of(&draft.file, account)) {
+    match [first, second].map(|account| draft.provider_of(account)) {
         // The two APIs of a provider have different addresses.
         [Some(one), Some(other)] if one.id != other.id => main_id(one) == main_id(other),
         [Some(_), Some(_)] | [None, None] => server(first) == server(second),
@@ -66,8 +61,7 @@ fn main_id(info: &ProviderInfo) -> &'static str {
 
 /// The other accounts whose table has the same text for this secret.
 pub(super) fn with_same_secret(draft: &ConfigDraft, account: &str, key: &str) -> Vec<String> {
-    let secret =
-        |account: &str| draft.file.get(&["providers", account, key]).and_then(Item::as_str);
+    let secret = |account| draft.account_setting(account, key);
     let Some(own) = secret(account) else { return Vec::new() };
 
     let accounts = draft.file.keys(&["providers"]).into_iter();
@@ -79,9 +73,8 @@ pub(super) fn with_same_secret(draft: &ConfigDraft, account: &str, key: &str) ->
 
 /// Lets the names without an account keep theirs if there is a further one.
 pub fn name_default_account(edit: &mut PreparedEdit) -> Result<(), EditError> {
-    let settings = edit.draft.settings(SecretsToRead::None)?;
-    let unnamed =
-        settings.all_records().find(|record| !split_options(&record.text).0.contains(':'));
+    let settings = edit.draft.settings_without_secrets()?;
+    let unnamed = settings.all_records().find(|record| !names_account(&record.text));
 
     let accounts = all(&edit.draft)?;
     let default_account = match unnamed {

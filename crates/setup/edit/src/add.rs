@@ -9,7 +9,6 @@ mod new_entry;
 mod trial;
 
 use crate::accounts::{self, NewAccount};
-use crate::config_keys::provider_of;
 use crate::draft::ConfigDraft;
 use crate::entries::{ConfigEntries, ConfigEntry, list_names};
 use crate::entry_parts::{EntryEdit, EntryHead};
@@ -21,18 +20,16 @@ use crate::removal::RemovalKind;
 use crate::summary::TaskSummary;
 use crate::{EditError, write_test};
 use account_search::AccountSearch;
-use dynflare_config::{RecordSelector, RecordSettings, SecretsToRead, Settings};
+use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
-use dynflare_engine::round::{Interrupt, RoundMode};
 use dynflare_net::suggest::quoted_list;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use itertools::Itertools as _;
 pub use missing_account::{AccountRefusal, MissingAccount, similar_name, suggest_provider};
 use new_entry::{NewEntry, SortedRequests, sort_requests};
 use std::collections::{BTreeMap, BTreeSet};
-use toml_edit::Item;
 
 /// What to add.
 #[derive(Clone, Default)]
@@ -71,10 +68,10 @@ pub struct AddOptions {
 impl AddOptions {
     /// Whether an account has the server and the other plain values that the user has given.
     fn fits(&self, account: &str, draft: &ConfigDraft) -> bool {
-        let saved = |key: &str| draft.file.get(&["providers", account, key]).and_then(Item::as_str);
-        let fields =
-            provider_of(&draft.file, account).map(ProviderInfo::setup_fields).unwrap_or_default();
-        let is_same = |key: &str, value: &str| saved(key).is_none_or(|saved| saved == value);
+        let fields = draft.provider_of(account).map(ProviderInfo::setup_fields).unwrap_or_default();
+        let is_same = |key: &str, value: &str| {
+            draft.account_setting(account, key).is_none_or(|saved| saved == value)
+        };
 
         let has_value = |(key, value): (&String, &String)| {
             let field = fields.iter().find(|field| field.key == key);
@@ -104,12 +101,12 @@ impl From<EditError> for AddError {
 /// Adds the records to the draft. A name that the account has already only gets the given options.
 pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<PreparedEdit, AddError> {
     let mut edit = PreparedEdit { kind: TaskKind::Add, ..PreparedEdit::new(draft) };
-    let before = edit.draft.settings(SecretsToRead::None)?;
+    let before = edit.draft.settings_without_secrets()?;
     let accounts = accounts::all(&edit.draft)?;
 
     let SortedRequests { new, existing } = sort_requests(&mut edit, options, &accounts)?;
     let has_automatic_types = new.iter().any(|entry| entry.types.is_none());
-    let new_names = new.iter().map(|entry| entry.record.key().name.to_string()).collect_vec();
+    let new_names = new.iter().map(|entry| entry.name().to_string()).collect_vec();
 
     Box::pin(moves::read_previous_answers(&mut edit, &new)).await?;
     AccountSearch { options, accounts: &accounts, before: &before, pending: new }
@@ -124,8 +121,7 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Prepare
     }
 
     let settings = edit.round_settings()?;
-    let events =
-        edit.round(&settings, &edit.saved_state()?, RoundMode::Plan, &Interrupt::default()).await;
+    let events = edit.plan_round(&settings).await?;
     edit.planned = Some(events.clone());
 
     if options.tests_writing {
@@ -239,7 +235,7 @@ fn leave_out_unknown_ipv6(
 ) -> Result<(), EditError> {
     let configured: BTreeSet<_> =
         before.all_records().map(RecordSettings::account_rrset_key).collect();
-    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let settings = edit.draft.settings_without_secrets()?;
     let entries = ConfigEntries::new(&settings);
 
     let mut heads = BTreeMap::new();

@@ -2,13 +2,12 @@
 //! warning for scripts.
 
 use crate::EditError;
-use crate::config_keys::provider_of;
 use crate::dns_change::is_among;
 use crate::lookup::RecordPlace;
 use crate::name_answer::{ADDRESS_TYPES, ANSWERING_TYPES, NameAnswer};
 use crate::name_change::AnswerChange;
 use crate::prepared::PreparedEdit;
-use dynflare_config::{RecordSettings, SecretsToRead};
+use dynflare_config::RecordSettings;
 use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
@@ -97,7 +96,7 @@ pub(super) fn find(
     events: &[RecordEvent],
     state: &SavedState,
 ) -> Result<Vec<NameConcern>, EditError> {
-    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let settings = edit.draft.settings_without_secrets()?;
     let is_skipped = |event: &&RecordEvent| {
         matches!(event.outcome, RecordOutcome::Absent(_) | RecordOutcome::NotAgreed(_))
     };
@@ -148,7 +147,7 @@ impl Facts<'_> {
             return None;
         }
 
-        let provider = provider_of(&self.edit.draft.file, &change.place.key.account);
+        let provider = self.edit.draft.provider_of(&change.place.key.account);
         let hint = match provider {
             Some(info) if !info.supports(AttributeKind::Proxied) => {
                 format!("{} has no such proxy", info.name)
@@ -251,7 +250,7 @@ impl Facts<'_> {
 
     /// A name that only gets an IPv6 address, at a provider that then writes a wrong IPv4 address.
     fn missing_ipv4(&self, key: &AccountRrSetKey) -> Option<NameConcern> {
-        let provider = provider_of(&self.edit.draft.file, &key.account)?;
+        let provider = self.edit.draft.provider_of(&key.account)?;
         let warning = update_url::ipv6_only_warning(provider.id)?;
 
         let mut ipv4 = key.clone();
@@ -279,8 +278,7 @@ impl Facts<'_> {
             return None;
         }
 
-        let provider = provider_of(&self.edit.draft.file, &other.key.account)
-            .map_or("the provider", |info| info.name);
+        let provider = self.edit.draft.provider_name(&other.key.account);
         let message = describe_other_family(&other.key.key, &set.values, after.is_proxied());
         let hint = Some(format!("unless you need it, delete it at {provider}"));
 

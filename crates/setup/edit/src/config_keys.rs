@@ -1,6 +1,7 @@
 //! What the keys and values of a configuration file stand for.
 
 use dynflare_config::{ConfigEditor, account_keys};
+use dynflare_core::record_notation::split_options;
 use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use dynflare_targets::kinds;
 use toml_edit::Item;
@@ -12,6 +13,11 @@ const REFERENCES: [&str; 5] = ["cmd:", "credential:", "env:", "file:", "unix:"];
 /// Whether a text refers to a secret instead of containing it.
 pub fn is_reference(text: &str) -> bool {
     REFERENCES.iter().any(|prefix| text.trim().starts_with(prefix))
+}
+
+/// Whether the text of a record starts with its account or provider.
+pub fn names_account(record: &str) -> bool {
+    split_options(record).0.contains(':')
 }
 
 /// The provider of an account in this file.

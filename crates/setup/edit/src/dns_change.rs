@@ -8,7 +8,6 @@ use dynflare_core::record::{Record, RecordAttributes, RecordType, comparison_for
 use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RrSetAdapter};
 use futures_util::{StreamExt as _, stream};
 use itertools::{EitherOrBoth, Itertools as _};
-use std::collections::HashMap;
 
 /// A record set as it was read, and the records that it gets.
 pub(super) struct RrSetWrite<'w> {
@@ -54,11 +53,8 @@ impl DnsChange {
     pub(super) fn of_steps(place: RecordPlace, steps: &Steps, effect: &PlanEffect) -> Self {
         let mut earlier = Vec::new();
         for change in steps.changes() {
-            match change {
-                RecordChange::Update { record, .. } | RecordChange::Delete { record } => {
-                    earlier.push(record.clone());
-                }
-                RecordChange::Create { .. } => {}
+            if let RecordChange::Update { record, .. } | RecordChange::Delete { record } = change {
+                earlier.push(record.clone());
             }
         }
         if let Some(step) = steps.replace() {
@@ -137,15 +133,11 @@ pub(super) fn write_only_fault() -> Fault {
 /// Gives record sets other records, and returns the results in the same order. A zone needs as few
 /// requests as possible.
 pub(super) async fn write(writes: &[RrSetWrite<'_>]) -> Vec<Result<(), Fault>> {
-    let mut indices_by_zone: HashMap<_, Vec<usize>> = HashMap::new();
-    for (index, write) in writes.iter().enumerate() {
-        if !write.changes().is_empty() {
-            indices_by_zone
-                .entry((&write.found.account, &write.found.zone))
-                .or_default()
-                .push(index);
-        }
-    }
+    let with_changes = writes.iter().positions(|write| !write.changes().is_empty());
+    let indices_by_zone = with_changes.into_group_map_by(|index| {
+        let found = writes[*index].found;
+        (&found.account, &found.zone)
+    });
 
     let mut results = vec![Ok(()); writes.len()];
     for indices in indices_by_zone.into_values() {
@@ -175,7 +167,7 @@ async fn write_records(
     for steps in &steps_by_write {
         // Takes all results of this write, so that none is left for the next one after a fault.
         let own_results = step_results.by_ref().take(steps.len()).collect_vec();
-        results.push(own_results.into_iter().find(Result::is_err).unwrap_or(Ok(())));
+        results.push(own_results.into_iter().collect());
     }
     results
 }

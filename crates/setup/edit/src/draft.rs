@@ -4,7 +4,7 @@ mod differences;
 mod saving;
 mod secrets;
 
-use crate::EditError;
+use crate::{EditError, config_keys};
 use dynflare_config::{
     self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment,
     Installation, MAX_CONFIG_SIZE, SecretsToRead, Settings, default_config_paths,
@@ -12,6 +12,7 @@ use dynflare_config::{
 use dynflare_core::encoding::decode_text;
 use dynflare_core::quantity::format_size;
 use dynflare_net::secret::Secret;
+use dynflare_provider::registry::ProviderInfo;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use parking_lot::Mutex;
 pub use secrets::BackupPolicy;
@@ -21,7 +22,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 /// The variables that can contain the records. The last one that is set applies.
-pub const RECORDS_VARIABLES: [&str; 2] = ["RECORDS", "DYNFLARE_RECORDS"];
+const RECORDS_VARIABLES: [&str; 2] = ["RECORDS", "DYNFLARE_RECORDS"];
 
 /// The prefix of the variables that contain the new secrets while the draft is tested.
 const VARIABLE_PREFIX: &str = "draft.";
@@ -203,9 +204,34 @@ impl ConfigDraft {
         Ok(settings)
     }
 
+    /// The same without reading any secrets.
+    pub fn settings_without_secrets(&self) -> Result<Arc<Settings>, EditError> {
+        self.settings(SecretsToRead::None)
+    }
+
+    /// The provider of an account.
+    pub fn provider_of(&self, account: &str) -> Option<&'static ProviderInfo> {
+        config_keys::provider_of(&self.file, account)
+    }
+
+    /// The same for a message.
+    pub(crate) fn provider_name(&self, account: &str) -> &'static str {
+        self.provider_of(account).map_or("the provider", |info| info.name)
+    }
+
+    /// Whether the text has a table for this account.
+    pub fn has_account_table(&self, account: &str) -> bool {
+        self.file.get(&["providers", account]).is_some()
+    }
+
+    /// The text of a key in the table of an account.
+    pub fn account_setting(&self, account: &str, key: &str) -> Option<&str> {
+        self.file.get(&["providers", account, key])?.as_str()
+    }
+
     /// Fails if the draft is not a valid configuration. Secrets are not read.
     pub(crate) fn check_valid(&self) -> Result<(), EditError> {
-        self.settings(SecretsToRead::None)?;
+        self.settings_without_secrets()?;
         Ok(())
     }
 
@@ -219,7 +245,7 @@ impl ConfigDraft {
             return Ok(settings);
         }
 
-        let settings = self.settings(SecretsToRead::None)?;
+        let settings = self.settings_without_secrets()?;
         let others = settings.all_records().filter(|record| !is_needed(&record.account));
         let texts: BTreeSet<&String> =
             others.flat_map(|record| record.duplicate_texts.iter().chain([&record.text])).collect();
@@ -277,6 +303,11 @@ impl ConfigDraft {
     fn cannot_change(&self) -> String {
         format!("cannot change {}", self.path.display())
     }
+}
+
+/// Whether a variable contains the records.
+pub fn has_records_variable(environment: &Environment) -> bool {
+    RECORDS_VARIABLES.iter().any(|name| environment.get(name).is_some())
 }
 
 /// The path of a new configuration: the system-wide one for root, otherwise the user's.

@@ -10,12 +10,14 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_report::words::join_some;
 use dynflare_round_setup as round_setup;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeSet, HashMap};
+use std::fmt::Display;
+use std::hash::Hash;
 
 /// The entries of a configuration, by name.
 pub struct ConfigEntries<'s> {
     settings: &'s Settings,
-    by_name: BTreeMap<&'s str, Vec<&'s RecordSettings>>,
+    by_name: HashMap<&'s str, Vec<&'s RecordSettings>>,
 }
 
 /// One entry, which has two records if its types are `A+AAAA`.
@@ -33,10 +35,7 @@ pub struct ConfigEntry<'s> {
 impl<'s> ConfigEntries<'s> {
     /// Indexes all records, including the paused ones.
     pub fn new(settings: &'s Settings) -> Self {
-        let mut by_name: BTreeMap<&str, Vec<&RecordSettings>> = BTreeMap::new();
-        for record in settings.all_records() {
-            by_name.entry(record.key().name.as_str()).or_default().push(record);
-        }
+        let by_name = settings.all_records().into_group_map_by(|record| record.key().name.as_str());
         Self { settings, by_name }
     }
 
@@ -114,6 +113,13 @@ impl ConfigEntry<'_> {
         self.record.key().rtype.family().is_some()
     }
 
+    /// Its record of this type, which need not exist.
+    pub(crate) fn key(&self, rtype: RecordType) -> AccountRrSetKey {
+        let mut key = self.record.account_rrset_key();
+        key.key.rtype = rtype;
+        key
+    }
+
     /// Whether the user has selected only one of its two records.
     pub(crate) fn is_partly_selected(&self) -> bool {
         self.selected.len() < self.types.len()
@@ -164,7 +170,9 @@ pub(super) fn record_labels<'k>(
 }
 
 /// Lists names for a message, each of them once.
-pub fn list_names<'n>(names: impl IntoIterator<Item = &'n String>) -> String {
+pub fn list_names<'n, N: Display + Eq + Hash + 'n>(
+    names: impl IntoIterator<Item = &'n N>,
+) -> String {
     join_some(&names.into_iter().unique().collect_vec())
 }
 
@@ -172,6 +180,14 @@ pub fn list_names<'n>(names: impl IntoIterator<Item = &'n String>) -> String {
 pub fn split_records<'w>(words: impl IntoIterator<Item = &'w str>) -> Vec<String> {
     let words = words.into_iter().flat_map(|word| word.split(|c| c == ',' && !word.contains('?')));
     words.map(str::trim).filter(|word| !word.is_empty()).map(str::to_owned).collect()
+}
+
+/// Adds options behind those that each record has.
+pub fn append_options(records: &mut [String], options: &str) {
+    for record in records {
+        record.push(if record.contains('?') { '&' } else { '?' });
+        record.push_str(options);
+    }
 }
 
 /// Fails if the user has only typed empty names. `verb` is the task in the error.

@@ -5,7 +5,9 @@
 //! secret with another server.
 
 use crate::EditError;
-use crate::config_keys::{is_reference, notification_secret_keys, provider_of, secret_keys};
+use crate::config_keys::{
+    is_reference, names_account, notification_secret_keys, provider_of, secret_keys,
+};
 use crate::draft::ConfigDraft;
 use crate::entry_parts::{EntryEdit, EntryHead, EntryOptions};
 use dynflare_config::record::{option_pairs, with_options};
@@ -93,7 +95,7 @@ impl FileEdit {
                 add_sibling_account(&mut draft.file, name, model)?;
             }
             Self::RemoveAccount(name) => {
-                let keys = provider_of(&draft.file, name).map(secret_keys).unwrap_or_default();
+                let keys = draft.provider_of(name).map(secret_keys).unwrap_or_default();
                 remove_table(draft, "providers", name, &keys);
             }
             Self::AddNotification { name, kind, table } => {
@@ -208,9 +210,8 @@ fn remove_table(draft: &mut ConfigDraft, section: &str, name: &str, secret_keys:
 }
 
 fn name_account(file: &mut ConfigEditor, account: &str) {
-    let with_account = |text: &str| {
-        (!split_options(text).0.contains(':')).then(|| format!("{account}:{}", text.trim()))
-    };
+    let with_account =
+        |text: &str| (!names_account(text)).then(|| format!("{account}:{}", text.trim()));
     file.change_records(with_account);
     file.replace_strings_in(&["discovery", "domains"], with_account);
 }
@@ -249,7 +250,7 @@ fn set_account(
     values: &BTreeMap<String, String>,
     references: &BTreeMap<String, String>,
 ) {
-    let is_new = draft.file.get(&["providers", name]).is_none();
+    let is_new = !draft.has_account_table(name);
     if is_new {
         add_account_table(&mut draft.file, name, info);
     }

@@ -19,6 +19,21 @@ pub fn accounts(draft: &ConfigDraft) -> Result<Vec<(String, &'static ProviderInf
         .collect())
 }
 
+/// The values of an account that need not be entered again, such as the server.
+pub fn saved_plain_values(
+    draft: &ConfigDraft,
+    account: &str,
+    info: &ProviderInfo,
+) -> BTreeMap<&'static str, String> {
+    let fields =
+        info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Plain);
+    fields
+        .filter_map(|field| {
+            Some((field.key, draft.account_setting(account, field.key)?.to_owned()))
+        })
+        .collect()
+}
+
 /// Replaces the credentials. For some of the secrets, `references` can have the variable or the
 /// program to save instead.
 pub async fn replace(

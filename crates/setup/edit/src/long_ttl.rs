@@ -1,11 +1,10 @@
 //! A TTL with which visitors keep an old address for long.
 
-use crate::lookup::FoundRecords;
+use crate::lookup::{self, FoundRecords};
 use dynflare_config::{RecordSelector, Settings};
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, NameServers as _};
-use dynflare_round_setup as round_setup;
+use dynflare_engine::confirm::{Confirmer, DnsQuestion, NameServers as _};
 use futures_util::future::join_all;
 use itertools::Itertools as _;
 use std::time::Duration;
@@ -60,15 +59,12 @@ pub fn describe_long_ttl(name: &str, ttl: u32) -> String {
 /// A note for each zone in which these address records get a long TTL, at a provider whose records
 /// have none of their own.
 pub(crate) async fn zone_ttl_notes(sets: Vec<FoundRecords>, settings: &Settings) -> Vec<String> {
-    let confirmer = Confirmer::new(round_setup::network(settings), ConfirmationSettings::default());
+    let confirmer = lookup::confirmer(settings);
     let deadline = Instant::now() + DNS_TIMEOUT;
 
     let existing_first = sets.iter().sorted_by_key(|set| set.records.is_empty());
-    let one_per_zone = existing_first.unique_by(|set| set.zone.name.clone()).collect_vec();
-    let mut lookups = Vec::new();
-    for set in one_per_zone {
-        lookups.push(zone_ttl_note(&confirmer, set, deadline));
-    }
+    let one_per_zone = existing_first.unique_by(|set| set.zone.name.clone());
+    let lookups = one_per_zone.map(|set| zone_ttl_note(&confirmer, set, deadline));
     join_all(lookups).await.into_iter().flatten().collect()
 }
 

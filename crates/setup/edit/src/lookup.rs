@@ -1,9 +1,8 @@
 //! Reads zones and records at a provider, and finds the provider of a name. Nothing is changed.
 
 use crate::EditError;
-use crate::config_keys::provider_of;
 use crate::draft::ConfigDraft;
-use dynflare_config::{RecordSettings, SecretsToRead, Settings};
+use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{
@@ -103,8 +102,8 @@ pub fn open(
 ) -> Result<(Option<Adapter>, Arc<Settings>), EditError> {
     let mut draft = draft.clone();
     let has_records =
-        draft.settings(SecretsToRead::None)?.all_records().any(|record| record.account == account);
-    if !has_records && let Some(info) = provider_of(&draft.file, account) {
+        draft.settings_without_secrets()?.all_records().any(|record| record.account == account);
+    if !has_records && let Some(info) = draft.provider_of(account) {
         // Only the accounts of records are read.
         draft.file.add_record(&info.example_record().replacen(info.id, account, 1));
     }
@@ -260,12 +259,17 @@ pub(super) fn search_start(name: &DomainName) -> DomainName {
     name.parent().filter(|parent| parent.parent().is_some()).unwrap_or_else(|| name.clone())
 }
 
+/// Asks resolvers and name servers through the network of these settings.
+pub(super) fn confirmer(settings: &Settings) -> Confirmer {
+    Confirmer::new(round_setup::network(settings), ConfirmationSettings::default())
+}
+
 /// A zone, and the provider that runs its name servers if that is known.
 type PublicZone = (DomainName, Option<&'static ProviderInfo>);
 
 /// The zone of a name according to DNS.
 pub async fn public_zone(settings: &Settings, name: &DomainName) -> Option<PublicZone> {
-    let confirmer = Confirmer::new(round_setup::network(settings), ConfirmationSettings::default());
+    let confirmer = confirmer(settings);
     let (closest, closest_operator) = find_public_zone(&confirmer, search_start(name)).await?;
 
     // The name can be a zone itself, such as `example.co.uk`.

@@ -4,7 +4,6 @@
 //! Other types are not read. A name that only has those hides a wildcard (RFC 4592 §2.2.1), but
 //! counts as covered here.
 
-use crate::config_keys::provider_of;
 use crate::draft::ConfigDraft;
 use crate::lookup::{self, PARALLEL_REQUESTS, RecordPlace};
 use dynflare_config::Settings;
@@ -13,11 +12,10 @@ use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
-use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, NameServers as _};
+use dynflare_engine::confirm::{Confirmer, DnsQuestion, NameServers as _};
 use dynflare_engine::event::ExistingValues;
 use dynflare_provider::Adapter;
 use dynflare_report::words::join_some;
-use dynflare_round_setup as round_setup;
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -202,7 +200,7 @@ fn identity(place: &RecordPlace) -> (String, RrSetKey) {
 }
 
 fn is_supported(AccountRrSetKey { account, key }: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
-    let Some(info) = provider_of(&draft.file, account) else { return true };
+    let Some(info) = draft.provider_of(account) else { return true };
     info.types.contains(&key.rtype) && (info.capabilities.wildcard || !key.name.is_wildcard())
 }
 
@@ -224,7 +222,7 @@ pub async fn read_from_dns(
     places: &[RecordPlace],
     settings: &Settings,
 ) -> BTreeMap<AccountRrSetKey, ExistingValues> {
-    let confirmer = Confirmer::new(round_setup::network(settings), ConfirmationSettings::default());
+    let confirmer = lookup::confirmer(settings);
     let deadline = Instant::now() + DNS_TIMEOUT;
     let mut lookups = Vec::new();
     for RecordPlace { key, adapter, .. } in places.iter().filter(|place| place.is_compared_with_dns)

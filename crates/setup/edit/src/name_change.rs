@@ -6,7 +6,6 @@ use crate::dns_change::is_among;
 use crate::lookup::{self, RecordPlace};
 use crate::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer, values_of};
 use crate::prepared::{PreparedEdit, TaskKind};
-use dynflare_config::SecretsToRead;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{PlanNote, RecordChange, Steps};
 use dynflare_core::record::AccountRrSetKey;
@@ -65,7 +64,7 @@ pub(super) async fn find(
     } else if let Some(request) = &edit.deletion {
         request.settings.clone()
     } else {
-        edit.draft.settings(SecretsToRead::None)?
+        edit.draft.settings_without_secrets()?
     };
     let error =
         |fault| EditError::of_fault("cannot read what answers for the name", &fault, &settings);
@@ -118,8 +117,7 @@ fn add_planned_reads(
 ) -> KnownRecords {
     let mut known = KnownRecords::default();
 
-    let events: BTreeMap<_, _> =
-        events.iter().map(|event| (event.account_rrset_key(), event)).collect();
+    let events = events_by_key(events);
     for place in places.iter_mut().filter(|place| !place.is_write_only()) {
         let Some(event) = events.get(&place.key) else { continue };
         if let (Some(zone), Some(existing)) = (&event.zone, &event.existing) {
@@ -133,6 +131,10 @@ fn add_planned_reads(
         known.sets.insert(place.key.clone(), values_of(&found.records));
     }
     known
+}
+
+pub(super) fn events_by_key(events: &[RecordEvent]) -> BTreeMap<AccountRrSetKey, &RecordEvent> {
+    events.iter().map(|event| (event.account_rrset_key(), event)).collect()
 }
 
 /// The records after the task.

@@ -13,7 +13,7 @@ use crate::entry_parts::{EntryEdit, EntryOptions};
 use crate::file_edit::FileEdit;
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::removal::RemovalKind;
-use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_config::RecordSelector;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::split_options;
 use dynflare_net::encoding::from_form;
@@ -65,7 +65,7 @@ pub fn set(
         EntryOptions::parse(behind_name).pairs().chain(options.pairs()).collect();
 
     let mut edit = PreparedEdit::new(draft);
-    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let settings = edit.draft.settings_without_secrets()?;
     let entries = ConfigEntries::new(&settings).require(selector, "change")?;
 
     let (options, types) = take_types(&given)?;
@@ -114,7 +114,7 @@ pub(super) fn change(
 
 /// Applies the options of requests. The selected records are updated.
 pub(super) fn apply(edit: &mut PreparedEdit, requests: &[OptionRequest]) -> Result<(), EditError> {
-    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let settings = edit.draft.settings_without_secrets()?;
     let entries = ConfigEntries::new(&settings);
 
     let mut changes = Vec::new();

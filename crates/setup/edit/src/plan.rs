@@ -11,10 +11,10 @@ use crate::name_answer::{ANSWERING_TYPES, NameAnswer};
 use crate::name_change::{self, AnswerChange};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::preview::{self, NamePreviews};
-use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_config::RecordSelector;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
-use dynflare_engine::round::{Interrupt, RoundMode};
+use dynflare_engine::round::RoundMode;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::Hint;
 use dynflare_report::block::Block;
@@ -43,6 +43,16 @@ impl DnsEffect {
             || self.events.iter().any(|event| matches!(event.outcome, RecordOutcome::Pending(..)))
     }
 
+    /// Whether a name leads elsewhere afterwards.
+    pub fn redirects(&self) -> bool {
+        self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::Redirects))
+    }
+
+    /// Whether DNS shows an address that the proxy has hidden.
+    pub fn reveals_address(&self) -> bool {
+        self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::RevealsAddress))
+    }
+
     /// Whether even a script must agree to it.
     pub fn is_destructive(&self) -> bool {
         self.replaces_address || self.deletes_records
@@ -58,7 +68,7 @@ impl PreparedEdit {
             (effect, changes) = Box::pin(self.plan_records()).await?;
         }
 
-        let cleaner = Cleaner::new(self.draft.settings(SecretsToRead::None)?.secrets());
+        let cleaner = Cleaner::new(self.draft.settings_without_secrets()?.secrets());
         for line in changes.iter().filter_map(AnswerChange::line) {
             effect.lines.push(Block::Text(cleaner.clean(&line)));
         }
@@ -78,15 +88,7 @@ impl PreparedEdit {
             cleaner = Cleaner::new(settings.secrets());
             effect.events = match &self.planned {
                 Some(events) => events.clone(),
-                None => {
-                    self.round(
-                        &settings,
-                        &self.saved_state()?,
-                        RoundMode::Plan,
-                        &Interrupt::default(),
-                    )
-                    .await
-                }
+                None => self.plan_round(&settings).await?,
             };
             effect.lines = self.describe(&effect.events, RoundMode::Plan, &settings)?;
             effect.replaces_address =
@@ -113,7 +115,7 @@ impl PreparedEdit {
     /// Passes the proxy of a deleted record to the entries that stay. Returns whether there are
     /// any.
     fn keep_proxy(&mut self, changes: &[AnswerChange]) -> Result<bool, EditError> {
-        let settings = self.draft.settings(SecretsToRead::None)?;
+        let settings = self.draft.settings_without_secrets()?;
         let entries = ConfigEntries::new(&settings);
 
         let mut edits = BTreeMap::new();

@@ -12,8 +12,8 @@ use crate::file_edit::FileEdit;
 use crate::long_ttl::LongTtl;
 use crate::name_answer::NameAnswer;
 use crate::summary::TaskSummary;
+use dynflare_config::Settings;
 use dynflare_config::record::removes_option;
-use dynflare_config::{SecretsToRead, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_engine::event::RecordEvent;
@@ -137,7 +137,7 @@ impl PreparedEdit {
 
     /// A copy of the saved state, which is never written.
     pub(super) fn saved_state(&self) -> Result<StateHandle, EditError> {
-        let settings = self.draft.settings(SecretsToRead::None)?;
+        let settings = self.draft.settings_without_secrets()?;
         Ok(StateHandle::new(round_setup::read_saved_state(&settings).saved_state, None))
     }
 
@@ -152,7 +152,7 @@ impl PreparedEdit {
     /// Whether the task needs a round. Pausing needs none, so it also works while a provider is
     /// down.
     pub(super) fn updates_records(&self) -> bool {
-        let Ok(settings) = self.draft.settings(SecretsToRead::None) else { return false };
+        let Ok(settings) = self.draft.settings_without_secrets() else { return false };
         settings.records.iter().any(|record| self.is_updated(&record.account_rrset_key()))
     }
 

@@ -11,7 +11,7 @@ use crate::lookup::{self, RecordPlace};
 use crate::prepared::PreparedEdit;
 use crate::summary::TaskSummary;
 use dynflare_command::status;
-use dynflare_config::{RecordSelector, SecretsToRead, Settings};
+use dynflare_config::{RecordSelector, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_messages::record::RecordIdentity;
@@ -19,7 +19,7 @@ use dynflare_net::suggest::quoted_list;
 use dynflare_round_setup as round_setup;
 use itertools::Itertools as _;
 use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// Whether the DNS records of a removed name are deleted, too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +50,7 @@ pub fn remove(
 ) -> Result<PreparedEdit, EditError> {
     require_names(words, "remove")?;
     let mut edit = PreparedEdit::new(draft);
-    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let settings = edit.draft.settings_without_secrets()?;
     let selection = select(words, &edit.draft, &settings)?;
 
     remove_leftovers(&mut edit, &selection.leftovers, kind)?;
@@ -82,7 +82,7 @@ fn select<'s>(
         if !configured.is_empty() {
             selection.labels.extend(configured.iter().map(label));
             selection.entries.extend(configured);
-        } else if draft.file.get(&["providers", word]).is_some() {
+        } else if draft.has_account_table(word) {
             selection.accounts.push(word.clone());
         } else {
             let mut known = earlier.get(&selector.name).cloned().unwrap_or_default();
@@ -107,10 +107,10 @@ fn label(entry: &ConfigEntry<'_>) -> String {
 }
 
 /// The records that earlier runs have updated or tried to update, by name.
-fn earlier_records(settings: &Settings) -> BTreeMap<String, BTreeSet<AccountRrSetKey>> {
+fn earlier_records(settings: &Settings) -> HashMap<String, Vec<AccountRrSetKey>> {
     let state = round_setup::read_saved_state(settings).saved_state;
 
-    let mut keys = Vec::new();
+    let mut keys = BTreeSet::new();
     if let Some(folder) = &settings.state_dir.value {
         for status in status::of_last_run(folder, settings).records {
             keys.extend(parse_key(status.record));
@@ -118,15 +118,11 @@ fn earlier_records(settings: &Settings) -> BTreeMap<String, BTreeSet<AccountRrSe
     }
     for (key, _) in state.entries() {
         if !state.managed_values(key).is_empty() {
-            keys.push(key.clone());
+            keys.insert(key.clone());
         }
     }
 
-    let mut by_name: BTreeMap<String, BTreeSet<AccountRrSetKey>> = BTreeMap::new();
-    for key in keys {
-        by_name.entry(key.key.name.to_string()).or_default().insert(key);
-    }
-    by_name
+    keys.into_iter().into_group_map_by(|key| key.key.name.to_string())
 }
 
 fn parse_key(record: RecordIdentity) -> Option<AccountRrSetKey> {
@@ -192,7 +188,8 @@ pub(super) fn remove_entries(
     let mut texts = BTreeSet::new();
     let mut edits = BTreeMap::new();
     for entry in entries {
-        let staying = staying_types(entry, &keys);
+        let mut staying = entry.types.clone();
+        staying.retain(|rtype| !keys.contains(&entry.key(*rtype)));
         if staying.is_empty() {
             texts.extend(entry.texts());
             continue;
@@ -233,20 +230,9 @@ fn request_deletion(
     Ok(())
 }
 
-fn staying_types(entry: &ConfigEntry<'_>, removed: &BTreeSet<AccountRrSetKey>) -> Vec<RecordType> {
-    let mut staying = Vec::new();
-    for &rtype in &entry.types {
-        let key = RrSetKey { name: entry.record.key().name.clone(), rtype };
-        if !removed.contains(&AccountRrSetKey { account: entry.record.account.clone(), key }) {
-            staying.push(rtype);
-        }
-    }
-    staying
-}
-
 /// Takes the records out of the deletion that a remaining entry may reach through another account.
 pub(super) fn keep_shared_records(edit: &mut PreparedEdit) -> Result<(), EditError> {
-    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let settings = edit.draft.settings_without_secrets()?;
     let remaining = settings.all_records().into_group_map_by(|record| record.key());
     let Some(deletion) = &mut edit.deletion else { return Ok(()) };
 
@@ -254,11 +240,8 @@ pub(super) fn keep_shared_records(edit: &mut PreparedEdit) -> Result<(), EditErr
         let mut others = remaining.get(&place.key.key).into_iter().flatten();
         others.any(|other| may_share_records(&edit.draft, &other.account, &place.key.account))
     };
-    let shared = deletion
-        .places
-        .extract_if(.., is_shared)
-        .map(|place| place.key.key.name.to_string())
-        .collect_vec();
+    let shared =
+        deletion.places.extract_if(.., is_shared).map(|place| place.key.key.name).collect_vec();
 
     if !shared.is_empty() {
         let reason = "another account at the same provider updates them";
@@ -278,9 +261,9 @@ fn note_kept_records(edit: &mut PreparedEdit, names: &[String]) {
 
 /// The accounts in the file that nothing uses.
 pub fn unused_accounts(draft: &ConfigDraft) -> Result<Vec<String>, EditError> {
-    let settings = draft.settings(SecretsToRead::None)?;
+    let settings = draft.settings_without_secrets()?;
     let names = settings.unused_accounts.iter().map(|account| account.value.clone());
-    Ok(names.filter(|name| draft.file.get(&["providers", name]).is_some()).collect())
+    Ok(names.filter(|name| draft.has_account_table(name)).collect())
 }
 
 /// The accounts that have lost their last name in this change.
@@ -292,9 +275,9 @@ pub fn emptied_accounts(edit: &PreparedEdit) -> Result<Vec<String>, EditError> {
 
 fn used_account_error(account: &str, settings: &Settings) -> EditError {
     let records = settings.all_records().filter(|record| record.account == account);
-    let names = records.map(|record| record.key().name.to_string()).collect_vec();
+    let names = records.map(|record| &record.key().name).collect_vec();
     let users =
-        if names.is_empty() { "`[discovery]` or `[serve]`".to_owned() } else { list_names(&names) };
+        if names.is_empty() { "`[discovery]` or `[serve]`".to_owned() } else { list_names(names) };
 
     let head = format!("cannot remove the account `{account}`");
     EditError::usage(&head, &format!("it is used for {users}"), Some("remove these names first"))
@@ -309,7 +292,7 @@ pub fn forget_accounts(edit: &mut PreparedEdit, accounts: &[String]) -> Result<(
     let unused = unused_accounts(&edit.draft)?;
     for account in accounts {
         if !unused.contains(account) {
-            let settings = edit.draft.settings(SecretsToRead::None)?;
+            let settings = edit.draft.settings_without_secrets()?;
             return Err(used_account_error(account, &settings));
         }
         edit.apply(&FileEdit::RemoveAccount(account.clone()))?;

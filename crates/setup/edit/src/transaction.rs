@@ -19,15 +19,15 @@ use crate::deletion::{DeletionRequest, RecordDeletion};
 use crate::dns_change::{self, DnsChange, RrSetWrite};
 use crate::draft::ConfigDraft;
 use crate::lookup::{self, RecordPlace};
+use crate::name_change::events_by_key;
 use crate::plan::DnsEffect;
 use crate::prepared::PreparedEdit;
 use crate::signals::ignore_suspension;
 use crate::{EditError, options, write_test};
 use dynflare_command::exit::Exit;
 use dynflare_command::output_file::{StagedFiles, WrittenFiles};
-use dynflare_config::{ConfigArguments, Environment, SecretsToRead, Settings};
+use dynflare_config::{ConfigArguments, Environment, Settings};
 use dynflare_core::fault::FaultClass;
-use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::config_lock::{ConfigLock, LockTimeoutError};
 use dynflare_engine::event::{ApplyProgress, RecordEvent, RecordOutcome};
@@ -37,7 +37,6 @@ use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
 use dynflare_report::block::Block;
 use dynflare_round_setup as round_setup;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -54,6 +53,12 @@ pub struct TaskResult {
     pub notes: Vec<Hint>,
     /// Whether it has changed a file, or has removed a name that only the saved state had.
     pub has_changed_config: bool,
+}
+
+impl TaskResult {
+    fn note(&mut self, note: impl Into<Hint>) {
+        self.notes.push(note.into());
+    }
 }
 
 /// The parts of a transaction that differ between the terminal and the page.
@@ -94,7 +99,7 @@ enum SavingProgress {
 
 /// Waits until no check writes and no other task runs.
 pub async fn lock(draft: &ConfigDraft) -> Result<ConfigLock, EditError> {
-    let settings = draft.settings(SecretsToRead::None)?;
+    let settings = draft.settings_without_secrets()?;
     Ok(ConfigLock::for_task(settings.state_dir.value.as_deref()).await?)
 }
 
@@ -180,7 +185,7 @@ impl<'t> Transaction<'t> {
         let settings = if edit.updates_records() {
             edit.round_settings()?
         } else {
-            edit.draft.settings(SecretsToRead::None)?
+            edit.draft.settings_without_secrets()?
         };
 
         let loaded = round_setup::load_saved_state(&settings);
@@ -223,7 +228,7 @@ impl<'t> Transaction<'t> {
             self.save_files()?;
         }
         if let Some(note) = self.wait_for_daemon().await? {
-            self.result.notes.push(note.into());
+            self.result.note(note);
         }
 
         if let Some(request) = &self.edit.deletion {
@@ -234,15 +239,15 @@ impl<'t> Transaction<'t> {
 
     async fn update_records(&mut self, planned: &DnsEffect) -> Result<(), EditError> {
         let edit = self.edit;
-        let settings = Arc::clone(&self.settings);
         if !edit.updates_records() {
             return Ok(());
         }
 
         // If the round is cancelled, the plan says what it may have written.
         self.dns_changes = self.changes_in(&planned.events, planned);
-        self.events =
-            edit.round(&settings, &self.state, RoundMode::Apply, &self.context.interrupt).await;
+        self.events = edit
+            .round(&self.settings, &self.state, RoundMode::Apply, &self.context.interrupt)
+            .await;
         self.dns_changes = self.changes_in(&self.events, planned);
 
         self.result.lines = self.describe_round()?;
@@ -250,7 +255,8 @@ impl<'t> Transaction<'t> {
 
         if let Some(account) = &edit.new_credentials {
             let notes =
-                write_test::run(account, &self.events, &settings, &edit.draft.adapters).await?;
+                write_test::run(account, &self.events, &self.settings, &edit.draft.adapters)
+                    .await?;
             self.result.notes.extend(notes.into_iter().map(Hint::from));
         }
 
@@ -342,11 +348,11 @@ impl<'t> Transaction<'t> {
             let note = format!(
                 "the previous {content} is in {backup}; delete it once you no longer need it"
             );
-            self.result.notes.push(note.into());
+            self.result.note(note);
         }
 
         if let Some(note) = (self.context.after_saving)(&written) {
-            self.result.notes.push(note.into());
+            self.result.note(note);
         }
         Ok(())
     }
@@ -398,7 +404,7 @@ impl<'t> Transaction<'t> {
                 "the secret in {} is no longer used; {step} unless you need it",
                 path.display()
             );
-            self.result.notes.push(note.into());
+            self.result.note(note);
         }
 
         for key in &self.edit.forgotten {
@@ -407,12 +413,8 @@ impl<'t> Transaction<'t> {
 
         self.write_history();
         if let Some(warning) = self.state.save_file() {
-            self.result.notes.push(warning.to_string().into());
+            self.result.note(warning.to_string());
         }
         self.result
     }
-}
-
-fn events_by_key(events: &[RecordEvent]) -> BTreeMap<AccountRrSetKey, &RecordEvent> {
-    events.iter().map(|event| (event.account_rrset_key(), event)).collect()
 }

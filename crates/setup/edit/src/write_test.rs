@@ -2,7 +2,7 @@
 //! reads them.
 
 use crate::EditError;
-use crate::lookup::{self, FoundRecords, LookupResult};
+use crate::lookup::{self, LookupResult};
 use dynflare_config::Settings;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -138,13 +138,7 @@ async fn test_name(
     found: LookupResult,
     settings: &Settings,
 ) -> Result<bool, EditError> {
-    let result = match found {
-        Ok(Some(found)) => rewrite(&found).await,
-        Ok(None) => Ok(false),
-        Err(fault) => Err(fault),
-    };
-
-    match &result {
+    match &rewrite(found).await {
         Ok(is_written) => Ok(*is_written),
         Err(fault) if fault.class == FaultClass::Denied => {
             Err(read_only_error(name, fault, settings))
@@ -193,7 +187,8 @@ fn inactive_zone_notes(zones: &[ZonePermissions], events: &[&RecordEvent]) -> Ve
 }
 
 /// Writes a record with the value that it has. Returns `false` if that is not possible.
-async fn rewrite(found: &FoundRecords) -> Result<bool, Fault> {
+async fn rewrite(found: LookupResult) -> Result<bool, Fault> {
+    let Some(found) = found? else { return Ok(false) };
     let Some(record) = found.records.first() else { return Ok(false) };
 
     match &found.adapter {

@@ -4,7 +4,6 @@ use crate::add::{credential_fields, read_credentials};
 use crate::form::FormData;
 use crate::layout::FormPage;
 use crate::page_task::PageTask;
-use dynflare_config::SecretsToRead;
 use dynflare_daemon::page::{PageRoute, StatusIcon, text};
 use dynflare_edit::accounts::{self, NewAccount};
 use dynflare_edit::draft::ConfigDraft;
@@ -12,9 +11,8 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, login, removal};
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::problem::Problem;
-use dynflare_net::encoding::percent;
 use dynflare_net::http_server::ServerResponse;
-use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
+use dynflare_provider::registry::ProviderInfo;
 use dynflare_report::status::{RecordState, RecordStatus};
 use dynflare_report::words::join_some;
 use itertools::Itertools as _;
@@ -28,7 +26,7 @@ pub(super) fn render(
 ) -> Result<ServerResponse, EditError> {
     let all = accounts::all(draft)?;
     let with_forms = login::accounts(draft)?;
-    let settings = draft.settings(SecretsToRead::None)?;
+    let settings = draft.settings_without_secrets()?;
     let unused = removal::unused_accounts(draft)?;
     let status = page.status.as_ref().map(|data| data.status.borrow().clone()).unwrap_or_default();
 
@@ -123,17 +121,11 @@ fn render_form(
 fn saved_plain_values(draft: &ConfigDraft, accounts: &[(String, &ProviderInfo)]) -> FormData {
     let mut answers = Vec::new();
     for (index, (account, info)) in accounts.iter().enumerate() {
-        for field in
-            info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Plain)
-        {
-            let saved =
-                draft.file.get(&["providers", account, field.key]).and_then(|item| item.as_str());
-            if let Some(saved) = saved {
-                answers.push(format!("{index}.{}={}", field.key, percent(saved)));
-            }
+        for (key, saved) in login::saved_plain_values(draft, account, info) {
+            answers.push((format!("{index}.{key}"), saved));
         }
     }
-    FormData::parse(&answers.join("&"))
+    FormData::from(answers)
 }
 
 pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {

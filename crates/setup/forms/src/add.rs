@@ -6,7 +6,7 @@
 
 use crate::address_fields::{TYPES, source_field};
 use crate::form::FormData;
-use crate::layout::{FormField, FormPage, choice, label, select};
+use crate::layout::{FormField, FormPage, choice, label};
 use dynflare_config::{Environment, secret_from_prompt_answer};
 use dynflare_daemon::page::{hidden, prose};
 use dynflare_edit::EditError;
@@ -14,7 +14,7 @@ use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::add::{self, AccountRefusal, AddError, AddOptions, MissingAccount};
 use dynflare_edit::config_keys::is_reference;
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_edit::entries::{parse_address_types, split_records};
+use dynflare_edit::entries::{append_options, parse_address_types, split_records};
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::providers::{self, asked_fields};
 use dynflare_messages::explanation::Explanation;
@@ -76,10 +76,7 @@ fn read_records(form: &FormData) -> Vec<String> {
         }
 
         let value = percent(form.text(key)).replace("%3A", ":");
-        for record in &mut records {
-            let separator = if record.contains('?') { '&' } else { '?' };
-            *record = format!("{record}{separator}{key}={value}");
-        }
+        append_options(&mut records, &format!("{key}={value}"));
     }
     records
 }
@@ -169,7 +166,7 @@ fn failed_accounts(page: &FormPage, missing: &MissingAccount) -> Markup {
 }
 
 fn explain_refusal(AccountRefusal { account, error, .. }: &AccountRefusal) -> Explanation {
-    let cause = error.problems().iter().map(Problem::sentence).collect::<Vec<_>>().join("; ");
+    let cause = error.problems().iter().map(Problem::sentence).join("; ");
     if !matches!(error, EditError::Denied(_)) {
         let short_cause = Some(format!("the account `{account}` cannot update this name"));
         return Explanation { cause, short_cause, hint: None };
@@ -184,10 +181,7 @@ fn explain_refusal(AccountRefusal { account, error, .. }: &AccountRefusal) -> Ex
 
 fn names_field(page: &FormPage, has_focus: bool) -> Markup {
     let hint = "the full name, such as `home.example.org`; separate several names with commas";
-    page.field(
-        &FormField { name: "names", label: "Name", hint, visibility: FieldVisibility::Plain },
-        has_focus,
-    )
+    page.field(&FormField::plain("names", "Name", hint), has_focus)
 }
 
 fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
@@ -203,9 +197,8 @@ fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
         details open[!page.form.text("source").is_empty()] {
             summary { "Choose the address" }
             div.fields {
-                (source_field(page.form.text("source"))) (
-                    select("types", "IP versions", &types, page.form.text("types"))
-                )
+                (source_field(page))
+                (page.select("types", "IP versions", &types))
             }
         }
         button.primary { "Continue" }

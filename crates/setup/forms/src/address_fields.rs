@@ -1,6 +1,6 @@
 //! The fields that decide which addresses a name gets.
 
-use crate::layout::select;
+use crate::layout::FormPage;
 use dynflare_net::interfaces::network_snapshot;
 use maud::Markup;
 
@@ -8,9 +8,9 @@ use maud::Markup;
 pub(super) const TYPES: [(&str, &str); 3] =
     [("A+AAAA", "IPv4 and IPv6"), ("A", "Only IPv4"), ("AAAA", "Only IPv6")];
 
-/// The choice between the public address and those of this machine's interfaces. `selected` is a
-/// value of the option `source`.
-pub(super) fn source_field(selected: &str) -> Markup {
+/// The choice between the public address and those of this machine's interfaces. Its values are
+/// those of the option `source`.
+pub(super) fn source_field(page: &FormPage) -> Markup {
     let mut options = vec![(String::new(), "The public address".to_owned())];
 
     let snapshot = network_snapshot().unwrap_or_default();
@@ -26,5 +26,5 @@ pub(super) fn source_field(selected: &str) -> Markup {
         }
     }
 
-    select("source", "Address", &options, selected)
+    page.select("source", "Address", &options)
 }

@@ -6,7 +6,7 @@ use dynflare_net::http_server::IncomingRequest;
 use hyper::Method;
 
 /// Names and values, in the order of the form.
-#[derive(Clone, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq, derive_more::From)]
 pub struct FormData(Vec<(String, String)>);
 
 impl FormData {

@@ -49,6 +49,13 @@ pub struct FormField<'f> {
     pub visibility: FieldVisibility,
 }
 
+impl<'f> FormField<'f> {
+    /// A field whose value is no secret.
+    pub(super) fn plain(name: &'f str, label: &'f str, hint: &'f str) -> Self {
+        Self { name, label, hint, visibility: FieldVisibility::Plain }
+    }
+}
+
 impl FormPage {
     /// Reads a request. `token` is the session's token, which each form must contain.
     pub fn new(request: &IncomingRequest<'_>, viewer: PageViewer, token: String) -> Self {
@@ -159,6 +166,31 @@ impl FormPage {
             }
         }
     }
+
+    /// A list from which the user chooses one value. Each option has a value and a text. The value
+    /// in the form is offered even if it is none of them.
+    pub(super) fn select<T: AsRef<str>>(
+        &self,
+        name: &str,
+        label: &str,
+        options: &[(T, T)],
+    ) -> Markup {
+        let selected = self.form.text(name);
+        html! {
+            div.field {
+                label for=(name) { (label) }
+                select id=(name) name=(name) {
+                    @if options.iter().all(|(value, _)| value.as_ref() != selected) {
+                        option value=(selected) selected { (selected) }
+                    }
+                    @for (value, text) in options {
+                        option value=(value.as_ref()) selected[value.as_ref() == selected]
+                            { (text.as_ref()) }
+                    }
+                }
+            }
+        }
+    }
 }
 
 /// Whether a task may lead back to this address, which comes from the browser.
@@ -168,30 +200,6 @@ fn is_return_address(address: &str) -> bool {
             page == PageRoute::Name.address() && query.bytes().all(|byte| byte.is_ascii_graphic())
         }
         None => address == PageRoute::Home.address(),
-    }
-}
-
-/// A list from which the user chooses one value. Each option has a value and a text. The selected
-/// value is offered even if it is none of them.
-pub(super) fn select<T: AsRef<str>>(
-    name: &str,
-    label: &str,
-    options: &[(T, T)],
-    selected: &str,
-) -> Markup {
-    html! {
-        div.field {
-            label for=(name) { (label) }
-            select id=(name) name=(name) {
-                @if options.iter().all(|(value, _)| value.as_ref() != selected) {
-                    option value=(selected) selected { (selected) }
-                }
-                @for (value, text) in options {
-                    option value=(value.as_ref()) selected[value.as_ref() == selected]
-                        { (text.as_ref()) }
-                }
-            }
-        }
     }
 }
 

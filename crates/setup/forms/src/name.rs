@@ -2,14 +2,13 @@
 
 use crate::address_fields::{TYPES, source_field};
 use crate::form::FormData;
-use crate::layout::{FormField, FormPage, redirect, select};
+use crate::layout::{FormField, FormPage, redirect};
 use crate::page_task::PageTask;
 use crate::reach;
+use dynflare_config::RecordSettings;
 use dynflare_config::record::option_pairs;
-use dynflare_config::{RecordSettings, SecretsToRead};
 use dynflare_core::record_notation::split_options;
 use dynflare_daemon::page::{PageBody, PageRoute, hidden, name_address, name_page};
-use dynflare_edit::config_keys::provider_of;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::entries::{ConfigEntries, ConfigEntry};
 use dynflare_edit::prepared::PreparedEdit;
@@ -18,7 +17,7 @@ use dynflare_edit::{EditError, options};
 use dynflare_messages::problem::Problem;
 use dynflare_net::encoding::{from_form, percent};
 use dynflare_net::http_server::ServerResponse;
-use dynflare_provider::registry::{AdapterKind, AttributeKind, FieldVisibility, ProviderInfo};
+use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_report::words::{capitalize, join_and};
 use itertools::Itertools as _;
 use maud::{Markup, html};
@@ -48,7 +47,7 @@ struct ConfiguredName {
 
 impl ConfiguredName {
     fn find(draft: &ConfigDraft, page: &FormPage) -> Result<Self, EditError> {
-        let settings = draft.settings(SecretsToRead::None)?;
+        let settings = draft.settings_without_secrets()?;
         let mut entries =
             ConfigEntries::new(&settings).require(page.form.text("name"), "change")?;
         let record = entries[0].record;
@@ -84,7 +83,7 @@ impl ConfiguredName {
         Ok(Self {
             account: record.account.clone(),
             name: record.key().name.to_string(),
-            provider: provider_of(&draft.file, &record.account),
+            provider: draft.provider_of(&record.account),
             has_addresses,
             has_paused_entries,
             has_active_entries,
@@ -102,32 +101,17 @@ impl ConfiguredName {
         } else {
             "how many seconds visitors keep an old address"
         };
-        let ttl = FormField {
-            name: "ttl",
-            label: "TTL (optional)",
-            hint,
-            visibility: FieldVisibility::Plain,
-        };
+        let ttl = FormField::plain("ttl", "TTL (optional)", hint);
         html! {
             @if self.has_addresses {
-                (source_field(page.form.text("source")))
-                (select("type", "IP versions", &TYPES, page.form.text("type")))
+                (source_field(page))
+                (page.select("type", "IP versions", &TYPES))
                 @if self.supports(AttributeKind::Proxied) {
-                    (
-                        select(
-                            "proxied", "Cloudflare's proxy", &PROXY_CHOICES,
-                            page.form.text("proxied")
-                        )
-                    )
+                    (page.select("proxied", "Cloudflare's proxy", &PROXY_CHOICES))
                 }
             }
             @if self.supports(AttributeKind::Ttl) { (page.field(&ttl, false)) }
-            (
-                select(
-                    "confirm", "Compare with public DNS", &CONFIRM_CHOICES,
-                    page.form.text("confirm")
-                )
-            )
+            (page.select("confirm", "Compare with public DNS", &CONFIRM_CHOICES))
         }
     }
 }
@@ -182,10 +166,10 @@ pub(super) fn render(
                 Some(answer) if page.is_submitted => answer,
                 Some(_) | None => saved,
             };
-            answers.push(format!("{field}={}", percent(answer)));
+            answers.push((field, answer.to_owned()));
         }
     }
-    let mut page = FormPage { form: FormData::parse(&answers.join("&")), ..page.clone() };
+    let mut page = FormPage { form: FormData::from(answers), ..page.clone() };
     page.frame.return_address = Some(name_address(account, name));
 
     let mut body = match &page.status {

@@ -14,7 +14,6 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::resource::Resource;
-use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::words::capitalize;
 use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
 use itertools::Itertools as _;
@@ -34,9 +33,7 @@ pub(super) fn render(
     let hint = "such as `phone`, to tell it from the others";
     let fields = html! {
         (notification_fields::render(page, false))
-        (page.field(&FormField {
-            name: "label", label: "Name (optional)", hint, visibility: FieldVisibility::Plain
-        }, false))
+        (page.field(&FormField::plain("label", "Name (optional)", hint), false))
         button.primary { "Test and save" }
     };
     let is_open =

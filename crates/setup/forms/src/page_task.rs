@@ -1,6 +1,5 @@
 //! A change that a form has asked for, before the user confirms it.
 
-use dynflare_edit::concerns::ConcernKind;
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_report::words::capitalize;
@@ -33,19 +32,15 @@ impl PageTask {
 
     /// The most important question that the user must answer before this change, if there is any.
     pub(super) fn required_question(&self, planned: &DnsEffect) -> Option<PageQuestion> {
-        let concerns = &planned.concerns;
-        let question = if concerns
-            .iter()
-            .any(|concern| matches!(concern.kind, ConcernKind::RevealsAddress))
-        {
+        let question = if planned.reveals_address() {
             PageQuestion::new("Make your address public?", "Make it public")
         } else if planned.deletes_records {
             PageQuestion::new("Delete these DNS records?", "Delete the records")
         } else if planned.replaces_address {
             PageQuestion::new("Replace the address of an existing record?", "Replace the address")
-        } else if concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::Redirects)) {
+        } else if planned.redirects() {
             PageQuestion::new("Replace the address that visitors get?", "Replace the address")
-        } else if !concerns.is_empty() {
+        } else if !planned.concerns.is_empty() {
             PageQuestion::new("This name has another address, too", "Save")
         } else if let Some(question) = &self.question {
             question.clone()

@@ -9,7 +9,6 @@ use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
-use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::words::capitalize;
 use maud::{Markup, html};
 
@@ -19,9 +18,7 @@ pub(super) fn form(page: &FormPage, selector: &str) -> Markup {
     let fields = html! {
         (hidden("name", selector))
         div.fields {
-            (page.field(&FormField {
-                name: "port", label: "Port", hint, visibility: FieldVisibility::Plain
-            }, false))
+            (page.field(&FormField::plain("port", "Port", hint), false))
         }
         button.secondary { "Check the port" }
     };

@@ -4,6 +4,7 @@ use crate::import::{Error, ImportArgs, display_path, secrets_folder, service};
 use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
 use dynflare_config::Diagnostic;
 use dynflare_import::ImportedConfig;
+use dynflare_install::generate::absolute_path;
 use dynflare_net::error::os_error_text;
 use std::fs;
 use std::io::{self, Read};
@@ -127,7 +128,7 @@ fn check_distinct_paths(
 
 /// The absolute path of a file that need not exist, without links and `..` in the part that exists.
 fn real_path(path: &Path) -> PathBuf {
-    let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let path = absolute_path(path);
     let resolve =
         |start: &Path| Some(start.canonicalize().ok()?.join(path.strip_prefix(start).ok()?));
     path.ancestors().find_map(resolve).unwrap_or_else(|| path.clone())

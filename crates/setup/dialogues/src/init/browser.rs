@@ -9,7 +9,7 @@ mod link;
 
 use crate::init::Args;
 use dynflare_command::exit::Exit;
-use dynflare_config::{Installation, SecretsToRead};
+use dynflare_config::Installation;
 use dynflare_daemon::page::PageRoute;
 use dynflare_daemon::status_server::status_pages::form_limits;
 use dynflare_edit::EditError;
@@ -18,7 +18,6 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_forms::add;
 use dynflare_forms::form::FormData;
 use dynflare_forms::layout::{self, FormPage};
-use dynflare_net::encoding::percent;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::own_machine::link_address;
@@ -56,8 +55,7 @@ pub(super) async fn run(
         && options.account.is_none()
         && arguments.credentials.is_given()
     {
-        let values = arguments.credentials.read(info, terminal).await?;
-        options.account = Some(dynflare_edit::accounts::NewAccount { info, values });
+        options.account = Some(arguments.credentials.read(info, terminal).await?);
     }
     draft.is_for_browser = true;
 
@@ -65,7 +63,7 @@ pub(super) async fn run(
     let failed = |error: std::io::Error| {
         EditError::failed(&format!("cannot listen on {address}"), &error.to_string(), None)
     };
-    let names = draft.settings(SecretsToRead::None)?.general.listen_names.value.clone();
+    let names = draft.settings_without_secrets()?.general.listen_names.value.clone();
     let limits = form_limits();
     let (sender, mut events) = mpsc::channel(limits.connections);
     let service = Arc::new(LinkService::new(names.clone(), sender));
@@ -122,7 +120,7 @@ async fn answer_add_page(
 ) -> ServerResponse {
     if !page.is_submitted {
         // The names among the arguments answer the first page.
-        page.form = FormData::parse(&format!("names={}", percent(&options.records.join(" "))));
+        page.form = FormData::from(vec![("names".to_owned(), options.records.join(" "))]);
         page.is_submitted = true;
     }
 

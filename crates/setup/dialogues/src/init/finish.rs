@@ -8,7 +8,7 @@ use crate::terminal::TerminalSession;
 use dynflare_command::check;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
-use dynflare_command::options::{OutputFormat, StepMode};
+use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{self, FileMode, FileToWrite, WrittenFiles};
 use dynflare_config::{self as config, ConfigArguments, Origin, SecretsToRead};
@@ -61,7 +61,7 @@ pub(super) async fn write(
     let output = terminal.output;
     draft.settings(SecretsToRead::All)?;
     let SetupFiles { files, deployment_steps } = all_files(choices);
-    if terminal.invocation.steps == StepMode::Show {
+    if terminal.is_dry_run() {
         show(draft, &files, output);
         return Ok(SetupResult { next_steps: None, service: None, notes: Vec::new() });
     }
@@ -160,7 +160,7 @@ pub(super) fn find_existing(
             || std::fs::read(&file.path).ok().as_ref() != Some(&file.content)
     });
 
-    if choices.overwrites || terminal.invocation.steps != StepMode::Apply {
+    if choices.overwrites || terminal.is_dry_run() {
         return None;
     }
     files.into_iter().map(|file| file.path).find(|path| path.symlink_metadata().is_ok())

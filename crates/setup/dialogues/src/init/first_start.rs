@@ -13,7 +13,7 @@ use dynflare_command::runtime::block_on;
 use dynflare_config::{
     self as config, Environment, Installation, SETUP_LISTEN, default_config_paths,
 };
-use dynflare_edit::draft::{ConfigDraft, RECORDS_VARIABLES};
+use dynflare_edit::draft::{ConfigDraft, has_records_variable};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::state_file;
 use dynflare_messages::container;
@@ -74,7 +74,7 @@ fn find_request(
         return Ok(None);
     }
 
-    let has_records = RECORDS_VARIABLES.iter().any(|name| environment.get(name).is_some())
+    let has_records = has_records_variable(environment)
         || invocation.arguments.values().any(|(key, _)| key == "records");
     let given =
         invocation.arguments.file().or_else(|| environment.get("DYNFLARE_CONFIG").map(Path::new));

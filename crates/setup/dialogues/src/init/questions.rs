@@ -3,7 +3,7 @@
 use crate::init::choices::StartMethod;
 use crate::manage::{self, page};
 use crate::prompt;
-use crate::terminal::TerminalSession;
+use crate::terminal::{TerminalSession, require_yes};
 use dynflare_config::ConfigEditor;
 use dynflare_config::record::full_name;
 use dynflare_edit::EditError;
@@ -28,9 +28,7 @@ pub(super) async fn confirm_overwriting(
         ));
     }
 
-    let is_confirmed =
-        prompt::confirm(&format!("{} already exists. Overwrite it?", path.display())).await?;
-    if is_confirmed { Ok(()) } else { Err(EditError::Cancelled) }
+    require_yes(&format!("{} already exists. Overwrite it?", path.display())).await
 }
 
 /// The given names, or the answer.

@@ -28,7 +28,7 @@ pub(super) async fn complete(
         Some(info) => info,
         None => ask_provider(terminal).await?,
     };
-    let account = NewAccount { info, values: arguments.credentials.read(info, terminal).await? };
+    let account = arguments.credentials.read(info, terminal).await?;
     let zones = terminal.wait("reading the zones", list_zones(draft, &account, options)).await?;
     options.account = Some(account);
 

@@ -3,10 +3,10 @@
 use crate::manage::credentials::{self, CredentialArgs};
 use crate::manage::page;
 use crate::terminal::TerminalSession;
-use dynflare_core::record_notation::split_options;
 use dynflare_edit::add::AddOptions;
+use dynflare_edit::config_keys::names_account;
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_edit::entries::{parse_address_types, require_names, split_records};
+use dynflare_edit::entries::{append_options, parse_address_types, require_names, split_records};
 use dynflare_edit::{EditError, options};
 use dynflare_provider::registry;
 
@@ -148,19 +148,14 @@ impl AddArgs {
         let mut records = split_records(names.iter().map(String::as_str));
         require_names(&records, "add")?;
         if !shared.is_empty() {
-            for record in &mut records {
-                let separator = if record.contains('?') { '&' } else { '?' };
-                *record = format!("{record}{separator}{shared}");
-            }
+            append_options(&mut records, &shared.to_string());
         }
 
-        let is_account = |name: &&str| {
-            registry::find(name).is_none() && draft.file.get(&["providers", name]).is_some()
-        };
+        let is_account =
+            |name: &&str| registry::find(name).is_none() && draft.has_account_table(name);
         let account = self.provider.as_deref().filter(is_account);
         if let Some(account) = account {
-            for record in records.iter_mut().filter(|record| !split_options(record).0.contains(':'))
-            {
+            for record in records.iter_mut().filter(|record| !names_account(record)) {
                 *record = format!("{account}:{record}");
             }
         }

@@ -156,10 +156,11 @@ impl CredentialArgs {
     /// asked for.
     pub(crate) async fn read(
         &self,
-        info: &ProviderInfo,
+        info: &'static ProviderInfo,
         terminal: &TerminalSession<'_>,
-    ) -> Result<BTreeMap<String, String>, EditError> {
-        self.read_changes(info, &BTreeMap::new(), terminal).await
+    ) -> Result<NewAccount, EditError> {
+        let values = self.read_changes(info, &BTreeMap::new(), terminal).await?;
+        Ok(NewAccount { info, values })
     }
 
     /// The values of `--credential` as they were written, by key.
@@ -243,12 +244,10 @@ impl CredentialArgs {
         info: &ProviderInfo,
         terminal: &TerminalSession<'_>,
     ) -> Option<Result<String, String>> {
-        let pairs = self.credential.iter().filter_map(|text| text.split_once('='));
-        let value = pairs.filter(|(key, _)| key.trim() == field.key).map(|(_, value)| value).next();
-        match (value, &self.token_file, field.visibility) {
-            (Some(value), _, FieldVisibility::Plain) => Some(Ok(value.trim().to_owned())),
+        match (self.fields().remove(field.key), &self.token_file, field.visibility) {
+            (Some(value), _, FieldVisibility::Plain) => Some(Ok(value)),
             (Some(value), _, FieldVisibility::Secret) => {
-                Some(read_reference((field.key, field.lines), value, terminal).await)
+                Some(read_reference((field.key, field.lines), &value, terminal).await)
             }
             (None, Some(path), FieldVisibility::Secret)
                 if Some(field.key) == token_file_key(info) =>

@@ -4,7 +4,6 @@
 use crate::manage::page;
 use crate::terminal::TerminalSession;
 use dynflare_command::daemon_config::DaemonConfig;
-use dynflare_command::options::StepMode;
 use dynflare_command::output_file::{self, FileToWrite};
 use dynflare_config::{self as config, ConfigEditor, Installation, SecretsToRead};
 use dynflare_edit::EditError;
@@ -52,7 +51,7 @@ impl InvalidConfig {
     ) -> Result<(PreparedEdit, TaskResult), EditError> {
         let environment = terminal.environment;
         let general_arguments = &terminal.invocation.arguments;
-        if arguments.listen.is_some() || terminal.invocation.steps == StepMode::Show {
+        if arguments.listen.is_some() || terminal.is_dry_run() {
             // These options need a valid configuration, so this reports its errors.
             ConfigDraft::open(environment, general_arguments)?;
         }

@@ -3,7 +3,7 @@
 use crate::manage::{EarlierAnswers, LoginArgs};
 use crate::prompt;
 use crate::terminal::TerminalSession;
-use dynflare_config::{RecordSelector, SecretsToRead};
+use dynflare_config::RecordSelector;
 use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::config_keys::is_reference;
 use dynflare_edit::draft::ConfigDraft;
@@ -12,7 +12,7 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, login};
 use dynflare_messages::shell::quote;
 use dynflare_net::suggest::{quoted_alternatives, quoted_list};
-use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
+use dynflare_provider::registry::ProviderInfo;
 use itertools::Itertools as _;
 
 pub(super) async fn prepare(
@@ -26,9 +26,8 @@ pub(super) async fn prepare(
 
     // A secret in a file of its own can be replaced although the configuration is read-only.
     let has_own_file = |key: &str| {
-        let key = ["providers", &account, key];
-        draft.file.get(&key).and_then(|item| item.as_str()).is_some_and(is_reference)
-            && draft.fixed_origin(&key).is_none()
+        draft.account_setting(&account, key).is_some_and(is_reference)
+            && draft.fixed_origin(&["providers", &account, key]).is_none()
     };
     if terminal.is_interactive
         && !arguments.credentials.is_given()
@@ -38,14 +37,7 @@ pub(super) async fn prepare(
     }
 
     let saved = &mut answers.saved_values;
-    for field in info.setup_fields() {
-        if field.visibility == FieldVisibility::Plain
-            && let Some(item) = draft.file.get(&["providers", &account, field.key])
-            && let Some(value) = item.as_str()
-        {
-            saved.insert(field.key, value.to_owned());
-        }
-    }
+    saved.extend(login::saved_plain_values(&draft, &account, info));
     let values = match answers.credentials.take() {
         Some(credentials) => credentials.values,
         None => arguments.credentials.read_changes(info, saved, terminal).await?,
@@ -67,10 +59,10 @@ async fn choose_account(
     terminal: &TerminalSession<'_>,
 ) -> Result<(String, &'static ProviderInfo), EditError> {
     let mut accounts = login::accounts(draft)?;
-    let settings = draft.settings(SecretsToRead::None)?;
+    let settings = draft.settings_without_secrets()?;
     // Variables can contain the new credentials. They only count as an account if they have names.
     accounts.retain(|(name, _)| {
-        draft.file.get(&["providers", name]).is_some()
+        draft.has_account_table(name)
             || settings.unused_accounts.iter().all(|unused| unused.value != *name)
     });
     let Some((first, _)) = accounts.first() else {
@@ -82,8 +74,9 @@ async fn choose_account(
         ));
     };
 
-    let names = quoted_list(accounts.iter().map(|(name, _)| name.as_str()));
-    let choices = quoted_alternatives(accounts.iter().map(|(name, _)| name.as_str()));
+    let all_names = accounts.iter().map(|(name, _)| name.as_str());
+    let names = quoted_list(all_names.clone());
+    let choices = quoted_alternatives(all_names);
     let mut wanted = wanted.map(str::to_owned);
     loop {
         let selector = RecordSelector::parse(wanted.as_deref().unwrap_or_default());

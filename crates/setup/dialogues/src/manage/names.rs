@@ -1,9 +1,8 @@
 //! The questions of `dynflare add` and `dynflare init` if no account can update a name.
 
-use crate::manage::credentials::{CredentialArgs, ask_again, ask_provider};
+use crate::manage::credentials::{CredentialArgs, ask_again, ask_provider, provider_argument};
 use crate::prompt;
 use crate::terminal::TerminalSession;
-use dynflare_command::options::StepMode;
 use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
 use dynflare_core::record_notation::split_options;
@@ -57,7 +56,7 @@ async fn ask_for_account(
     credentials: &CredentialArgs,
     terminal: &TerminalSession<'_>,
 ) -> Result<(), EditError> {
-    if terminal.is_interactive && terminal.invocation.steps == StepMode::Apply {
+    if terminal.is_interactive && !terminal.is_dry_run() {
         if credentials.is_given() {
             draft.check_can_change()?;
         } else {
@@ -78,7 +77,7 @@ async fn ask_for_account(
         }
         chosen => chosen?,
     };
-    options.account = Some(NewAccount { info, values: credentials.read(info, terminal).await? });
+    options.account = Some(credentials.read(info, terminal).await?);
     Ok(())
 }
 
@@ -161,7 +160,7 @@ async fn choose_provider(
     terminal: &TerminalSession<'_>,
 ) -> Result<&'static ProviderInfo, EditError> {
     if let Some(info) = provider {
-        return crate::manage::credentials::provider_argument(info.id);
+        return provider_argument(info.id);
     }
 
     let suggested =

@@ -2,7 +2,6 @@
 
 use crate::manage::credentials::read_file;
 use crate::terminal::TerminalSession;
-use dynflare_config::SecretsToRead;
 use dynflare_edit::EditError;
 use dynflare_edit::draft::{BackupPolicy, ConfigDraft};
 use dynflare_edit::prepared::{PreparedEdit, TaskKind};
@@ -36,7 +35,7 @@ pub(super) async fn prepare(
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
     let mut edit = PreparedEdit::new(draft);
-    let earlier_addresses = edit.draft.settings(SecretsToRead::None)?.page_addresses();
+    let earlier_addresses = edit.draft.settings_without_secrets()?.page_addresses();
     if let Some(address) = arguments.listen {
         edit.draft.file.set(&["listen"], Value::from_iter([address.to_string()]));
     }
@@ -45,8 +44,8 @@ pub(super) async fn prepare(
     }
 
     change_password(&mut edit, arguments, terminal).await?;
-    let has_chosen_address =
-        !edit.draft.settings(SecretsToRead::None)?.general.listen.value.is_empty();
+    let settings = edit.draft.settings_without_secrets()?;
+    let has_chosen_address = !settings.general.listen.value.is_empty();
     if arguments.off {
         if has_chosen_address {
             edit.note(format!("the page stays open, and {}", password::NO_LOGIN));
@@ -55,7 +54,7 @@ pub(super) async fn prepare(
     }
 
     note_addresses(&mut edit)?;
-    note_unusable_addresses(&mut edit, &earlier_addresses)?;
+    note_unusable_addresses(&mut edit, &settings.page_addresses(), &earlier_addresses);
     if has_chosen_address {
         edit.note(
             "because `listen` is set, programs can read /status and /metrics without a login",
@@ -105,9 +104,9 @@ pub(super) async fn change_password(
 /// Tries to listen on the new addresses of the page. The daemon may have the `earlier` ones.
 fn note_unusable_addresses(
     edit: &mut PreparedEdit,
+    addresses: &[SocketAddr],
     earlier: &[SocketAddr],
-) -> Result<(), EditError> {
-    let addresses = edit.draft.settings(SecretsToRead::None)?.page_addresses();
+) {
     for address in addresses {
         let is_new_port = earlier.iter().all(|other| other.port() != address.port());
         if is_new_port && let Err(error) = TcpListener::bind(address) {
@@ -119,7 +118,6 @@ fn note_unusable_addresses(
             ));
         }
     }
-    Ok(())
 }
 
 /// Asks for a password twice. The answer can be empty.
@@ -154,10 +152,10 @@ fn set_password(edit: &mut PreparedEdit, text: &str) -> Result<(), EditError> {
 }
 
 fn note_addresses(edit: &mut PreparedEdit) -> Result<(), EditError> {
-    for address in edit.draft.settings(SecretsToRead::None)?.page_addresses() {
+    for address in edit.draft.settings_without_secrets()?.page_addresses() {
         edit.note(format!("while Dynflare runs, the page is at http://{}/", link_address(address)));
         if !address.ip().is_loopback() {
-            edit.note(password::NO_ENCRYPTION.to_owned());
+            edit.note(password::NO_ENCRYPTION);
         }
     }
     Ok(())

@@ -2,8 +2,7 @@
 
 use crate::manage::RemoveArgs;
 use crate::prompt;
-use crate::terminal::TerminalSession;
-use dynflare_command::options::StepMode;
+use crate::terminal::{TerminalSession, require_yes};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::entries::{list_names, split_records};
 use dynflare_edit::prepared::PreparedEdit;
@@ -29,7 +28,7 @@ pub(super) async fn prepare(
 
     // A script can run at a terminal, too. The only account is probably needed for the next name.
     let may_ask = terminal.is_interactive
-        && terminal.invocation.steps == StepMode::Apply
+        && !terminal.is_dry_run()
         && !(arguments.delete_records || arguments.keep_records || arguments.yes)
         && accounts::all(&edit.draft)?.len() > 1;
     let mut forgotten = Vec::new();
@@ -63,7 +62,7 @@ async fn ask_about_records(
     if !keeping.removes_records() {
         return Ok(keeping);
     }
-    if terminal.invocation.steps != StepMode::Apply {
+    if terminal.is_dry_run() {
         let note = "note: the real command asks whether to delete the DNS records; to see them, \
                     add `--delete-records`";
         terminal.say(note);
@@ -91,10 +90,8 @@ async fn ask_about_records(
         }
         Err(error) => {
             terminal.say(&error.text(ProblemLevel::Note));
-            let is_confirmed =
-                prompt::confirm("Remove it from the configuration, and keep the DNS records?")
-                    .await?;
-            if is_confirmed { Ok(keeping) } else { Err(EditError::Cancelled) }
+            require_yes("Remove it from the configuration, and keep the DNS records?").await?;
+            Ok(keeping)
         }
     }
 }

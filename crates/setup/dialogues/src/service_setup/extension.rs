@@ -7,10 +7,9 @@ use dynflare_command::options::StepMode;
 use dynflare_command::output_file::unused_name;
 use dynflare_config::record::full_name;
 use dynflare_config::{ConfigEditor, SERVICE_CONFIG, SeparatedConfig};
-use dynflare_core::record_notation::split_options;
 use dynflare_edit::accounts::name_default_account;
 use dynflare_edit::add::{self, AddError, AddOptions};
-use dynflare_edit::config_keys::provider_of;
+use dynflare_edit::config_keys::{names_account, provider_of};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::file_edit::copy_connection_settings;
 use dynflare_edit::prepared::PreparedEdit;
@@ -37,7 +36,7 @@ pub(super) async fn extend(
     let mut not_copied = new.clone();
     for name in new.file.keys(&["providers"]) {
         let table = ["providers", name];
-        if edit.draft.file.get(&table).is_some() {
+        if edit.draft.has_account_table(name) {
             match replace_credentials(&mut edit, new, name, terminal).await {
                 Ok(()) => continue,
                 // Credentials that cannot update the names of the account can be those for the new
@@ -83,7 +82,7 @@ fn copy_account(
     name: &str,
 ) -> Result<String, EditError> {
     name_default_account(edit)?;
-    let account = unused_name(name, |name| edit.draft.file.get(&["providers", name]).is_none());
+    let account = unused_name(name, |name| !edit.draft.has_account_table(name));
     copy_table(&mut edit.draft, new, ["providers", name], &account);
 
     if account != name
@@ -98,10 +97,9 @@ fn copy_account(
 
 /// Makes a record use `account`, if it names the `previous` account or none.
 fn assign_account(record: &mut String, previous: &str, account: &str) {
-    let (without_options, _) = split_options(record);
     if let Some(rest) = record.strip_prefix(&format!("{previous}:")) {
         *record = format!("{account}:{rest}");
-    } else if !without_options.contains(':') {
+    } else if !names_account(record) {
         *record = format!("{account}:{record}");
     }
 }
@@ -113,7 +111,7 @@ async fn replace_credentials(
     account: &str,
     terminal: &TerminalSession<'_>,
 ) -> Result<(), EditError> {
-    let secrets = new_secrets(&edit.draft, new, ["providers", account]);
+    let secrets = new_secrets(&edit.draft, new, account);
     if secrets.is_empty() {
         return Ok(());
     }
@@ -146,16 +144,16 @@ async fn replace_credentials(
     Ok(())
 }
 
-/// The keys of a table in `new` whose secrets the service does not have in any file.
+/// The keys of an account in `new` whose secrets the service does not have in any file.
 fn new_secrets<'n>(
     draft: &ConfigDraft,
     new: &'n SeparatedConfig,
-    [section, name]: [&str; 2],
+    account: &str,
 ) -> Vec<(&'n str, &'n Secret)> {
     let saved = saved_secrets(draft);
     let mut secrets = Vec::new();
-    for key in new.file.keys(&[section, name]) {
-        if let Some(item) = new.file.get(&[section, name, key])
+    for key in new.file.keys(&["providers", account]) {
+        if let Some(item) = new.file.get(&["providers", account, key])
             && let Some(reference) = item.as_str()
             && let Some((_, secret)) = new.secret(reference)
             && saved.iter().all(|text| text.trim() != secret.expose())

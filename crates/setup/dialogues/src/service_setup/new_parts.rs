@@ -14,7 +14,7 @@ use dynflare_config::{
 };
 use dynflare_core::record_notation::RecordNotation;
 use dynflare_edit::EditError;
-use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::draft::{ConfigDraft, has_records_variable};
 use dynflare_edit::providers;
 use dynflare_edit::signals::until_interrupted;
 use dynflare_install::argument_settings::{arguments_for, set_arguments};
@@ -88,7 +88,7 @@ fn save(draft: &ConfigDraft, mode: StepMode, output: &Output) -> Result<Vec<Stri
     if mode == StepMode::Apply {
         let report = |error: EditError| error.report(NOT_CHANGED, output);
         let lock = lock(draft, output)?;
-        draft.settings(SecretsToRead::None).map_err(report)?;
+        draft.settings_without_secrets().map_err(report)?;
         draft.save(&lock).map_err(report)?;
     }
 
@@ -185,11 +185,10 @@ fn find_source(
 ) -> Result<ConfigSource, Vec<Diagnostic>> {
     let arguments = &invocation.arguments;
     let has_names = arguments.values().any(|(key, _)| key == "records");
-    let variable = |name: &str| environment.get(name);
     let selected = arguments
         .file()
         .map(Path::to_owned)
-        .or_else(|| variable("DYNFLARE_CONFIG").map(PathBuf::from));
+        .or_else(|| environment.get("DYNFLARE_CONFIG").map(PathBuf::from));
 
     if let Some(path) = selected {
         if has_names {
@@ -202,7 +201,7 @@ fn find_source(
         return Ok(if is_installed { ConfigSource::Installed } else { ConfigSource::File(path) });
     }
 
-    if has_names || variable("RECORDS").or_else(|| variable("DYNFLARE_RECORDS")).is_some() {
+    if has_names || has_records_variable(environment) {
         return Ok(ConfigSource::CommandLine);
     }
     if Path::new(SERVICE_CONFIG).exists() {

@@ -1,10 +1,9 @@
 //! Shows what a change does to DNS, and asks for the user's consent.
 
 use crate::prompt;
-use crate::terminal::TerminalSession;
-use dynflare_command::options::StepMode;
+use crate::terminal::{TerminalSession, require_yes};
 use dynflare_edit::EditError;
-use dynflare_edit::concerns::{ConcernKind, NameConcern};
+use dynflare_edit::concerns::NameConcern;
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_messages::problem::{Problem, ProblemLevel};
@@ -77,7 +76,7 @@ impl TerminalSession<'_> {
     }
 
     fn may_ask(&self, is_confirmed: bool) -> bool {
-        !is_confirmed && self.invocation.steps == StepMode::Apply
+        !is_confirmed && !self.is_dry_run()
     }
 
     /// This comes before the change, so that a command that is killed has warned, too.
@@ -97,23 +96,17 @@ impl TerminalSession<'_> {
             self.confirm(consequence, &format!("{}. Continue?", capitalize(consequence))).await?;
         }
 
-        let concerns = &planned.concerns;
-        let redirects =
-            concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::Redirects));
-        let reveals_address =
-            concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::RevealsAddress));
-
         if planned.replaces_address {
             let question = "This replaces the address of an existing record. Continue?";
             self.confirm("an existing record would get another address", question).await?;
         } else if planned.deletes_records {
             self.confirm("a DNS record would be deleted", "This deletes a DNS record. Continue?")
                 .await?;
-        } else if self.is_interactive && redirects {
+        } else if self.is_interactive && planned.redirects() {
             require_yes("This replaces the address that visitors get now. Continue?").await?;
         }
 
-        if self.is_interactive && reveals_address {
+        if self.is_interactive && planned.reveals_address() {
             require_yes("This makes a hidden address public. Continue?").await?;
         }
         Ok(())
@@ -145,10 +138,6 @@ impl TerminalSession<'_> {
         }
         Ok(is_accepted)
     }
-}
-
-async fn require_yes(question: &str) -> Result<(), EditError> {
-    if prompt::confirm(question).await? { Ok(()) } else { Err(EditError::Cancelled) }
 }
 
 /// Offers to delete each record of the other family. Returns whether the user has chosen one.

@@ -2,7 +2,7 @@
 //! no saved ones can work.
 
 use crate::add::trial::{AccountTrial, TrialKind};
-use crate::add::{AddError, AddOptions, MissingAccount, NewEntry};
+use crate::add::{AddError, AddOptions, MissingAccount, NewEntry, suggest_provider};
 use crate::file_edit::{FileEdit, sibling_provider};
 use crate::prepared::PreparedEdit;
 use crate::{EditError, accounts, lookup};
@@ -114,9 +114,7 @@ impl<'s> AccountSearch<'s> {
         let domain = lookup::likely_domain(first.name());
         let provider = match first.provider {
             Some(named) => Some(named),
-            None => {
-                crate::add::suggest_provider(&edit.draft, std::slice::from_ref(first.name())).await
-            }
+            None => suggest_provider(&edit.draft, std::slice::from_ref(first.name())).await,
         };
         if provider.is_none_or(|provider| provider.id != info.id) {
             return Ok(());

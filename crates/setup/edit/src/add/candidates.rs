@@ -127,7 +127,7 @@ impl AccountTrial<'_> {
             return given.cloned();
         }
 
-        let name = &entry.record.key().name;
+        let name = entry.name();
         if name.longest_zone(&*known).is_none() && self.info.may_need_zone() {
             known.extend(lookup::public_zone(self.before, name).await.map(|(zone, _)| zone));
         }

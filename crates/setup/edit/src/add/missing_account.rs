@@ -2,7 +2,6 @@
 
 use crate::draft::ConfigDraft;
 use crate::{EditError, lookup};
-use dynflare_config::SecretsToRead;
 use dynflare_core::name::DomainName;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_net::suggest::{nearest, quoted_alternatives};
@@ -46,12 +45,12 @@ impl MissingAccount {
 
     /// The sentence about the accounts that only lack the zone, if there are any.
     pub fn zone_note(&self) -> Option<String> {
-        let refusals: Vec<_> = self.refusals.iter().filter(|refusal| refusal.lacks_zone).collect();
-        if refusals.is_empty() {
+        let refusals = self.refusals.iter().filter(|refusal| refusal.lacks_zone);
+        let accounts = quoted_alternatives(refusals.map(|refusal| refusal.account.as_str()));
+        if accounts.is_empty() {
             return None;
         }
 
-        let accounts = quoted_alternatives(refusals.iter().map(|refusal| refusal.account.as_str()));
         Some(format!("{} is not in the account {accounts}, so it needs another one.", self.name))
     }
 
@@ -84,14 +83,14 @@ pub async fn suggest_provider(
         return Some(owner);
     }
 
-    let settings = draft.settings(SecretsToRead::None).ok()?;
+    let settings = draft.settings_without_secrets().ok()?;
     let (zone, operator) = lookup::public_zone(&settings, first).await?;
     Some(suitable_adapter(operator?, names, &zone))
 }
 
 /// The name in a domain of the configuration that the user may have meant.
 pub fn similar_name(draft: &ConfigDraft, name: &DomainName) -> Option<String> {
-    let settings = draft.settings(SecretsToRead::None).ok()?;
+    let settings = draft.settings_without_secrets().ok()?;
     let known: BTreeSet<DomainName> =
         settings.all_records().map(|record| lookup::likely_domain(&record.key().name)).collect();
 

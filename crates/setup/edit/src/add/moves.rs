@@ -3,7 +3,6 @@
 
 use crate::accounts::may_share_records;
 use crate::add::NewEntry;
-use crate::config_keys::provider_of;
 use crate::entries::list_names;
 use crate::entry_parts::{EntryEdit, EntryHead, EntryOptions};
 use crate::file_edit::FileEdit;
@@ -107,9 +106,7 @@ impl EntryMoves {
                 first.key().name
             ),
         };
-        let names = list_names(
-            &self.records.iter().map(|record| record.key().name.to_string()).collect_vec(),
-        );
+        let names = list_names(self.records.iter().map(|record| &record.key().name));
         if !may_share_records(&edit.draft, &first.account, account) || paused.is_some() {
             edit.note(format!(
                 "the DNS records of {names} in the previous account keep their last address; \
@@ -149,9 +146,8 @@ pub(super) async fn read_previous_answers(
             edit.moved.insert(name.clone(), saved_answer(&records, &state.lock()));
         }
 
-        if !provider_of(&edit.draft.file, account)
-            .is_some_and(|info| info.supports(AttributeKind::Proxied))
-        {
+        let provider = edit.draft.provider_of(account);
+        if !provider.is_some_and(|info| info.supports(AttributeKind::Proxied)) {
             continue;
         }
 

@@ -7,7 +7,7 @@ use crate::entry_parts::EntryOptions;
 use crate::options::{self, OptionRequest};
 use crate::prepared::PreparedEdit;
 use dynflare_config::record::{parse_typed, with_options};
-use dynflare_config::{RecordSelector, RecordSettings, SecretsToRead, Settings};
+use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::{RecordNotation, split_options};
@@ -47,7 +47,7 @@ pub(super) fn sort_requests(
     options: &AddOptions,
     accounts: &BTreeMap<String, &'static ProviderInfo>,
 ) -> Result<SortedRequests, EditError> {
-    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let settings = edit.draft.settings_without_secrets()?;
     let entries = ConfigEntries::new(&settings);
 
     let mut new = Vec::new();

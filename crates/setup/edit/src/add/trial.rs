@@ -164,7 +164,7 @@ impl AccountTrial<'_> {
     fn key(&self, entry: &NewEntry, rtype: RecordType) -> AccountRrSetKey {
         AccountRrSetKey {
             account: self.account.to_owned(),
-            key: RrSetKey { name: entry.record.key().name.clone(), rtype },
+            key: RrSetKey { name: entry.name().clone(), rtype },
         }
     }
 
@@ -207,10 +207,8 @@ impl AccountTrial<'_> {
         if self.info.adapter == AdapterKind::Push {
             let mut draft = edit.draft.clone();
             draft.file.add_record(&self.head(candidate, None).to_string());
-            return match draft.settings_for(|account| account == self.account) {
-                Ok(_) => Ok(None),
-                Err(error) => Ok(Some(self.refusal(error))),
-            };
+            let error = draft.settings_for(|account| account == self.account).err();
+            return Ok(error.map(|error| self.refusal(error)));
         }
 
         let Some(fault) = found.iter().find_map(|result| result.as_ref().err()) else {

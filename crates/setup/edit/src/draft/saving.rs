@@ -54,7 +54,7 @@ impl ConfigDraft {
 
         #[cfg(unix)]
         if self.environment.is_for_service() {
-            let user = config::Installation::current().service_user;
+            let user = Installation::current().service_user;
             let (cause, hint) = if user.is_some_and(|user| user.owns(&self.path)) {
                 let hint = format!("run {}", chmod_command("u+w", &self.path));
                 ("its owner may not write it", hint)

@@ -67,14 +67,14 @@ pub(crate) fn after_update(edit: &PreparedEdit, events: &[RecordEvent]) -> Vec<H
         if let Some(named) = edit.named.get(&event.account_rrset_key())
             && let Some(note) = explain(event, &named.options, edit.draft.is_for_browser)
         {
-            notes.push((note, event.key.name.to_string()));
+            notes.push((note, &event.key.name));
         }
     }
 
     let names_by_note = dynflare_report::words::group(notes);
     names_by_note
         .into_iter()
-        .map(|(note, names)| format!("{}: {note}", list_names(&names)).into())
+        .map(|(note, names)| format!("{}: {note}", list_names(names)).into())
         .collect()
 }
 

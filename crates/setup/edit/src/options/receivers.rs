@@ -1,7 +1,6 @@
 //! Decides which entries of a name get an option.
 
 use crate::EditError;
-use crate::config_keys::provider_of;
 use crate::draft::ConfigDraft;
 use crate::entries::{ConfigEntry, list_names};
 use crate::entry_parts::EntryOptions;
@@ -88,7 +87,7 @@ fn receivers(
 
 /// Why an entry cannot have an option.
 fn obstacle(draft: &ConfigDraft, entry: &ConfigEntry<'_>, key: &str) -> Option<String> {
-    if let Some(info) = provider_of(&draft.file, &entry.record.account)
+    if let Some(info) = draft.provider_of(&entry.record.account)
         && !supports_option(info, key)
     {
         return Some(format!("{} does not support `{key}`", info.name));

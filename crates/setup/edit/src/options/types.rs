@@ -1,7 +1,6 @@
 //! Changes a name between A, AAAA and both.
 
 use crate::EditError;
-use crate::config_keys::provider_of;
 use crate::entries::{ConfigEntries, ConfigEntry};
 use crate::entry_parts::EntryEdit;
 use crate::file_edit::FileEdit;
@@ -9,8 +8,7 @@ use crate::options::receivers::require_one_account;
 use crate::options::{OptionRequest, TYPE};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::removal::{self, RemovalKind};
-use dynflare_config::SecretsToRead;
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::registry::AdapterKind;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -38,7 +36,7 @@ pub(super) fn add_types(
     edit: &mut PreparedEdit,
     requests: &[OptionRequest],
 ) -> Result<(), EditError> {
-    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let settings = edit.draft.settings_without_secrets()?;
     let entries = ConfigEntries::new(&settings);
 
     let mut heads = BTreeMap::new();
@@ -53,10 +51,8 @@ pub(super) fn add_types(
         let head = entry.head_with_types(&[RecordType::A, RecordType::Aaaa]);
         heads.extend(entry.edits(EntryEdit::of_head(head)));
 
-        let record = entry.record;
-        let key = RrSetKey { name: record.key().name.clone(), rtype };
         let named = NamedRecord { options: vec![TYPE.to_owned()], ..NamedRecord::default() };
-        edit.named.insert(AccountRrSetKey { account: record.account.clone(), key }, named);
+        edit.named.insert(entry.key(rtype), named);
     }
     if heads.is_empty() { Ok(()) } else { edit.apply(&FileEdit::ChangeEntries(heads)) }
 }
@@ -68,7 +64,7 @@ pub(super) fn remove_types(
     requests: &[OptionRequest],
     kind: RemovalKind,
 ) -> Result<(), EditError> {
-    let settings = edit.draft.settings(SecretsToRead::None)?;
+    let settings = edit.draft.settings_without_secrets()?;
     let entries = ConfigEntries::new(&settings);
 
     let mut dropped = Vec::new();
@@ -82,12 +78,12 @@ pub(super) fn remove_types(
         }
     }
 
-    let is_write_only = |entry: &ConfigEntry<'_>| {
-        provider_of(&edit.draft.file, &entry.record.account)
+    let is_write_only = |entry: &&ConfigEntry<'_>| {
+        edit.draft
+            .provider_of(&entry.record.account)
             .is_some_and(|info| info.adapter == AdapterKind::Push)
     };
-    let write_only =
-        dropped.iter().filter(|entry| is_write_only(entry)).flat_map(|entry| &entry.selected);
+    let write_only = dropped.iter().filter(is_write_only).flat_map(|entry| &entry.selected);
     let forgotten: Vec<_> = write_only.map(|record| record.account_rrset_key()).collect();
 
     let kind = if forgotten.is_empty() { kind } else { RemovalKind::KeepRecords };
@@ -96,8 +92,7 @@ pub(super) fn remove_types(
 
     if kind == RemovalKind::KeepRecords {
         for entry in &dropped {
-            let provider = provider_of(&edit.draft.file, &entry.record.account)
-                .map_or("the provider", |info| info.name);
+            let provider = edit.draft.provider_name(&entry.record.account);
             let RrSetKey { name, rtype } = entry.selected[0].key();
             edit.note(format!(
                 "if {name} has an {rtype} record, delete it at {provider}; otherwise, some \

@@ -1,5 +1,6 @@
 //! The round that plans or updates the records of a change.
 
+use crate::EditError;
 use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_config::Settings;
 use dynflare_core::quantity::format_rounded_duration;
@@ -12,6 +13,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 impl PreparedEdit {
+    /// Plans the records of this change with a copy of the saved state.
+    pub(crate) async fn plan_round(
+        &self,
+        settings: &Settings,
+    ) -> Result<Vec<RecordEvent>, EditError> {
+        Ok(self.round(settings, &self.saved_state()?, RoundMode::Plan, &Interrupt::default()).await)
+    }
+
     /// Runs a round for the records of this change.
     pub(crate) async fn round(
         &self,

@@ -60,7 +60,7 @@ impl Transaction<'_> {
         MessageLosses::read(Some(folder))
             .note_targets(|name| self.settings.notify.contains_key(name));
         if let Some(warning) = History::open(folder).extend(&events) {
-            self.result.notes.push(warning.to_string().into());
+            self.result.note(warning.to_string());
         }
     }
 

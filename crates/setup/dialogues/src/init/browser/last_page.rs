@@ -6,7 +6,6 @@ use crate::init::finish::{self, SetupResult};
 use crate::manage;
 use crate::terminal::TerminalSession;
 use dynflare_command::exit::Exit;
-use dynflare_command::options::StepMode;
 use dynflare_daemon::page::PageRoute;
 use dynflare_edit::EditError;
 use dynflare_edit::plan::DnsEffect;
@@ -52,22 +51,17 @@ impl LastPage<'_> {
 
     /// Shows the form, or saves its answers and installs the service.
     pub(super) async fn answer(&self, page: &FormPage) -> SetupResponse {
-        let Some(PlannedNames { edit, planned }) = &self.prepared else {
+        let Some(prepared) = &self.prepared else {
             return SetupResponse::Continue(layout::redirect(PageRoute::Add.address()));
         };
         if !page.is_submitted {
-            return SetupResponse::Continue(self.render(page, edit, planned, &[]));
+            return SetupResponse::Continue(self.render(page, prepared, &[]));
         }
 
-        let mut result = match self.save(edit.clone(), page).await {
+        let mut result = match self.save(prepared.edit.clone(), page).await {
             Ok(result) => result,
             Err(error) => {
-                return SetupResponse::Continue(self.render(
-                    page,
-                    edit,
-                    planned,
-                    &error.problems(),
-                ));
+                return SetupResponse::Continue(self.render(page, prepared, &error.problems()));
             }
         };
 
@@ -90,7 +84,7 @@ impl LastPage<'_> {
         if !form.text("password").trim().is_empty() {
             manage::page::turn_on(&mut edit, form.text("password").trim())?;
         }
-        if !form.text("notify").is_empty() && self.terminal.invocation.steps == StepMode::Apply {
+        if !form.text("notify").is_empty() && !self.terminal.is_dry_run() {
             notification_fields::add_target(&mut edit, page).await?;
         }
 
@@ -107,8 +101,7 @@ impl LastPage<'_> {
     fn render(
         &self,
         page: &FormPage,
-        edit: &PreparedEdit,
-        planned: &Result<DnsEffect, EditError>,
+        PlannedNames { edit, planned }: &PlannedNames,
         problems: &[Problem],
     ) -> ServerResponse {
         let offered = StartMethod::offered();
