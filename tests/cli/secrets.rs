@@ -2,15 +2,14 @@
 
 use crate::support::lab::{Lab, TOKEN, program};
 use dynflare_testkit::cloudflare::FakeZone;
-use dynflare_testkit::folder::Folder;
+use dynflare_testkit::folder::{Folder, write_program};
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 
 /// A program that saves its environment and prints an address.
 fn nosy(folder: &Folder) -> String {
     let kept = folder.path().join("environment").display().to_string();
-    let path = folder.file("nosy", &format!("#!/bin/sh\nenv > {kept}\necho 203.0.113.7\n"));
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o700)).expect("the test owns the file");
+    let path = folder.path().join("nosy");
+    write_program(&path, format!("#!/bin/sh\nenv > {kept}\necho 203.0.113.7\n"));
     path.display().to_string()
 }
 

@@ -2,10 +2,9 @@
 
 use crate::install::{root, text};
 use dynflare_testkit::cargo::cargo;
-use dynflare_testkit::folder::Folder;
+use dynflare_testkit::folder::{Folder, write_program};
 use dynflare_testkit::requirements::installed;
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::{Command, Output};
 
@@ -20,11 +19,6 @@ fn xtask(tools: &Path, arguments: &[&str]) -> Output {
     let mut cargo = cargo(root());
     cargo.args(["run", "--quiet", "--package", "xtask", "--"]).args(arguments);
     cargo.env("PATH", path).env("RUST_SRC_PATH", tools).output().expect("cargo runs")
-}
-
-fn write_program(path: &Path, content: impl AsRef<[u8]>) {
-    fs::write(path, content).expect("the file can be written");
-    fs::set_permissions(path, fs::Permissions::from_mode(0o755)).expect("the test owns the file");
 }
 
 fn output(command: &mut Command) -> Vec<u8> {

@@ -2,7 +2,7 @@
 //! `tests/service/installation.rs` uses a real systemd.
 
 use crate::install::text;
-use dynflare_testkit::folder::Folder;
+use dynflare_testkit::folder::{Folder, write_program};
 use dynflare_testkit::requirements::{installed, privileged};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -85,10 +85,9 @@ impl FakeSystem {
                 .expect("a new link");
         }
         for program in ["systemctl", "rc-service", "rc-update", "journalctl"] {
-            system.write(&format!("opt/fake/{program}"), FAKE_MANAGER);
-            let path = system.root.path().join("opt/fake").join(program);
-            fs::set_permissions(path, fs::Permissions::from_mode(0o755))
-                .expect("the test owns the file");
+            let folder = system.root.path().join("opt/fake");
+            fs::create_dir_all(&folder).expect("the test owns the directory");
+            write_program(&folder.join(program), FAKE_MANAGER);
         }
         system.write(
             "etc/passwd",

@@ -5,7 +5,7 @@ use super::pages::Block;
 use super::tables::How;
 use crate::support::lab::{Lab, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
-use dynflare_testkit::folder::Folder;
+use dynflare_testkit::folder::{Folder, write_program};
 use dynflare_testkit::port;
 use dynflare_testkit::tls::CertificateAuthority;
 use std::fs;
@@ -109,9 +109,7 @@ impl Home {
             self.lab.sources[0].base(),
             env!("CARGO_BIN_EXE_dynflare")
         );
-        let path = self.file("bin/dynflare", &text);
-        fs::set_permissions(path, fs::Permissions::from_mode(0o700))
-            .expect("the test owns the file");
+        write_program(&self.folder.path().join("bin/dynflare"), text);
     }
 
     /// Adapts a configuration to the lab: its sources, its fake Cloudflare, and paths below this

@@ -2,7 +2,9 @@
 //! it: declare it before them in a function, and after them in a struct.
 
 use std::fs;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
 /// A new folder in the system's temporary folder. It is deleted when the value is dropped.
@@ -45,6 +47,21 @@ impl Default for Folder {
     fn default() -> Self {
         Self::new()
     }
+}
+
+/// Writes a file that all users can run.
+///
+/// Another process writes it. If this one did, a child that another test starts at that moment
+/// would inherit the open file, and the program could not start ("Text file busy").
+#[track_caller]
+pub fn write_program(path: &Path, content: impl AsRef<[u8]>) {
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-c", "cat > \"$0\""]).arg(path).stdin(Stdio::piped());
+    let mut child = shell.spawn().expect("there is a shell");
+
+    child.stdin.take().expect("a pipe").write_all(content.as_ref()).expect("the shell reads");
+    assert!(child.wait().expect("the shell ends").success(), "cannot write {}", path.display());
+    set_mode(path, 0o755);
 }
 
 #[cfg(unix)]
