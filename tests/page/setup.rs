@@ -6,6 +6,7 @@ use crate::support::lab::{Lab, TOKEN};
 use crate::tasks::everyday::ntfy;
 use crate::tasks::init::{of_world, with_written, world};
 use dynflare_testkit::browser::Browser;
+use dynflare_testkit::cloudflare::FakeRecord;
 use serde_json::json;
 use std::fs;
 use std::process::Stdio;
@@ -127,6 +128,26 @@ async fn the_form_creates_a_working_configuration_and_closes() {
     assert!(TcpStream::connect(&address).await.is_err(), "the form is closed");
     with_written(&lab, "update").await.exits(0);
     assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
+}
+
+#[tokio::test]
+async fn an_accepted_offer_shortens_the_ttl_of_a_correct_record() {
+    let lab = world().await;
+    let record = FakeRecord::new("A", "nas.example.org", "203.0.113.7").ttl(3600);
+    lab.cloudflare.add_record("example.org", record);
+    let token = lab.folder.file("given", TOKEN).display().to_string();
+    let given = ["nas.example.org", "--provider", "cloudflare", "--token-file", &token];
+    let mut setup = Setup::start(&lab, &[&given[..], &["--type", "A"]].concat()).await;
+
+    let form = setup.open().await;
+    form.shows(&["Shorten this to 60 seconds"]);
+    let answers = "notify=&start=none&shorten_ttl=true";
+    setup.visitor.submit(&form, "/save", answers).await.shows(&["Dynflare is set up"]);
+    assert_eq!(setup.ended().await.0, Some(0));
+
+    let records = lab.cloudflare.records("example.org");
+    let record = records.iter().find(|record| record.name == "nas.example.org");
+    assert_eq!(record.map(|record| record.ttl), Some(60));
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 use crate::service::servers::World;
 use crate::service::shell::succeed;
 use dynflare_source::SOURCES;
-use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
+use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::http_server::{Handler, TestHttpServer, handler};
 use dynflare_testkit::lab::{
     Lab, LabBind, LabHost, LabProcess, LabTopology, LabUnbound, PublicServices,
@@ -35,6 +35,7 @@ const PAM_RULES: &str = "auth required pam_permit.so\n\
 /// A new machine in a home without IPv6, whose domain is at Cloudflare. Its user may use `sudo`.
 struct NewHome {
     machine: SystemdMachine,
+    cloudflare: FakeCloudflare,
     _servers: (PublicServices, LabUnbound, LabProcess, TestHttpServer),
     _lab: Arc<Lab>,
 }
@@ -63,7 +64,9 @@ impl NewHome {
         let identity = authority.issue(&hosts, CertificateValidity::Current);
 
         let listener = lab.listen(LabHost::INTERNET, &format!("{API}:443"));
-        let api = TestHttpServer::https_on(listener, &identity, cloudflare(Arc::clone(&lab), bind));
+        let cloudflare = FakeCloudflare::new();
+        let handler = api(cloudflare.clone(), Arc::clone(&lab), bind);
+        let api = TestHttpServer::https_on(listener, &identity, handler);
         let servers = (
             PublicServices::start(&lab, &identity),
             LabUnbound::without_cache(&lab)?,
@@ -83,7 +86,7 @@ impl NewHome {
         succeed(&machine, &format!("install -m 755 {PROGRAM} /usr/local/bin/"));
         succeed(&machine, "systemd-sysusers --inline 'u ada 1000 - /home/ada /bin/sh'");
         succeed(&machine, "chmod 440 /etc/sudoers && install -d -o ada -g ada /home/ada");
-        Some(Self { machine, _servers: servers, _lab: lab })
+        Some(Self { machine, cloudflare, _servers: servers, _lab: lab })
     }
 
     /// What a command of the user shows at a terminal, if it gets these answers.
@@ -100,8 +103,7 @@ impl NewHome {
 }
 
 /// Cloudflare's API, whose name server has each change at once.
-fn cloudflare(lab: Arc<Lab>, bind: LabBind) -> Handler {
-    let cloudflare = FakeCloudflare::new();
+fn api(cloudflare: FakeCloudflare, lab: Arc<Lab>, bind: LabBind) -> Handler {
     cloudflare.add_token(World::TOKEN, FakePermissions::all());
     cloudflare.add_zone(FakeZone::new("example.org"));
 
@@ -188,4 +190,19 @@ async fn the_guide_shows_the_real_output_and_init_fits_on_one_screen() {
     assert!(init.lines().count() <= 30, "{init}");
     assert_is_block(&init, 1);
     assert!(status.starts_with("up to date: 1 name"), "{status}");
+
+    add_name_with_long_ttl(&home);
+}
+
+/// The service's checks keep the TTL of a correct record, so the command must shorten it.
+fn add_name_with_long_ttl(home: &NewHome) {
+    let record = FakeRecord::new("A", "nas.example.org", ADDRESS).ttl(3600);
+    home.cloudflare.add_record("example.org", record);
+
+    let command = "sudo dynflare service install nas.example.org";
+    let shown = home.talk(command, &[["(ttl=60)? [y/N]: ", "y"]], 0);
+
+    let records = home.cloudflare.records("example.org");
+    let record = records.iter().find(|record| record.name == "nas.example.org");
+    assert_eq!(record.map(|record| record.ttl), Some(60), "{shown}");
 }

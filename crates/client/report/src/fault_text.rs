@@ -135,3 +135,33 @@ pub fn credential_hint(advice: Hint, account: &str, source: &CredentialSource) -
 pub fn waiting_hint(next: Option<&str>) -> Hint {
     format!("wait; Dynflare tries again {}", next.unwrap_or("in its next check")).into()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn blame(account: &str, fault: &Fault) -> Explanation {
+        blame_provider(account, fault, Explanation::of_texts(&fault.what, fault.hint.as_deref()))
+    }
+
+    #[test]
+    fn only_a_hosted_provider_is_blamed_by_its_name() {
+        let silence = Fault::new(FaultClass::Unavailable, "timed out");
+
+        let hosted = blame("cloudflare", &silence);
+        assert_eq!(hosted.cause, "Cloudflare does not answer (timed out)");
+        assert_eq!(hosted.hint, None);
+
+        let own = blame("powerdns", &silence);
+        assert_eq!(own.cause, "the server of the account `powerdns` does not answer (timed out)");
+        assert!(own.hint.is_some_and(|hint| hint.starts_with("if it is your own server")));
+    }
+
+    #[test]
+    fn a_fault_with_advice_about_this_network_is_not_the_providers() {
+        let rejected =
+            Fault::new(FaultClass::Unavailable, "cannot connect").with_hint("look for a firewall");
+
+        assert_eq!(blame("cloudflare", &rejected).cause, "cannot connect");
+    }
+}
