@@ -34,7 +34,7 @@ fn the_document_is_small_in_every_state() {
 async fn every_state_is_accessible_and_fits_the_width() {
     let Some(mut browser) = Browser::start() else { return };
     for (name, status) in all_states(now()) {
-        let stage = Stage::showing(status, &past(now())).await;
+        let stage = Stage::showing(status, &past(now()));
         let paths: &[&str] = if matches!(name, "troubled" | "crowded") {
             &["", "history", "diagnosis"]
         } else {
@@ -66,7 +66,7 @@ async fn every_state_is_accessible_and_fits_the_width() {
 async fn the_pictures_work_without_scripts_on_a_phone_and_in_the_dark() {
     let Some(mut browser) = Browser::start() else { return };
     for (name, status, events) in all_months(now()) {
-        let stage = Stage::showing(status, &events).await;
+        let stage = Stage::showing(status, &events);
         for (scheme, width) in [("light", 1280), ("dark", 390)] {
             browser
                 .open(&stage.url(), json!({ "scheme": scheme, "width": width, "script": false }))

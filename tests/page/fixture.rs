@@ -417,11 +417,11 @@ pub(crate) struct Stage {
 }
 
 impl Stage {
-    pub(crate) async fn showing(status: DaemonStatus, news: &[HistoryEvent]) -> Self {
-        Self::at("127.0.0.1:0".parse().expect("an address"), status, news).await
+    pub(crate) fn showing(status: DaemonStatus, news: &[HistoryEvent]) -> Self {
+        Self::at("127.0.0.1:0".parse().expect("an address"), status, news)
     }
 
-    pub(crate) async fn at(at: SocketAddr, status: DaemonStatus, news: &[HistoryEvent]) -> Self {
+    pub(crate) fn at(at: SocketAddr, status: DaemonStatus, news: &[HistoryEvent]) -> Self {
         let (status, seen) = watch::channel(Arc::new(status));
         let recent_events = Arc::new(RecentEvents::default());
         for one in news {

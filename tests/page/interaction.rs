@@ -23,7 +23,7 @@ async fn a_change_appears_without_reloading_the_page_and_keeps_the_focus() {
         status.records.extend(crowded(now()).records.split_off(4));
         status
     };
-    let stage = Stage::showing(with_more_names(ordinary(now())), &past(now())).await;
+    let stage = Stage::showing(with_more_names(ordinary(now())), &past(now()));
     browser.open(&stage.url(), json!({})).await;
     browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
     browser
@@ -55,7 +55,7 @@ async fn a_change_appears_without_reloading_the_page_and_keeps_the_focus() {
 #[tokio::test]
 async fn shows_that_the_daemon_is_gone_and_reconnects_when_it_is_back() {
     let Some(mut browser) = Browser::start() else { return };
-    let stage = Stage::showing(ordinary(now()), &[]).await;
+    let stage = Stage::showing(ordinary(now()), &[]);
     browser.open(&stage.url(), json!({})).await;
     browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
     let at = stage.server.address();
@@ -69,7 +69,7 @@ async fn shows_that_the_daemon_is_gone_and_reconnects_when_it_is_back() {
     assert_eq!(look, json!(["Disconnected · Dynflare", "grayscale(1)"]));
     browser.picture("disconnected").await;
 
-    let _again = Stage::at(at, troubled(now()), &[]).await;
+    let _again = Stage::at(at, troubled(now()), &[]);
     browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
     browser.wait_until("document.title === '3 problems · Dynflare'").await;
 }
@@ -77,7 +77,7 @@ async fn shows_that_the_daemon_is_gone_and_reconnects_when_it_is_back() {
 #[tokio::test]
 async fn without_scripts_the_page_shows_the_same_content_and_how_to_refresh_it() {
     let Some(mut browser) = Browser::start() else { return };
-    let stage = Stage::showing(troubled(now()), &past(now())).await;
+    let stage = Stage::showing(troubled(now()), &past(now()));
     browser.open(&stage.url(), json!({})).await;
     let parts = "#problems h3, .problem p:not(.quiet), #records tbody th, #overview code, .month p";
     let with_scripts = browser.text(parts).await;
@@ -93,7 +93,7 @@ async fn without_scripts_the_page_shows_the_same_content_and_how_to_refresh_it()
 #[tokio::test]
 async fn all_controls_are_reachable_by_keyboard_with_a_visible_focus() {
     let Some(mut browser) = Browser::start() else { return };
-    let stage = Stage::showing(troubled(now()), &past(now())).await;
+    let stage = Stage::showing(troubled(now()), &past(now()));
     browser.open(&stage.url(), json!({})).await;
     let mut reached = Vec::new();
     for _ in 0..20 {
@@ -178,7 +178,7 @@ async fn hostile_texts_are_shown_and_never_run() {
         }
         one.details = serde_json::from_value(value).expect("the changed JSON is a valid status");
     }
-    let stage = Stage::showing(status.clone(), &news).await;
+    let stage = Stage::showing(status.clone(), &news);
     for (path, scheme) in [("", "light"), ("diagnosis", "dark")] {
         browser.open(&(stage.url() + path), json!({ "scheme": scheme, "width": 360 })).await;
         browser.wait_until("document.getElementById('live').textContent === 'Live'").await;
@@ -205,7 +205,7 @@ async fn hostile_texts_are_shown_and_never_run() {
 #[tokio::test]
 async fn rejects_rebound_host_names_and_requests_from_other_origins() {
     let Some(mut browser) = Browser::start() else { return };
-    let stage = Stage::showing(ordinary(now()), &[]).await;
+    let stage = Stage::showing(ordinary(now()), &[]);
     let port = stage.server.address().port();
     // The browser resolves this name to 127.0.0.1, like after a DNS rebinding attack.
     for path in ["", "events", "status", "metrics"] {
@@ -225,7 +225,7 @@ async fn rejects_rebound_host_names_and_requests_from_other_origins() {
         );
     }
     // A page of another origin that sends requests without the user's knowledge.
-    let other = Stage::showing(DaemonStatus::default(), &[]).await;
+    let other = Stage::showing(DaemonStatus::default(), &[]);
     browser.open(&format!("{}status", other.url()), json!({})).await;
     let ask = format!("fetch('{}status').then(() => 'read', () => 'refused')", stage.url());
     assert_eq!(browser.evaluate(&ask).await, "refused");
@@ -248,7 +248,7 @@ async fn rejects_rebound_host_names_and_requests_from_other_origins() {
 #[tokio::test]
 async fn the_response_headers_forbid_foreign_scripts() {
     let Some(mut browser) = Browser::start() else { return };
-    let stage = Stage::showing(ordinary(now()), &[]).await;
+    let stage = Stage::showing(ordinary(now()), &[]);
     let answer = browser.open(&stage.url(), json!({})).await;
     let headers = &answer["headers"];
     assert_eq!(headers["content-security-policy"], dynflare::page::POLICY.as_str());

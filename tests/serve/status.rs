@@ -96,7 +96,7 @@ struct Stage {
 }
 
 impl Stage {
-    async fn new(at: &str) -> Self {
+    fn new(at: &str) -> Self {
         let (status, seen) = watch::channel(Arc::new(snapshot(now())));
         let listener = std::net::TcpListener::bind(at).expect("the socket can be bound");
         let server =
@@ -117,7 +117,7 @@ impl Stage {
 
 #[tokio::test]
 async fn healthz_returns_200_for_a_healthy_daemon_and_503_with_the_reason_otherwise() {
-    let stage = Stage::new("127.0.0.1:0").await;
+    let stage = Stage::new("127.0.0.1:0");
     let answer = stage.get("/healthz", "").await;
     assert!(answer.starts_with("HTTP/1.1 200 OK\r\n"), "{answer}");
     let value: serde_json::Value = serde_json::from_str(body(&answer)).expect("JSON");
@@ -137,7 +137,7 @@ async fn health_checks_are_answered_quickly_despite_many_slow_connections() {
     let addresses: &[&str] =
         if cfg!(target_os = "linux") { &["127.0.0.1:0", "127.0.0.2:0"] } else { &["127.0.0.1:0"] };
     for from in addresses {
-        let stage = Stage::new("127.0.0.1:0").await;
+        let stage = Stage::new("127.0.0.1:0");
         let mut slow = Vec::new();
         for _ in 0..150 {
             let socket = TcpSocket::new_v4().expect("a socket");
@@ -162,7 +162,7 @@ async fn health_checks_are_answered_quickly_despite_many_slow_connections() {
 
 #[tokio::test]
 async fn a_name_that_resolves_to_another_address_is_still_healthy() {
-    let stage = Stage::new("127.0.0.1:0").await;
+    let stage = Stage::new("127.0.0.1:0");
     stage.status.send_modify(|status| {
         let confirmation = Confirmation {
             servers: 4,
@@ -180,7 +180,7 @@ async fn returns_the_status_as_json() {
     if !ipv6_loopback() {
         return;
     }
-    let stage = Stage::new("[::1]:0").await;
+    let stage = Stage::new("[::1]:0");
     let answer = stage.get("/status", "").await;
     assert!(answer.contains("content-type: application/json\r\n"), "{answer}");
     let status: DaemonStatus = serde_json::from_str(body(&answer)).expect("a snapshot");
@@ -190,7 +190,7 @@ async fn returns_the_status_as_json() {
 
 #[tokio::test]
 async fn metrics_have_the_format_that_the_client_accepts() {
-    let stage = Stage::new("127.0.0.1:0").await;
+    let stage = Stage::new("127.0.0.1:0");
     let plain = stage.get("/metrics", "").await;
     assert!(
         plain.contains("content-type: text/plain; version=0.0.4; charset=utf-8\r\n"),
@@ -274,7 +274,7 @@ fn metrics_are_sorted_and_their_names_contain_the_unit() {
 
 #[tokio::test]
 async fn on_loopback_accepts_only_host_names_that_cannot_be_rebound() {
-    let stage = Stage::new("127.0.0.1:0").await;
+    let stage = Stage::new("127.0.0.1:0");
     for host in ["Host: localhost:9000\r\n", "Host: 127.0.0.1\r\n", "Host: [::1]:9000\r\n"] {
         assert!(stage.of_host(host).await.starts_with("HTTP/1.1 200 "), "{host}");
     }
@@ -318,7 +318,7 @@ async fn on_other_addresses_accepts_only_configured_host_names() {
 
 #[tokio::test]
 async fn refuses_post_requests_and_large_headers() {
-    let stage = Stage::new("127.0.0.1:0").await;
+    let stage = Stage::new("127.0.0.1:0");
     let to = stage.server.address();
     let posted =
         exchange(to, b"POST /status HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\n\r\nabcde")
@@ -338,7 +338,7 @@ async fn serves_the_pages_on_an_inherited_listener() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_nginx_example_in_the_manual_protects_the_page_with_a_password() {
-    let stage = Stage::new("127.0.0.1:0").await;
+    let stage = Stage::new("127.0.0.1:0");
     let folder = Folder::new();
     let users = folder.file("htpasswd", "me:{PLAIN}secret\n");
     let shown = REFERENCE.split("```nginx\n").nth(1).and_then(|rest| rest.split("```").next());
