@@ -71,7 +71,7 @@ fn explain_error(
     let cause = format!(
         "the domain or name has probably expired: DNS returns {found} instead of {expected}"
     );
-    let hint = Hint::from("renew it")
+    let hint = Hint::from("renew the domain, or the name at your DNS provider")
         .and(force_advice(record))
         .with_detail(format!("if it has not expired, {other_cause}"))
         .with_detail(way_out);

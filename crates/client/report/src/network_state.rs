@@ -93,7 +93,7 @@ impl NetworkState {
             ),
             Self::NoNameServer => (
                 format!("the DNS server that {machine} uses does not work{}", name_server_list()),
-                "restart it (it is often the router), or choose another one in /etc/resolv.conf"
+                "restart that server (often your router), or choose another one in /etc/resolv.conf"
                     .into(),
             ),
             Self::Works | Self::Unknown => return None,
