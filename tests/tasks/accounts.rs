@@ -7,6 +7,7 @@ use crate::tasks::init::{of_world, world};
 use crate::tasks::safe_changes::assert_says;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
 use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use rustix::process::{Pid, Signal, kill_process};
 use std::time::Duration;
 
@@ -51,7 +52,7 @@ async fn an_address_that_the_user_has_dropped_is_not_sent_again() {
 }
 
 #[tokio::test]
-async fn an_account_without_names_gets_the_first_name_at_its_provider() {
+async fn an_unused_account_for_one_server_only_gets_a_name_on_request() {
     let server = FakeDyndns2::start("Basic bWU6bWFkZS11cA==", &[ROUTER]).await;
     let home = Home::new().await;
     home.edit("\"home.example.org\"", "\"cloudflare:auto:A:home.example.org\"");
@@ -61,9 +62,29 @@ async fn an_account_without_names_gets_the_first_name_at_its_provider() {
         server.base()
     ));
 
-    home.type_in("add router.example.com --provider dyndns2 --yes").await.exits(0);
+    let asked = home.type_in("add router.example.com --provider dyndns2 --yes").await.exits(2);
+    assert_says(&asked, "add it as `dyndns2:router.example.com`");
+    assert!(server.take_requests().is_empty());
+
+    home.type_in("add dyndns2:router.example.com --yes").await.exits(0);
     assert!(format!("{:?}", server.take_requests()).contains(ADDRESS));
     assert!(!home.read("dynflare.toml").contains("dyndns2-2"));
+}
+
+#[tokio::test]
+async fn an_unused_key_for_one_name_is_not_reused_silently() {
+    let home = Home::new().await;
+    let server = TestHttpServer::http(handler(|_| async { reply(200, "OK") })).await;
+    home.edit("\"home.example.org\"", "\"cloudflare:auto:A:home.example.org\"");
+    let base_url = format!("base_url = \"{}\"\n", server.base());
+    home.append(&format!("[providers.myaddr]\nkey = \"made-up\"\n{base_url}"));
+    home.append(&format!("[providers.freedns]\ntoken = \"made-up\"\n{base_url}"));
+
+    let asked = home.type_in("add new.example.com --provider freedns --yes").await.exits(2);
+    assert_says(&asked, "add it as `freedns:new.example.com`");
+
+    let added = home.type_in("add new.myaddr.io --yes").await.exits(0);
+    assert_says(&added, "if that is another one, run `dynflare login myaddr`");
 }
 
 #[tokio::test]

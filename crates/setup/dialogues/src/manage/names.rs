@@ -11,7 +11,7 @@ use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::add::{self, AddError, AddOptions, MissingAccount};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::prepared::PreparedEdit;
-use dynflare_edit::providers;
+use dynflare_edit::{providers, removal};
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_provider::registry::ProviderInfo;
 use std::collections::BTreeMap;
@@ -77,7 +77,30 @@ async fn ask_for_account(
         }
         chosen => chosen?,
     };
+    if !credentials.is_given() {
+        mention_unused_accounts(draft, missing, info, terminal)?;
+    }
+
     options.account = Some(credentials.read(info, terminal).await?);
+    Ok(())
+}
+
+/// Says how to choose an account that was not tried, because only the user knows what it is for.
+fn mention_unused_accounts(
+    draft: &ConfigDraft,
+    MissingAccount { name, refusals, .. }: &MissingAccount,
+    info: &ProviderInfo,
+    terminal: &TerminalSession<'_>,
+) -> Result<(), EditError> {
+    for account in removal::unused_accounts(draft)? {
+        let is_at_provider = draft.provider_of(&account).is_some_and(|own| own.id == info.id);
+        let was_tried = refusals.iter().any(|refusal| refusal.account == account);
+        if is_at_provider && !was_tried {
+            terminal.say(&format!(
+                "note: if the account `{account}` is for this name, add it as `{account}:{name}`"
+            ));
+        }
+    }
     Ok(())
 }
 

@@ -93,8 +93,8 @@ impl<'s> AccountSearch<'s> {
     }
 
     /// A write-only provider cannot be asked whether an account has a name, so it gets the names
-    /// that are at this provider. An account for one server or one name only gets them if it has
-    /// none yet, and the user has named its provider.
+    /// that are at this provider. An account for one server or one name never does, even if it is
+    /// unused: its request could change the name that it was made for.
     async fn try_same_provider(
         &mut self,
         edit: &mut PreparedEdit,
@@ -103,11 +103,10 @@ impl<'s> AccountSearch<'s> {
     ) -> Result<(), EditError> {
         let Some(first) = self.pending.first() else { return Ok(()) };
         let is_any_server = info.setup_fields().iter().any(|field| field.key == "server");
-        let covers_all_names =
-            !is_any_server && credential_reach(info.id) == CredentialReach::Account;
-        let is_unused = self.before.all_records().all(|record| record.account != account);
-        let is_meant = covers_all_names || (is_unused && first.provider.is_some());
-        if info.adapter != AdapterKind::Push || !is_meant {
+        if is_any_server
+            || info.adapter != AdapterKind::Push
+            || credential_reach(info.id) != CredentialReach::Account
+        {
             return Ok(());
         }
 

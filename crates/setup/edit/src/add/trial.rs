@@ -19,6 +19,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
+use dynflare_provider::update_url::CredentialReach;
 use dynflare_provider::{Adapter, NEW_RECORD_TTL, rest, update_url};
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
@@ -108,6 +109,7 @@ impl AccountTrial<'_> {
 
         moves.apply(self.account, edit)?;
         self.note_untested(edit, &untested);
+        self.note_reused_credentials(edit);
         note_ipv4_only(edit, &ipv4_only);
         edit.note_all(zone_ttl_notes(with_zone_ttl, &settings).await);
         Ok(rest)
@@ -148,6 +150,21 @@ impl AccountTrial<'_> {
             let provider = self.info.name;
             edit.note(format!(
                 "the credentials were not tested, because {provider} only checks them in an update"
+            ));
+        }
+    }
+
+    /// A saved key for one name may be that of a removed name, and its provider cannot tell.
+    fn note_reused_credentials(&self, edit: &mut PreparedEdit) {
+        let account = self.account;
+        let is_first_name = self.kind != TrialKind::New
+            && self.records().next().is_none()
+            && edit.named.keys().any(|key| key.account == account);
+
+        if is_first_name && update_url::credential_reach(self.info.id) == CredentialReach::Name {
+            edit.note(format!(
+                "the credentials of `{account}` only update the name that they were made for; if \
+                 that is another one, run `dynflare login {account}`"
             ));
         }
     }
