@@ -287,7 +287,7 @@ fn choose_credential(
                 account.reader.add(key.note("both a token and a key are set; the token is used"));
             }
             account.note_source(TOKEN_NOUN, &token.reference);
-            Ok(CloudflareCredential::Token(check_token(token)?))
+            Ok(CloudflareCredential::Token(check_token(token, account)?))
         }
         (_, Some(email), Some(key)) => {
             if !email.secret.expose().contains('@') {
@@ -318,7 +318,7 @@ fn choose_credential(
         // A key without an e-mail address is a token: this variable usually contains one.
         (_, None, Some(key)) => {
             account.note_source(TOKEN_NOUN, &key.reference);
-            Ok(CloudflareCredential::Token(check_token(key)?))
+            Ok(CloudflareCredential::Token(check_token(key, account)?))
         }
         (_, Some(email), None) => {
             let message = "the e-mail address is set, but the key is missing";
@@ -341,7 +341,7 @@ fn choose_credential(
 
 /// Returns the token, unless it is certainly a global API key, which the API does not accept as a
 /// token (<https://developers.cloudflare.com/fundamentals/api/get-started/token-formats/>).
-fn check_token(token: Part) -> Result<Secret, Diagnostic> {
+fn check_token(token: Part, account: &mut AccountReader<'_, '_>) -> Result<Secret, Diagnostic> {
     let text = token.secret.expose();
     let is_key = text.starts_with("cfk_")
         || (text.len() == 37 && text.bytes().all(|b| b.is_ascii_hexdigit()));
@@ -360,9 +360,12 @@ fn check_token(token: Part) -> Result<Secret, Diagnostic> {
         let message = "this is a path, not a token";
         return Err(token.error(message).with_hint("write `file:` before the path"));
     }
+
+    // An error would also stop the other accounts.
     if text.contains(' ') {
         let hint = "keep only the token, without a comment or the name of a header";
-        return Err(token.error("the token contains a space, which no token does").with_hint(hint));
+        let note = token.note("this token contains a space, so Cloudflare will reject it");
+        account.reader.add(note.with_hint(hint).before_changes());
     }
     Ok(token.secret)
 }

@@ -261,10 +261,11 @@ fn a_reference_in_quotes_is_never_the_secret() {
 }
 
 #[test]
-fn a_cloudflare_token_has_no_spaces() {
+fn a_cloudflare_token_with_a_space_gets_a_note_and_stops_no_other_account() {
     for token in ["s3cret-token # home", "Authorization: Bearer s3cret-token"] {
-        let error = first_error(with_token(token));
-        assert!(error.contains("contains a space") && !error.contains("s3cret"), "{error}");
+        let (_, notes) = with_token(token).expect("the configuration is valid");
+        let notes = format!("{notes:?}");
+        assert!(notes.contains("contains a space"), "{notes}");
     }
 }
 
