@@ -28,8 +28,9 @@ async fn run_command(lab: &Lab, command: &str, more: &str, variables: &[(&str, S
         ("STATE_DIRECTORY".to_owned(), state),
     ];
     all.extend(variables.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
-    let config = config.display().to_string();
-    program(vec![command.to_owned(), "--config".to_owned(), config], all).await
+    let mut words: Vec<String> = command.split(' ').map(str::to_owned).collect();
+    words.extend(["--config".to_owned(), config.display().to_string()]);
+    program(words, all).await
 }
 
 async fn world() -> Lab {
@@ -102,7 +103,7 @@ async fn reports_a_published_address_that_no_longer_exists_once_and_keeps_it_in_
 }
 
 #[tokio::test]
-async fn status_and_doctor_both_warn_about_an_address_that_has_just_disappeared() {
+async fn status_and_doctor_both_explain_an_address_that_has_just_disappeared() {
     let lab = world().await;
     let both = "records = [\"cloudflare:example.org:A+AAAA:home\"]";
     lab.folder.file("address", "203.0.113.7\n2001:db8::7\n");
@@ -111,8 +112,12 @@ async fn status_and_doctor_both_warn_about_an_address_that_has_just_disappeared(
     run(&lab, both, &[]).await.exits(0).warns("");
 
     let status = run_command(&lab, "status", both, &[]).await.exits(0);
-    assert!(status.stdout.contains("hint: run `dynflare doctor` to see why"), "{status:?}");
-    let doctor = run_command(&lab, "doctor", both, &[]).await;
+    assert!(
+        status.stdout.contains("hint: check the router; if the address does not"),
+        "{status:?}"
+    );
+    let doctor = run_command(&lab, "doctor -v", both, &[]).await;
+    assert!(!doctor.stdout.contains("warning: record"), "{doctor:?}");
     assert!(doctor.stdout.contains("2001:db8::7 is outdated"), "{doctor:?}");
 }
 

@@ -187,7 +187,9 @@ impl KnownRecord {
 
         let mut status = status.with_details(&self.details).with_dns(&self.dns);
         if status.state == RecordState::LeftOver {
-            status.hint.get_or_insert_with(|| "run `dynflare doctor` to see why".to_owned());
+            let hint = "check the router; if the address does not come back, delete the record at \
+                        the provider";
+            status.hint.get_or_insert_with(|| hint.to_owned());
         }
         status
     }

@@ -6,6 +6,7 @@ use crate::findings::FindingSubject::{OtherClients, Record};
 use dynflare_config::AUTOMATIC_TTL;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{ObservedValue, PlanNote};
+use dynflare_core::record_policy::GraceState;
 use dynflare_edit::long_ttl::{MAX_USUAL_TTL, ZONE_TTL_HINT, describe_long_ttl};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
@@ -157,9 +158,11 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
         )),
         RecordOutcome::Absent(family) => finding(ProblemLevel::Note, outcome_text(event, cleaner)?)
             .hint(format!("no action needed if you do not want {family}; otherwise, see `quorum`")),
-        RecordOutcome::LeftOver(family, values, _) => {
+        RecordOutcome::LeftOver(family, values, grace) => {
             let explanation = left_over_reason(event, *family, values, cleaner);
-            finding(ProblemLevel::Warning, explanation.cause).optional_hint(explanation.hint)
+            let is_recent = *grace == GraceState::NotYet;
+            let level = if is_recent { ProblemLevel::Note } else { ProblemLevel::Warning };
+            finding(level, explanation.cause).optional_hint(explanation.hint)
         }
         RecordOutcome::Grace(..) => finding(ProblemLevel::Note, outcome_text(event, cleaner)?)
             .hint("no action needed if you want this; otherwise, set `on_no_address = \"keep\"`"),
