@@ -34,7 +34,7 @@ async fn every_command_names_the_name_servers_that_do_not_answer() {
         ("update", "cause: cannot resolve api.cloudflare.com: "),
         ("plan", "cause: cannot resolve api.cloudflare.com: "),
         ("detect", "ip.example.net could not be resolved within 1 s"),
-        ("doctor", "error: connection: this machine cannot resolve names"),
+        ("doctor", "or its DNS server does not work"),
     ] {
         let output = output(command, "1s");
         let hint = output.lines().find(|line| line.starts_with("  hint: ")).unwrap_or_default();

@@ -425,8 +425,7 @@ async fn reports_a_machine_without_internet_access_once() {
     let config = lab.folder.file("offline.toml", &config).display().to_string();
     let arguments = ["--config", &config, "doctor"].map(str::to_owned).to_vec();
     let ran = exits(program(arguments, Vec::new()).await, 1);
-    let expected =
-        "error: connection: this machine cannot resolve names, or cannot reach the Internet";
+    let expected = "error: connection: this machine cannot reach the Internet, or its DNS server does not work";
     let is_problem = |line: &&str| line.starts_with("error:") || line.starts_with("warning:");
     let problems = ran.stdout.lines().filter(is_problem).filter(|line| !line.contains(": files: "));
     assert_eq!(problems.collect::<Vec<_>>(), [expected], "{}", ran.stdout);

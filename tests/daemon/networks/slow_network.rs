@@ -41,7 +41,7 @@ async fn a_longer_deadline_gives_the_sources_and_the_provider_more_time() {
     let sources_only = config.replace(&format!("server{PROVIDER}.example.org"), &v4(PROVIDER));
     let output = world.command(&["update"], &sources_only, 3);
     // The words depend on how many sources are late when the vote ends.
-    assert!(output.contains("resolve") && output.contains(DEAD), "{output}");
+    assert!(output.contains("name servers") && output.contains(DEAD), "{output}");
     world.command(&["update", "--deadline", "30s"], &config, 0);
     assert_eq!(world.contents(), ["203.0.113.5"]);
 }

@@ -17,6 +17,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_net::is_unanswered_lookup;
 use itertools::Itertools;
 
 /// Explains why a record is not up to date, for the status report and notifications. `None` if it
@@ -350,6 +351,10 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<Hint> {
     if !has_too_few || failures.is_empty() || detection.named_source.is_some() {
         return None;
     }
+    if failures.iter().all(|(_, fault)| is_unanswered_lookup(fault)) {
+        return failures[0].1.hint.clone().map(Hint::from);
+    }
+
     let names =
         join_some(&failures.iter().map(|(source, _)| source.id.as_str()).collect::<Vec<_>>());
     if detection.is_silent() {

@@ -22,9 +22,10 @@ const CHECK_CONNECTION: &str = "check the router and the Internet connection";
 pub(crate) enum NetworkState {
     /// There is no route to any service.
     NoRoute,
-    /// No service answers.
+    /// Names can be resolved, but no service answers.
     Offline,
-    /// No name of a service can be resolved, and none is reached without one.
+    /// No name of a service can be resolved, and none is reached without one. A firewall may block
+    /// those, so the resolver can be the only fault.
     Unresolved,
     /// Only the services that need no name answer.
     NoNameServer,
@@ -62,10 +63,10 @@ impl NetworkState {
             }
         }
 
-        match (has_answer, unreachable) {
-            (true, _) if unresolved >= MIN_SILENT_SERVICES => Self::NoNameServer,
-            (false, 0) if unresolved >= MIN_SILENT_SERVICES => Self::Unresolved,
-            (false, _) if unreachable + unresolved >= MIN_SILENT_SERVICES => Self::Offline,
+        match has_answer {
+            true if unresolved >= MIN_SILENT_SERVICES => Self::NoNameServer,
+            false if unresolved >= MIN_SILENT_SERVICES => Self::Unresolved,
+            false if unreachable + unresolved >= MIN_SILENT_SERVICES => Self::Offline,
             _ => Self::Unknown,
         }
     }
@@ -85,7 +86,7 @@ impl NetworkState {
                 ),
             ),
             Self::Unresolved => (
-                format!("{machine} cannot resolve names, or cannot reach the Internet"),
+                format!("{machine} cannot reach the Internet, or its DNS server does not work"),
                 Hint::from(CHECK_CONNECTION).with_detail(format!(
                     "if both work, check {OWN_NAME_SERVERS}{}",
                     name_server_list()
@@ -93,7 +94,7 @@ impl NetworkState {
             ),
             Self::NoNameServer => (
                 format!("the DNS server that {machine} uses does not work{}", name_server_list()),
-                "restart that server (often your router), or choose another one in /etc/resolv.conf"
+                "restart the DNS server (often your router), or use another one in /etc/resolv.conf"
                     .into(),
             ),
             Self::Works | Self::Unknown => return None,

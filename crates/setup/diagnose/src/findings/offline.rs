@@ -39,7 +39,7 @@ pub fn summarize(findings: Vec<Finding>) -> Vec<Finding> {
             .iter()
             .find_map(|finding| name_server_hint(finding.problem.explanation.hint.as_deref()));
         let message = match servers {
-            Some(_) => "this machine cannot resolve names, or cannot reach the Internet",
+            Some(_) => "this machine cannot reach the Internet, or its DNS server does not work",
             None => "this machine has no public address, or cannot reach the Internet",
         };
         let hint = format!(
@@ -93,7 +93,7 @@ mod tests {
         let [connection] = &summarize(unresolved.to_vec())[..] else { panic!("one finding") };
         assert_eq!(
             connection.message(),
-            "this machine cannot resolve names, or cannot reach the Internet"
+            "this machine cannot reach the Internet, or its DNS server does not work"
         );
         assert!(
             connection

@@ -244,6 +244,19 @@ pub(super) mod tests {
     }
 
     #[test]
+    fn failed_lookups_are_never_blamed_on_a_firewall_or_only_on_the_connection() {
+        let (unresolved, blocked) = (FakeAnswer::NoLookup, FakeAnswer::Failure("rejected"));
+        let small_pool = [("a", FakeAnswer::Address("203.0.113.7")), ("b", unresolved)];
+        let with_firewall =
+            [("a", unresolved), ("b", unresolved), ("c", unresolved), ("d", blocked)];
+
+        for answers in [&small_pool[..], &with_firewall] {
+            let hint = detection_hint(&report_of(answers, 2)).unwrap_or_default();
+            assert!(hint.contains(dynflare_net::OWN_NAME_SERVERS), "{hint}");
+        }
+    }
+
+    #[test]
     fn counts_how_many_operators_may_fail() {
         let own = FakeAnswer::Address("203.0.113.7");
         let other = FakeAnswer::Address("198.51.100.9");
@@ -347,7 +360,7 @@ pub(super) mod tests {
         let offline = "check the router and the Internet connection";
         assert_eq!(hint(FakeAnswer::NoLookup).steps(), offline);
         assert_eq!(hint(FakeAnswer::Failure("no answer")).steps(), offline);
-        assert!(hint(FakeAnswer::Address("203.0.113.7")).starts_with("restart it"));
+        assert!(hint(FakeAnswer::Address("203.0.113.7")).starts_with("restart the DNS server"));
     }
 
     #[test]
