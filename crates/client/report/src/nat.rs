@@ -249,7 +249,7 @@ impl NatReport {
             Reachability::NoPublicAddress => {
                 format!(
                     "the router has no public {family} address, probably because your Internet \
-                     provider uses carrier-grade NAT or DS-Lite"
+                     provider shares one among its customers (carrier-grade NAT or DS-Lite)"
                 )
             }
             Reachability::VpnOrProxy => {
