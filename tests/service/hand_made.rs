@@ -94,13 +94,14 @@ impl Home {
         assert_eq!(succeed(&self.machine, owners), "root\nroot\n");
     }
 
-    /// Runs the commands of the steps in a message.
+    /// Runs the commands of the steps in a message. A delayed repair can follow any of them.
     #[track_caller]
     fn take_files_back(&self, message: &str) {
         let (_, steps) = message.split_once("to take the files back").expect(message);
         let steps = steps.lines().next().unwrap_or_default();
         for command in steps.split('`').skip(1).step_by(2) {
             succeed(&self.machine, command.trim_start_matches("sudo "));
+            succeed(&self.machine, "dynflare service repair");
         }
     }
 }

@@ -16,6 +16,15 @@ pub(crate) fn succeed(machine: &SystemdMachine, line: &str) -> String {
     shown
 }
 
+/// Stops the service, and waits for the repairs that follow each change to its files.
+#[track_caller]
+pub(crate) fn stop_service(machine: &SystemdMachine) {
+    succeed(machine, "systemctl stop dynflare");
+
+    let repairs = "systemctl list-units --no-legend 'dynflare-access.*' 'run-*.service'";
+    machine.wait_until("no repair is pending", |machine| succeed(machine, repairs).is_empty());
+}
+
 /// Sends a form as a browser would, and returns the page.
 pub(crate) fn submit(machine: &SystemdMachine, path: &str, fields: &str) -> String {
     let curl = "curl -sSL --retry 20 --retry-delay 1 --retry-connrefused -b /root/cookies -c \
@@ -34,10 +43,10 @@ pub(crate) fn submit(machine: &SystemdMachine, path: &str, fields: &str) -> Stri
 
 /// A backup of the configuration and the state, with the numbers of their owners. The machine ends.
 pub(crate) fn back_up(machine: SystemdMachine) -> String {
+    stop_service(&machine);
     let backup = succeed(
         &machine,
-        "systemctl stop dynflare; tar -C / -c --numeric-owner --exclude '*.sock' etc/dynflare \
-         var/lib/dynflare | base64",
+        "tar -C / -c --numeric-owner --exclude '*.sock' etc/dynflare var/lib/dynflare | base64",
     );
     drop(machine);
     backup

@@ -2,7 +2,7 @@
 //! that.
 
 use crate::service::servers::World;
-use crate::service::shell::{back_up, restore, shell, succeed};
+use crate::service::shell::{back_up, restore, shell, stop_service, succeed};
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 
 /// The content of the files and of the variable that the service cannot read.
@@ -46,6 +46,13 @@ echo $(id -un) $(grep -E '^(CapEff|NoNewPrivs|Seccomp):' /proc/self/status) >> \
 fn installation(world: &World) -> Option<SystemdMachine> {
     let machine = machine_with_victims(world)?;
     succeed(&machine, &format!("{PROGRAM} --config /root/home.toml service install"));
+    Some(machine)
+}
+
+fn stopped_service_with_page(world: &World) -> Option<SystemdMachine> {
+    let machine = installation(world)?;
+    succeed(&machine, "echo correct-horse | dynflare page --password-file -");
+    stop_service(&machine);
     Some(machine)
 }
 
@@ -116,7 +123,7 @@ fn link_state(machine: &SystemdMachine, target: &str) {
 async fn without_the_page_the_service_only_has_its_state() {
     let Some(world) = World::new() else { return };
     let Some(machine) = installation(&world) else { return };
-    succeed(&machine, "systemctl stop dynflare");
+    stop_service(&machine);
     assert_eq!(as_service(&machine, "find /etc /usr/local -writable ! -type l || true"), "");
 
     // This would be shown as a part of the history.
@@ -133,11 +140,7 @@ async fn without_the_page_the_service_only_has_its_state() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn with_the_page_no_command_exceeds_the_limits_of_the_service() {
     let Some(world) = World::new() else { return };
-    let Some(machine) = installation(&world) else { return };
-    succeed(
-        &machine,
-        "echo correct-horse | dynflare page --password-file - && systemctl stop dynflare",
-    );
+    let Some(machine) = stopped_service_with_page(&world) else { return };
     let writable = as_service(&machine, "cd /etc; find . /usr/local -writable ! -type l | sort");
     assert_eq!(
         writable.replace("./dynflare/", ""),
@@ -200,11 +203,7 @@ async fn with_the_page_no_command_exceeds_the_limits_of_the_service() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_backup_gets_no_more_trust_than_the_original() {
     let Some(world) = World::new() else { return };
-    let Some(machine) = installation(&world) else { return };
-    succeed(
-        &machine,
-        "echo correct-horse | dynflare page --password-file - && systemctl stop dynflare",
-    );
+    let Some(machine) = stopped_service_with_page(&world) else { return };
 
     let accounts = ["cmd:/opt/program", "file:managed/link", "file:/root/victim", "file:echo.key"]
         .iter()
@@ -247,11 +246,7 @@ async fn a_restored_backup_gets_no_more_trust_than_the_original() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn root_trusts_no_path_that_the_service_can_change() {
     let Some(world) = World::new() else { return };
-    let Some(machine) = installation(&world) else { return };
-    succeed(
-        &machine,
-        "echo correct-horse | dynflare page --password-file - && systemctl stop dynflare",
-    );
+    let Some(machine) = stopped_service_with_page(&world) else { return };
     let valid = as_service(&machine, "cat /etc/dynflare/dynflare.toml");
     machine.write("opt/attack.toml", &valid.replace("file:cloudflare-token", "cmd:/opt/program"));
 
@@ -269,17 +264,16 @@ async fn root_trusts_no_path_that_the_service_can_change() {
         &machine,
         "rm /etc/dynflare/managed/link.toml; chmod g+w /etc/dynflare/dynflare.toml",
     );
-    succeed(
-        &machine,
-        "dynflare page --off && systemctl stop dynflare && chown -R root /etc/dynflare",
-    );
+    succeed(&machine, "dynflare page --off");
+    stop_service(&machine);
+    succeed(&machine, "chown -R root /etc/dynflare");
     as_service(&machine, "cat /opt/attack.toml > /etc/dynflare/dynflare.toml");
     assert_harmless(&world, &machine, &["check"]);
 
     // The steps of the manual make them root's again.
     succeed(
         &machine,
-        "chown -R root /etc/dynflare; chmod -R go-w /etc/dynflare; dynflare check || true",
+        "chmod -R go-w /etc/dynflare; chown -R root /etc/dynflare; dynflare check || true",
     );
     assert!(
         succeed(&machine, "cat /var/lib/started/log; rm /var/lib/started/log").contains("uid=0")
@@ -325,11 +319,7 @@ async fn files_of_other_owners_and_mounts_stay_roots() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn programs_get_no_credentials_of_root_and_a_replaced_configuration_no_key_of_the_server() {
     let Some(world) = World::new() else { return };
-    let Some(machine) = installation(&world) else { return };
-    succeed(
-        &machine,
-        "echo correct-horse | dynflare page --password-file - && systemctl stop dynflare",
-    );
+    let Some(machine) = stopped_service_with_page(&world) else { return };
     let valid = as_service(&machine, "cat /etc/dynflare/dynflare.toml");
 
     // systemd ignores a setting that it does not know.

@@ -68,16 +68,15 @@ pub fn needless_handover_steps() -> Option<String> {
 /// How root takes the files back from the service, as a hint.
 pub fn take_back_steps() -> String {
     let config = Path::new(SERVICE_CONFIG);
-    // With the slash, they also work if the directory is a link.
-    let mut commands = vec![
-        format!("`sudo chown -R root {SERVICE_CONFIG_DIR}/`"),
-        format!("`sudo chmod -R go-w {SERVICE_CONFIG_DIR}/`"),
-    ];
-    // With `-R`, these commands follow no link inside it.
+    // The owner changes last, because a repair gives the files to the service again as long as it
+    // can write them. With the slash, the commands also work if the directory is a link.
+    let mut commands = vec![format!("`sudo chmod -R go-w {SERVICE_CONFIG_DIR}/`")];
+    // With `-R`, they follow no link inside it.
     if config.is_symlink() {
-        commands.push(format!("`sudo chown root {SERVICE_CONFIG}`"));
         commands.push(format!("`sudo chmod go-w {SERVICE_CONFIG}`"));
+        commands.push(format!("`sudo chown root {SERVICE_CONFIG}`"));
     }
+    commands.push(format!("`sudo chown -R root {SERVICE_CONFIG_DIR}/`"));
 
     let mut checks = format!("read {SERVICE_CONFIG}");
     if is_managed_dir_used() {
