@@ -494,7 +494,27 @@ fn parse_words(
     if is_command_omitted && line.global.print {
         line.command = None;
     }
+    join_lists(&mut line.global, &words);
     Ok((line, names))
+}
+
+/// Adds the values from before the command, which clap drops if their option also follows it.
+fn join_lists(global: &mut Global, words: &[OsString]) {
+    let up_to_command = Global::augment_args(clap::Command::new("dynflare"));
+    let matches = up_to_command.allow_external_subcommands(true).try_get_matches_from(words);
+    let Ok(before) = matches.and_then(|matches| Global::from_arg_matches(&matches)) else { return };
+
+    for (list, first_values) in [
+        (&mut global.record, before.record),
+        (&mut global.source, before.source),
+        (&mut global.allow, before.allow),
+        (&mut global.deny, before.deny),
+        (&mut global.ca_file, before.ca_file),
+    ] {
+        if !list.starts_with(&first_values) {
+            list.splice(..0, first_values);
+        }
+    }
 }
 
 /// The names among the arguments of the command.

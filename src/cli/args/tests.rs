@@ -39,6 +39,24 @@ fn no_command_means_update() {
 }
 
 #[test]
+fn a_repeated_option_keeps_its_values_from_before_the_command() {
+    let arguments = |line: &str| format!("{:?}", invoke(line).arguments);
+    let definition = clap_command();
+    let repeatable = definition
+        .get_arguments()
+        .filter(|option| matches!(option.get_action(), ArgAction::Append));
+
+    let options: Vec<&str> = repeatable.filter_map(Arg::get_long).collect();
+    assert!(options.contains(&"deny"), "{options:?}");
+    for option in options {
+        let both = arguments(&format!("update --{option} first --{option} second"));
+        assert!(both.contains("first") && both.contains("second"), "{both}");
+        assert_eq!(arguments(&format!("--{option} first update --{option} second")), both);
+        assert_eq!(arguments(&format!("--{option} first --{option} second update")), both);
+    }
+}
+
+#[test]
 fn a_name_needs_no_option_and_no_command() {
     let records = |line: &str| {
         let records = settings(line).records;
