@@ -4,6 +4,7 @@
 //! `sudo` if only root can run them. [`adapt_commands`] adapts them to the reader before a message
 //! is shown.
 
+#[cfg(any(unix, test))]
 use dynflare_net::process_limits::UNIT_INPUT_VARIABLE;
 use std::borrow::Cow;
 use std::path::Path;

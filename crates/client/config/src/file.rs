@@ -113,6 +113,7 @@ pub(super) fn read_part(
 }
 
 /// What the user can do about a file that cannot be read.
+#[cfg_attr(not(unix), expect(unused_variables, reason = "only Unix has the service's user"))]
 fn unreadable_file_hint(path: &Path, environment: &Environment) -> Option<String> {
     let container_hint =
         Installation::current().container().map(|container| container.file_hint(path));
