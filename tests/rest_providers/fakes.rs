@@ -91,35 +91,41 @@ mod yandexcloud;
 mod zoneeu;
 
 use crate::fake::Fake;
+use std::pin::Pin;
+use tokio::runtime::Builder;
 
-/// Creates a test for each case.
-macro_rules! cases {
-    ($fake:expr; $($case:ident)*) => {
-        $(
-            #[tokio::test]
-            async fn $case() {
-                // Its limit of one request a second would take minutes. One case pauses the time
-                // itself.
-                let pauses_itself = stringify!($case) ==
-                    "a_write_without_a_response_is_unconfirmed";
-                let is_slow = crate::fake::Fake::id(&$fake) == "easydns" && !pauses_itself;
-                // Without a stated wait, a refused request is repeated for seconds.
-                if is_slow || stringify!($case) == "waits_after_a_rate_limit" {
-                    tokio::time::pause();
-                }
-                crate::cases::$case(&$fake).await;
-            }
-        )*
-    };
+type Case = Pin<Box<dyn Future<Output = ()>>>;
+
+/// Runs a case of `cases.rs`.
+fn run_case(name: &str, fake: &'static dyn Fake, case: Case) {
+    // Its limit of one request a second would take minutes. One case pauses the time itself.
+    let is_slow = fake.id() == "easydns" && name != "a_write_without_a_response_is_unconfirmed";
+    // Without a stated wait, a refused request is repeated for seconds.
+    let waits = name == "waits_after_a_rate_limit";
+
+    runtime().start_paused(is_slow || waits).build().expect("a runtime").block_on(case);
 }
 
-/// Creates a test with a paused clock for each of these cases in `overload.rs`.
-macro_rules! overload_cases {
-    ($fake:expr; $($case:ident)*) => {
+/// Runs a case of `overload.rs`, with a paused clock.
+fn run_overload_case(_: &str, _: &'static dyn Fake, case: Case) {
+    runtime().start_paused(true).build().expect("a runtime").block_on(case);
+}
+
+/// The thousands of tests share this code, because `#[tokio::test]` would compile it for each.
+fn runtime() -> Builder {
+    let mut builder = Builder::new_current_thread();
+    builder.enable_all();
+    builder
+}
+
+/// Creates a test for each of these cases of a module.
+macro_rules! cases {
+    ($fake:expr, $module:ident, $run:ident; $($case:ident)*) => {
         $(
-            #[tokio::test(start_paused = true)]
-            async fn $case() {
-                crate::overload::$case(&$fake).await;
+            #[test]
+            fn $case() {
+                let case = Box::pin(crate::$module::$case(&$fake));
+                crate::fakes::$run(stringify!($case), &$fake, case);
             }
         )*
     };
@@ -128,7 +134,7 @@ macro_rules! overload_cases {
 /// Creates a test for every case.
 macro_rules! all_cases {
     ($fake:expr) => {
-        cases! { $fake;
+        cases! { $fake, cases, run_case;
             a_change_never_leaves_the_name_without_an_address
             a_refused_aaaa_record_does_not_stop_the_others
             a_refused_name_does_not_stop_the_others
@@ -165,7 +171,7 @@ macro_rules! all_cases {
             waits_for_a_record_that_is_listed_late
             writes_complete_host_names
         }
-        overload_cases! { $fake;
+        cases! { $fake, overload, run_overload_case;
             gives_up_on_refused_writes
             recovers_after_an_hour_of_503
             reports_an_error_page_as_temporary_without_html
