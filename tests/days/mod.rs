@@ -83,7 +83,7 @@ fn variable(name: &str) -> Option<String> {
 }
 
 fn seeds() -> Range<u64> {
-    let Some(text) = variable("DYNFLARE_TEST_SEEDS") else { return length(0..3, 0..50) };
+    let Some(text) = variable("DYNFLARE_TEST_SEEDS") else { return length(0..2, 0..50) };
     let parse = || {
         let (start, end) = text.split_once("..")?;
         Some(start.parse().ok()?..end.parse().ok()?)

@@ -31,6 +31,7 @@ use dynflare_net::BoxFuture;
 use dynflare_provider::RequestBudgets;
 use dynflare_round_setup::RoundSetup;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::length::length;
 use home::{Home, now};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -45,8 +46,10 @@ use tokio::time::sleep;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// The minutes of a month.
-const MONTH: u64 = 30 * 24 * 60;
+/// How many minutes are simulated. Only a long run has the whole month.
+fn minutes() -> u64 {
+    length(10, 30) * 24 * 60
+}
 
 /// The current configuration. The pool and the accounts are replaced in each round.
 fn settings(home: &Home) -> Settings {
@@ -79,7 +82,7 @@ async fn month_with_cron(seed: u64) {
     let mut settings = settings(&home);
     let mut setup = RoundSetup::new(&settings, &RequestBudgets::new());
     let mut status = DaemonStatus::default();
-    for minute in 0..MONTH {
+    for minute in 0..minutes() {
         if minute > 0 && home.live_one_minute().contains(&home::RELOAD) {
             settings = self::settings(&home);
             setup = RoundSetup::new(&settings, &RequestBudgets::new());
@@ -177,7 +180,7 @@ async fn month_with_daemon(seed: u64) {
     };
     let (daemon, status) = daemon::run(settings(&home), dependencies);
     let life = async {
-        for _ in 0..MONTH {
+        for _ in 0..minutes() {
             if home.lock().is_asleep() {
                 // The monotonic clock stops during a suspend.
                 home::skip_time(MINUTE);
@@ -201,11 +204,11 @@ async fn month_with_daemon(seed: u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn cron_keeps_names_and_status_correct_for_a_month() {
+async fn cron_keeps_names_and_status_correct_day_after_day() {
     month_with_cron(7).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_daemon_keeps_names_and_status_correct_for_a_month() {
+async fn the_daemon_keeps_names_and_status_correct_day_after_day() {
     month_with_daemon(2).await;
 }

@@ -5,6 +5,7 @@
 mod providers;
 
 use crate::fake::{Fake, Reply};
+use crate::overload::has_long_cases;
 use crate::running_fake::{NAME, ZONE, key, name};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, OwnerMark, RecordTemplate};
@@ -345,9 +346,9 @@ pub(crate) async fn completes_an_update_after_each_failed_request(fake: &'static
     let lab = Lab::with_fake(fake).await;
     let capabilities = registry::find(fake.id()).expect("a provider").capabilities;
     for update in UPDATES {
-        if (update.name != ZONE || capabilities.apex)
-            && (!update.name.starts_with('*') || capabilities.wildcard)
-        {
+        let is_supported = (update.name != ZONE || capabilities.apex)
+            && (!update.name.starts_with('*') || capabilities.wildcard);
+        if is_supported && (update.name == NAME || has_long_cases(fake)) {
             lab.fail_each_request(update).await;
         }
     }

@@ -37,7 +37,7 @@ const KINDS: [&str; 8] =
     ["porkbun", "gandi", "route53", "cpanel", "netcup", "hetzner-cloud", "ovh", "godaddy"];
 
 /// Whether the cases with many requests run for this provider.
-fn has_long_cases(fake: &dyn Fake) -> bool {
+pub(crate) fn has_long_cases(fake: &dyn Fake) -> bool {
     is_long_run() || KINDS.contains(&fake.id())
 }
 

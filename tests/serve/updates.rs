@@ -6,6 +6,7 @@ use crate::update::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
+use dynflare_testkit::length::length;
 use dynflare_testkit::nameserver::{
     KEYS, NameServerKind, PrimaryZone, TestNameServer, clients_installed, dig, nsupdate, read,
 };
@@ -383,12 +384,14 @@ fn load(
     let mut acknowledged = Vec::new();
     let Ok(mut connection) = TcpStream::connect(web) else { return acknowledged };
     connection.set_read_timeout(Some(Duration::from_secs(30))).expect("a timeout");
+    // Each name is read with a start of `dig`.
+    let names = length(25, 200);
     for number in 0.. {
         if stop.load(Ordering::SeqCst) {
             break;
         }
         let (host, address) =
-            (format!("h{client}-{}.dyn.example.org", number % 200), format!("203.0.113.{round}"));
+            (format!("h{client}-{}.dyn.example.org", number % names), format!("203.0.113.{round}"));
         let path = update(&host, &address);
         let asked = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
             ask(&mut connection, &path, head)

@@ -37,8 +37,6 @@ fn packed(kind: &str) -> PathBuf {
             env!("CARGO_BIN_EXE_dynflare"),
         ])
         .arg(place)
-        // Compressing a program that is not optimized takes ten seconds.
-        .env("DPKG_DEB_COMPRESSOR_LEVEL", "0")
         .output()
         .expect("cargo runs");
     assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));

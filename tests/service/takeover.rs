@@ -3,6 +3,7 @@
 
 use crate::service::servers::World;
 use crate::service::shell::{back_up, restore, shell, stop_service, succeed};
+use dynflare_testkit::length::length;
 use dynflare_testkit::machine::{MachineBuilder, PROGRAM, SystemdMachine};
 
 /// The content of the files and of the variable that the service cannot read.
@@ -160,11 +161,15 @@ async fn with_the_page_no_command_exceeds_the_limits_of_the_service() {
         .into_iter()
         .chain(["managed/link", "/proc/self/environ"])
         .map(|path| format!("file:{path}"));
-    for reference in files.chain(
-        ["cmd:/opt/program", "env:VARIABLE_OF_ROOT", "credential:echo.key"].map(str::to_owned),
-    ) {
+    let others = ["cmd:/opt/program", "env:VARIABLE_OF_ROOT", "credential:echo.key"];
+    for (number, reference) in files.chain(others.map(str::to_owned)).enumerate() {
         write(&valid.replace("file:cloudflare-token", &reference));
-        assert_harmless(&world, &machine, &COMMANDS);
+
+        // In a usual run, the references take turns with the commands.
+        let turns = length(2, 1);
+        let commands: Vec<&str> =
+            COMMANDS.into_iter().skip(number % turns).step_by(turns).collect();
+        assert_harmless(&world, &machine, &commands);
     }
 
     let programs = "[sources.program]\n\

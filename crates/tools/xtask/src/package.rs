@@ -90,7 +90,7 @@ pub(crate) fn run(kind: &str, program: &str, output: &str) -> Result<(), String>
 fn size(package: &Path) -> Result<String, String> {
     let failed = |error: std::io::Error| format!("{}: {error}", package.display());
     let octets = std::fs::metadata(package).map_err(failed)?.len();
-    let sent = Command::new("gzip").arg("-9c").arg(package).output().map_err(failed)?.stdout.len();
+    let sent = Command::new("gzip").arg("-c").arg(package).output().map_err(failed)?.stdout.len();
     let name = package.file_name().unwrap_or_default().to_string_lossy();
     Ok(format!("{name}: {octets} octets, {sent} compressed"))
 }
