@@ -22,7 +22,9 @@ pub(crate) fn stop_service(machine: &SystemdMachine) {
     succeed(machine, "systemctl stop dynflare");
 
     let repairs = "systemctl list-units --no-legend 'dynflare-access.*' 'run-*.service'";
-    machine.wait_until("no repair is pending", |machine| succeed(machine, repairs).is_empty());
+    machine.wait_until("no repair is pending", |machine| {
+        succeed(machine, repairs).lines().all(|unit| unit.contains(" failed "))
+    });
 }
 
 /// Sends a form as a browser would, and returns the page.
