@@ -113,14 +113,15 @@ async fn a_read_only_state_causes_no_notifications_and_only_repeats_to_replace_a
     }
     assert!(home.is_reachable());
 
-    // The address in the state returns.
+    // The address in the state returns. A repeat is no success until DNS shows it.
     home.reconnect(1);
     let writes = home.provider.writes();
-    for _ in 0..2 {
-        home.run_from_cron(INTERVAL, &[]);
-        home.provider.publish(&home.lab);
-        assert_eq!(home.provider.writes(), writes + 1, "{}", home.log());
-    }
+    home.expect_run(INTERVAL, 75);
+    home.expect_run(INTERVAL, 75);
+    home.provider.publish(&home.lab);
+    home.expect_run(INTERVAL, 0);
+
+    assert_eq!(home.provider.writes(), writes + 2, "{}", home.log());
     assert!(home.is_reachable());
 }
 

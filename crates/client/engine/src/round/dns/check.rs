@@ -8,7 +8,7 @@ use crate::round::dns::regular_check::{
 };
 use crate::round::record::{RecordEvents, RoundRecord};
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding, DnsObstacle};
-use dynflare_core::dns_rule::DnsObservation;
+use dynflare_core::dns_rule::{DnsFacts, DnsObservation};
 use dynflare_core::dns_state::DnsState;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
@@ -21,6 +21,21 @@ use tokio::time::Instant;
 pub(crate) struct UnchangedRecord {
     pub(crate) values: Vec<String>,
     pub(crate) looks: Vec<DnsAnswers>,
+    /// When the values were written, before this round could repeat them.
+    written: Option<u64>,
+}
+
+impl UnchangedRecord {
+    /// The facts after a possible repeat. A state that cannot be saved forgets each repeat, which
+    /// must not make an old difference look new in every run.
+    pub(crate) fn facts<'a>(
+        &'a self,
+        record: RoundRecord,
+        is_proxied: Option<bool>,
+    ) -> DnsFacts<'a> {
+        let facts = record.dns_facts(&self.values, is_proxied);
+        DnsFacts { written: facts.written.or(self.written), ..facts }
+    }
 }
 
 pub(crate) type UnchangedRecords<'a> = BTreeMap<RoundRecord<'a>, UnchangedRecord>;
@@ -42,7 +57,9 @@ pub(crate) async fn look_at_unchanged<'a>(events: &RecordEvents<'a>) -> Unchange
         } else if needs_look(record, event, has_changes) {
             due.push((record, event, values));
         }
-        unchanged.insert(record, UnchangedRecord { values: values.to_vec(), looks });
+
+        let written = record.written_at(values, &record.state());
+        unchanged.insert(record, UnchangedRecord { values: values.to_vec(), looks, written });
     }
 
     for (record, looks) in look_at(&due).await {
@@ -127,12 +144,12 @@ pub(crate) fn judge_looks<'a>(events: &mut RecordEvents<'a>, unchanged: &Unchang
     let mut ipv4_states: BTreeMap<&DomainName, DnsState> = BTreeMap::new();
 
     for (&record, event) in ipv4_first {
-        let Some(UnchangedRecord { values, looks }) = unchanged.get(&record) else {
+        let Some(seen @ UnchangedRecord { looks, .. }) = unchanged.get(&record) else {
             event.dns = unrepaired_difference(record, event).or(event.dns.take());
             continue;
         };
 
-        let mut facts = record.dns_facts(values, event.is_proxied());
+        let mut facts = seen.facts(record, event.is_proxied());
         facts.has_working_ipv4 =
             event.key.rtype == RecordType::Aaaa && has_working_ipv4(record, &ipv4_states);
         let state = facts.judge(&record.dns_state(), DnsObservation::Unchanged(looks));

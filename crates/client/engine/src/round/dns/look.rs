@@ -133,7 +133,7 @@ impl RoundRecord<'_> {
     }
 
     /// When these values were last written, if the state knows that.
-    fn written_at(self, values: &[String], state: &SavedState) -> Option<u64> {
+    pub(super) fn written_at(self, values: &[String], state: &SavedState) -> Option<u64> {
         let key = self.account_rrset_key();
         let saved = state.published(&key)?;
         let written = state.last_written(&key)?;

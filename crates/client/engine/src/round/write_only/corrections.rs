@@ -100,7 +100,7 @@ pub(super) async fn look_for_effects<'a>(
     for (&record, seen) in &*unchanged {
         if matches!(events[&record].outcome, RecordOutcome::Changed(..)) && has_answer(&seen.looks)
         {
-            let facts = record.dns_facts(&seen.values, None);
+            let facts = seen.facts(record, None);
             lookups.push((record, async move { Some(record.look(None, facts, deadline).await) }));
         }
     }
