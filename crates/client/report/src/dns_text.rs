@@ -44,7 +44,7 @@ pub fn explain_difference(
     if record.repeat_obstacle == Some(RepeatObstacle::UnsavedState) {
         explanation = Explanation::new(
             format!("the name servers return {found} instead of {expected}"),
-            "make `state_dir` writable, because Dynflare repeats no update without a saved state",
+            "make `state_dir` writable, because this update is not repeated without a saved state",
         );
     }
     Some(explanation)
@@ -63,18 +63,20 @@ fn explain_error(
         return Explanation::new(cause, Hint::from(CHECK_DOMAIN).with_detail(way_out));
     }
 
-    let other_cause = if error.values.is_empty() {
-        "check that the provider has this name and type"
+    // Another client can overwrite each repeat before it is seen, but it deletes no record.
+    let (culprit, action) = if error.values.is_empty() {
+        (
+            "the domain or name has expired, or was deleted at the provider",
+            "renew the domain, or restore the name at your DNS provider",
+        )
     } else {
-        "stop other devices that update it"
+        (
+            "the domain or name has expired, or another device updates it",
+            "renew it if it has expired, or else stop that device",
+        )
     };
-    let cause = format!(
-        "the domain or name has probably expired: DNS returns {found} instead of {expected}"
-    );
-    let hint = Hint::from("renew the domain, or the name at your DNS provider")
-        .and(force_advice(record))
-        .with_detail(format!("if it has not expired, {other_cause}"))
-        .with_detail(way_out);
+    let cause = format!("{culprit}: DNS returns {found} instead of {expected}");
+    let hint = Hint::from(action).and(force_advice(record)).with_detail(way_out);
     Explanation::new(cause, hint)
 }
 

@@ -401,7 +401,7 @@ fn not_the_api(response: &HttpResponse, effect: RequestEffect) -> Fault {
             None => "the response does not come from the API".to_owned(),
         };
     Fault::new(effect.unclear_class(), description).with_hint(
-        "check `base_url`, and any proxy or login page between this machine and Cloudflare",
+        "wait; if this lasts, look for a proxy or login page in your network, or a wrong `base_url`",
     )
 }
 
