@@ -374,9 +374,9 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
     let (line, names) =
         parse_words(definition, words.clone()).map_err(|error| match error.kind() {
             // Only the help needs the definition that takes longer to create.
-            ErrorKind::DisplayHelp => {
-                EarlyExit(parse_words(help::guided(clap_command()), words).err().unwrap_or(error))
-            }
+            ErrorKind::DisplayHelp => EarlyExit(
+                parse_words(help::guided(clap_command()), words.clone()).err().unwrap_or(error),
+            ),
             _ => early_exit(error, &first_word),
         })?;
 
@@ -391,6 +391,12 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
         }
     };
 
+    if global.dry_run && always_applies_changes(&command) {
+        let message = "this command has no dry run, and would apply its changes; leave out \
+                       --dry-run, or see pending changes to records with `dynflare plan`";
+        return Err(EarlyExit(clap_command().error(ErrorKind::ArgumentConflict, message)));
+    }
+
     let steps = if global.dry_run { StepMode::Show } else { StepMode::Apply };
     let output = if global.json { OutputFormat::Json } else { OutputFormat::Text };
     let verbosity = match (global.quiet, global.verbose) {
@@ -403,9 +409,28 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
     #[cfg(feature = "setup")]
     let (command, names) = with_service_target(command, names)
         .map_err(|message| EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)))?;
-    let arguments = arguments(global, &command, names);
+    let replaced = replaced_lists(&global, &words);
+    let mut arguments = arguments(global, &command, names);
+    arguments.set_replaced_lists(replaced);
+
     let invocation = Invocation { arguments, steps, output, verbosity, command_names };
     Ok(ParsedArguments { command, invocation })
+}
+
+/// Whether a command changes records or files, and cannot show that instead.
+fn always_applies_changes(command: &CliCommand) -> bool {
+    match command {
+        CliCommand::Run(_) | CliCommand::Kick => true,
+        #[cfg(feature = "setup")]
+        CliCommand::Doctor(arguments) => arguments.write,
+        #[cfg(feature = "setup")]
+        CliCommand::Generate(arguments) => arguments.output.is_some(),
+        #[cfg(feature = "setup")]
+        CliCommand::Import(arguments) => arguments.output.is_some(),
+        #[cfg(feature = "serve")]
+        CliCommand::Serve(arguments) => arguments.makes_changes(),
+        _ => false,
+    }
 }
 
 /// The commands that take names of records as arguments.
@@ -494,27 +519,26 @@ fn parse_words(
     if is_command_omitted && line.global.print {
         line.command = None;
     }
-    join_lists(&mut line.global, &words);
     Ok((line, names))
 }
 
-/// Adds the values from before the command, which clap drops if their option also follows it.
-fn join_lists(global: &mut Global, words: &[OsString]) {
+/// The repeatable options that lose values, because clap only keeps those after the command.
+fn replaced_lists(global: &Global, words: &[OsString]) -> Vec<&'static str> {
     let up_to_command = Global::augment_args(clap::Command::new("dynflare"));
     let matches = up_to_command.allow_external_subcommands(true).try_get_matches_from(words);
-    let Ok(before) = matches.and_then(|matches| Global::from_arg_matches(&matches)) else { return };
+    let Ok(before) = matches.and_then(|matches| Global::from_arg_matches(&matches)) else {
+        return Vec::new();
+    };
 
-    for (list, first_values) in [
-        (&mut global.record, before.record),
-        (&mut global.source, before.source),
-        (&mut global.allow, before.allow),
-        (&mut global.deny, before.deny),
-        (&mut global.ca_file, before.ca_file),
-    ] {
-        if !list.starts_with(&first_values) {
-            list.splice(..0, first_values);
-        }
-    }
+    let lists = [
+        ("--record", before.record, &global.record),
+        ("--source", before.source, &global.source),
+        ("--allow", before.allow, &global.allow),
+        ("--deny", before.deny, &global.deny),
+        ("--ca-file", before.ca_file, &global.ca_file),
+    ];
+    let replaced = lists.into_iter().filter(|(_, first, kept)| !kept.starts_with(first));
+    replaced.map(|(option, ..)| option).collect()
 }
 
 /// The names among the arguments of the command.

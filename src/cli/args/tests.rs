@@ -39,20 +39,44 @@ fn no_command_means_update() {
 }
 
 #[test]
-fn a_repeated_option_keeps_its_values_from_before_the_command() {
-    let arguments = |line: &str| format!("{:?}", invoke(line).arguments);
-    let definition = clap_command();
-    let repeatable = definition
-        .get_arguments()
-        .filter(|option| matches!(option.get_action(), ArgAction::Append));
+fn values_after_the_command_replace_those_before_it_with_a_note() {
+    let loaded = |line: &str| {
+        let arguments = invoke(&format!("{line} home.example.org")).arguments;
+        let (_, notes) =
+            load(&Environment::default(), &arguments, SecretsToRead::None).expect(line);
+        let notes: Vec<String> = notes.iter().map(|note| note.sentence()).collect();
+        (arguments.values().map(|(_, values)| values.join(" ")).collect::<Vec<_>>(), notes)
+    };
 
-    let options: Vec<&str> = repeatable.filter_map(Arg::get_long).collect();
-    assert!(options.contains(&"deny"), "{options:?}");
-    for option in options {
-        let both = arguments(&format!("update --{option} first --{option} second"));
-        assert!(both.contains("first") && both.contains("second"), "{both}");
-        assert_eq!(arguments(&format!("--{option} first update --{option} second")), both);
-        assert_eq!(arguments(&format!("--{option} first --{option} second update")), both);
+    let (values, notes) = loaded("--deny 192.0.2.0/24 update --deny 198.51.100.0/24");
+    assert_eq!(values, ["home.example.org", "198.51.100.0/24"]);
+    assert_eq!(notes, ["`--deny` before the command is ignored"]);
+
+    for line in ["--deny 192.0.2.0/24 update", "update --deny 192.0.2.0/24", "--deny 192.0.2.0/24"]
+    {
+        assert_eq!(loaded(line).1, [""; 0], "{line}");
+    }
+}
+
+#[test]
+fn a_command_that_cannot_leave_out_its_changes_rejects_a_dry_run() {
+    let mut rejected = vec!["run", "kick"];
+    let mut accepted = vec!["update", "plan", "status", "check"];
+    if cfg!(feature = "setup") {
+        rejected.extend(["doctor --write", "generate systemd --output .", "import a --output b"]);
+        accepted.extend(["doctor", "generate systemd", "import a", "add home.example.org"]);
+    }
+    if cfg!(feature = "serve") {
+        rejected.extend(["serve", "serve init dyn.example.org", "serve account remove ada"]);
+        accepted.extend(["serve account list", "serve --echo"]);
+    }
+
+    for command in rejected {
+        let error = stop(&format!("--dry-run {command}"));
+        assert!(error.is_mistake() && error.sentence().contains("has no dry run"), "{command}");
+    }
+    for command in accepted {
+        assert_eq!(invoke(&format!("{command} --dry-run")).steps, StepMode::Show, "{command}");
     }
 }
 

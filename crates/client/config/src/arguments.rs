@@ -20,6 +20,7 @@ pub struct ConfigArguments {
     values: Vec<(&'static str, &'static str, Vec<String>)>,
     /// The name of the argument, and its value.
     credentials: Vec<(&'static str, Secret)>,
+    replaced_lists: Vec<&'static str>,
 }
 
 impl ConfigArguments {
@@ -48,6 +49,11 @@ impl ConfigArguments {
         self.credentials.extend(value.map(|value| (argument, value)));
     }
 
+    /// Sets the arguments whose values before the command were replaced by those after it.
+    pub fn set_replaced_lists(&mut self, arguments: Vec<&'static str>) {
+        self.replaced_lists = arguments;
+    }
+
     /// The path of the file (`--config`), if it is given.
     pub fn file(&self) -> Option<&Path> {
         self.config.as_deref()
@@ -67,7 +73,7 @@ impl ConfigArguments {
     #[must_use]
     pub fn without_file_and_records(&self) -> Self {
         let values = self.values.iter().filter(|(key, ..)| *key != "records").cloned().collect();
-        Self { config: None, values, credentials: self.credentials.clone() }
+        Self { config: None, values, ..self.clone() }
     }
 
     /// The given values, by their keys in the file.
@@ -100,6 +106,13 @@ impl ConfigArguments {
         }
         for (argument, value) in &self.credentials {
             add_credential(argument, value, layers);
+        }
+
+        for argument in &self.replaced_lists {
+            let message = format!("`{argument}` before the command is ignored");
+            let hint = format!("to keep it, write each `{argument}` after the command");
+            let note = ConfigNotice::without_location(message).into_note();
+            layers.diagnostics.push(note.with_hint(hint));
         }
     }
 }

@@ -101,6 +101,15 @@ fn parse_key_kind(text: &str) -> Result<SigningKeyKind, String> {
 }
 
 impl Args {
+    /// Whether the command can change records, accounts or files.
+    pub fn makes_changes(&self) -> bool {
+        match &self.command {
+            Some(ServeCommand::Account { command: ServerAccountCommand::List }) => false,
+            Some(_) => true,
+            None => self.needs_configuration(),
+        }
+    }
+
     /// Whether the command needs a configuration.
     pub fn needs_configuration(&self) -> bool {
         match &self.command {
