@@ -5,7 +5,7 @@ use super::home::Operation::{Cron, Daemon};
 use super::home::{DAY, HOUR, Home, INTERVAL};
 use super::name_servers::{Reaction, ScriptedServer};
 use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
-use super::provider::ProviderKind::WriteOnly;
+use super::provider::ProviderKind::{NoIp, WriteOnly};
 use super::provider::{NAME, OTHER_ADDRESS};
 use dynflare_testkit::cloudflare::FakeRecord;
 
@@ -123,6 +123,22 @@ async fn a_read_only_state_causes_no_notifications_and_only_repeats_to_replace_a
 
     assert_eq!(home.provider.writes(), writes + 2, "{}", home.log());
     assert!(home.is_reachable());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_read_only_state_causes_no_repeat_with_an_unconfirmed_address_of_the_other_family() {
+    let Some(mut home) = Home::new(BothFamilies, NoIp, Cron) else { return };
+    home.add_name();
+    home.expect_run(INTERVAL, 0);
+    home.state.make_read_only();
+    home.provider.publish_other_address(&home.lab);
+    assert_eq!(count_updates(&mut home, &[HOUR], &[]), 1, "{}", home.log());
+
+    home.set_record("noip:example.org:A:home");
+    let writes = home.provider.writes();
+    let run = home.run_from_cron(HOUR, &[]);
+    assert_eq!(home.provider.writes(), writes, "{}", home.log());
+    assert!(run.text.contains("make `state_dir` writable"), "{}", run.text);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -56,7 +56,7 @@ pub(super) async fn update<'a>(
     second_pass(account, &restored, &mut events).await;
 
     let mut unchanged = look_at_unchanged(&events).await;
-    let lost = corrections::find(&mut events, &unchanged);
+    let lost = corrections::find(account, &mut events, &unchanged);
     second_pass(account, &lost, &mut events).await;
     corrections::look_for_effects(account, &events, &mut unchanged).await;
 

@@ -6,11 +6,13 @@ use crate::round::desired::target::RecordTarget;
 use crate::round::dns::check::{UnchangedRecord, UnchangedRecords};
 use crate::round::dns::look::{TIME_LIMIT, run_lookups};
 use crate::round::record::{RecordEvents, RoundRecord};
-use crate::round::write_only::account::WriteOnlyAccount;
+use crate::round::write_only::account::{WriteOnlyAccount, other_family};
 use crate::round::write_only::pass::PassInput;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding, DnsObstacle};
 use dynflare_core::dns_rule::DnsObservation;
-use dynflare_core::record::RrSet;
+use dynflare_core::record::{RrSet, RrSetKey};
+use dynflare_provider::push::PushFamilyScope;
+use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -20,9 +22,12 @@ const EFFECT_DELAY: Duration = Duration::from_secs(1);
 /// The unchanged records that get a second pass, because the provider seems to have lost their
 /// values, and the limits allow a repeat.
 pub(super) fn find<'a>(
+    account: WriteOnlyAccount<'a>,
     events: &mut RecordEvents<'a>,
     unchanged: &UnchangedRecords<'a>,
 ) -> PassInput<'a> {
+    let confirmed: BTreeSet<&RrSetKey> = unchanged.keys().map(|record| record.key()).collect();
+
     let mut input = PassInput::default();
     for (&record, event) in events {
         let (Some(seen), Some(desired)) = (unchanged.get(&record), event.desired.clone()) else {
@@ -42,6 +47,9 @@ pub(super) fn find<'a>(
             && record.needs_correction(&seen.values, &seen.looks)
         {
             input.in_dns.insert(record, answer.clone());
+            if included_family(account, record).is_some_and(|other| !confirmed.contains(&other)) {
+                input.with_unconfirmed_family.insert(record);
+            }
         }
 
         note_answer(record, event, &desired.values, answer);
@@ -50,6 +58,17 @@ pub(super) fn find<'a>(
         }
     }
     input
+}
+
+/// The other address record of the name, if a request for this one contains its saved values.
+fn included_family(account: WriteOnlyAccount, record: RoundRecord) -> Option<RrSetKey> {
+    if account.adapter.limits().per_call != PushFamilyScope::WholeName {
+        return None;
+    }
+
+    let (_, other) = other_family(&record.account_rrset_key())?;
+    let has_values = !account.accepted_values(&other, &record.state())?.is_empty();
+    has_values.then_some(other.key)
 }
 
 /// Whether `update --force` has a reason to send a record again: DNS lacks it, or cannot tell.

@@ -11,7 +11,7 @@ use dynflare_core::waits::FailedAttempt;
 use dynflare_provider::push::{PushOutcome, PushUpdateError};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The records of a pass. The last four fields are only set for a second pass.
+/// The records of a pass. The last five fields are only set for a second pass.
 #[derive(Default)]
 pub(super) struct PassInput<'a> {
     pub(super) targets: Vec<RecordTarget<'a>>,
@@ -23,6 +23,8 @@ pub(super) struct PassInput<'a> {
     pub(super) applied: BTreeSet<RoundRecord<'a>>,
     /// What the name servers return instead of values that the provider has accepted.
     pub(super) in_dns: BTreeMap<RoundRecord<'a>, RrSet>,
+    /// Those of them whose request would contain a saved address that this round has not confirmed.
+    pub(super) with_unconfirmed_family: BTreeSet<RoundRecord<'a>>,
     /// The records that `--force` sends again.
     pub(super) forced: BTreeSet<RoundRecord<'a>>,
 }

@@ -6,7 +6,8 @@ use crate::round::dns::look::find_in_dns;
 use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
 
 /// Finishes the updates whose values were accepted before, or are in DNS. Another address in DNS is
-/// always replaced, because the state cannot know whether an earlier run has sent it.
+/// replaced, because the state cannot know whether an earlier run has sent it. That must not restore
+/// an outdated address of the other family.
 pub(super) async fn drop_repeats(pass: &mut PushPass<'_, '_>) {
     let account = pass.account;
 
@@ -27,7 +28,9 @@ pub(super) async fn drop_repeats(pass: &mut PushPass<'_, '_>) {
             .in_dns
             .get(&push.target.record)
             .is_some_and(|answer| !answer.values.is_empty());
-        if !is_needless || has_other_address || may_expire(&push.target) {
+        let is_repair =
+            has_other_address && !pass.input.with_unconfirmed_family.contains(&push.target.record);
+        if !is_needless || is_repair || may_expire(&push.target) {
             pass.due.push(push);
             continue;
         }
