@@ -380,7 +380,7 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
             _ => early_exit(error, &first_word),
         })?;
 
-    let global = line.global;
+    let mut global = line.global;
     let command = match (line.command, global.print) {
         (Some(command), false) => command,
         (None, false) => CliCommand::Update(crate::cli::update::Args::default()),
@@ -392,8 +392,7 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
     };
 
     if global.dry_run && always_applies_changes(&command) {
-        let message = "this command has no dry run, and would apply its changes; leave out \
-                       --dry-run, or see pending changes to records with `dynflare plan`";
+        let message = "this command has no dry run, and would apply its changes";
         return Err(EarlyExit(clap_command().error(ErrorKind::ArgumentConflict, message)));
     }
 
@@ -409,7 +408,7 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
     #[cfg(feature = "setup")]
     let (command, names) = with_service_target(command, names)
         .map_err(|message| EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)))?;
-    let replaced = replaced_lists(&global, &words);
+    let replaced = resolve_repeated_lists(&mut global, &words);
     let mut arguments = arguments(global, &command, names);
     arguments.set_replaced_lists(replaced);
 
@@ -522,19 +521,23 @@ fn parse_words(
     Ok((line, names))
 }
 
-/// The repeatable options that lose values, because clap only keeps those after the command.
-fn replaced_lists(global: &Global, words: &[OsString]) -> Vec<&'static str> {
+/// Values of a repeatable option after the command replace those before it, so that they override
+/// an alias. Returns these options. Only `--deny` keeps all, because it protects the records.
+fn resolve_repeated_lists(global: &mut Global, words: &[OsString]) -> Vec<&'static str> {
     let up_to_command = Global::augment_args(clap::Command::new("dynflare"));
     let matches = up_to_command.allow_external_subcommands(true).try_get_matches_from(words);
     let Ok(before) = matches.and_then(|matches| Global::from_arg_matches(&matches)) else {
         return Vec::new();
     };
 
+    if !global.deny.starts_with(&before.deny) {
+        global.deny.extend(before.deny);
+    }
+
     let lists = [
         ("--record", before.record, &global.record),
         ("--source", before.source, &global.source),
         ("--allow", before.allow, &global.allow),
-        ("--deny", before.deny, &global.deny),
         ("--ca-file", before.ca_file, &global.ca_file),
     ];
     let replaced = lists.into_iter().filter(|(_, first, kept)| !kept.starts_with(first));

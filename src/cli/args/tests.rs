@@ -39,7 +39,7 @@ fn no_command_means_update() {
 }
 
 #[test]
-fn values_after_the_command_replace_those_before_it_with_a_note() {
+fn values_after_the_command_replace_those_before_it_with_a_note_except_for_deny() {
     let loaded = |line: &str| {
         let arguments = invoke(&format!("{line} home.example.org")).arguments;
         let (_, notes) =
@@ -48,11 +48,16 @@ fn values_after_the_command_replace_those_before_it_with_a_note() {
         (arguments.values().map(|(_, values)| values.join(" ")).collect::<Vec<_>>(), notes)
     };
 
-    let (values, notes) = loaded("--deny 192.0.2.0/24 update --deny 198.51.100.0/24");
+    let (values, notes) = loaded("--allow 192.0.2.0/24 update --allow 198.51.100.0/24");
     assert_eq!(values, ["home.example.org", "198.51.100.0/24"]);
-    assert_eq!(notes, ["`--deny` before the command is ignored"]);
+    assert_eq!(notes, ["`--allow` before the command is ignored"]);
 
-    for line in ["--deny 192.0.2.0/24 update", "update --deny 192.0.2.0/24", "--deny 192.0.2.0/24"]
+    let (values, notes) = loaded("--deny 192.0.2.0/24 update --deny 198.51.100.0/24");
+    assert_eq!(values, ["home.example.org", "198.51.100.0/24 192.0.2.0/24"]);
+    assert_eq!(notes, [""; 0]);
+
+    for line in
+        ["--allow 192.0.2.0/24 update", "update --allow 192.0.2.0/24", "--allow 192.0.2.0/24"]
     {
         assert_eq!(loaded(line).1, [""; 0], "{line}");
     }
