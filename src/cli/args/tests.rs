@@ -44,7 +44,7 @@ fn values_after_the_command_replace_those_before_it_with_a_note_except_for_deny(
         let arguments = invoke(&format!("{line} home.example.org")).arguments;
         let (_, notes) =
             load(&Environment::default(), &arguments, SecretsToRead::None).expect(line);
-        let notes: Vec<String> = notes.iter().map(|note| note.sentence()).collect();
+        let notes: Vec<String> = notes.iter().map(dynflare_config::Diagnostic::sentence).collect();
         (arguments.values().map(|(_, values)| values.join(" ")).collect::<Vec<_>>(), notes)
     };
 

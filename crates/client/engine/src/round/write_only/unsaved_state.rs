@@ -6,8 +6,8 @@ use crate::round::dns::look::find_in_dns;
 use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
 
 /// Finishes the updates whose values were accepted before, or are in DNS. Another address in DNS is
-/// replaced, because the state cannot know whether an earlier run has sent it. That must not restore
-/// an outdated address of the other family.
+/// replaced, because the state cannot know whether an earlier run has sent it. That must not
+/// restore an outdated address of the other family.
 pub(super) async fn drop_repeats(pass: &mut PushPass<'_, '_>) {
     let account = pass.account;
 
