@@ -25,8 +25,9 @@ jobs:
           docker run --rm dynflare --version
           DYNFLARE_PAGE_PASSWORD=correct-horse docker compose up --detach
           curl --fail --retry 5 --retry-connrefused --data password=correct-horse http://127.0.0.1:9153/login
-      - name: check the builds with one feature
+      - name: check the builds with at most one feature
         run: |
+          cargo clippy --locked --no-default-features -- -D warnings
           cargo clippy --locked --no-default-features --features serve -- -D warnings
           cargo clippy --locked --no-default-features --features setup -- -D warnings
 

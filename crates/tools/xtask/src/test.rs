@@ -28,8 +28,22 @@ type Step = (&'static str, &'static [&'static str]);
 /// Steps that need only cargo.
 const CHECKS: &[Step] = &[
     ("format", &["fmt", "--all", "--check"]),
-    ("lints", &["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]),
-    ("lints without features", &["clippy", "--no-default-features", "--", "-D", "warnings"]),
+    ("lints", &["clippy", "--workspace", "--all-targets", "--", "-Dwarnings"]),
+    // With the workspace and a test, the dependencies have the same features as in the step before,
+    // and are not checked again.
+    (
+        "lints without features",
+        &[
+            "clippy",
+            "--workspace",
+            "--exclude=devtools",
+            "--no-default-features",
+            "--bin=dynflare",
+            "--test=skipped",
+            "--",
+            "-Dwarnings",
+        ],
+    ),
 ];
 
 /// The arguments of `cargo-deny`. The graphs of duplicate dependencies would fill thousands of
