@@ -132,7 +132,7 @@ impl Environment {
     /// keeps them.
     pub(crate) fn setting(&self, name: &str) -> Option<&str> {
         let value = self.get(name)?;
-        let Some(inner) = crate::pasted::unquoted_value(value.trim()) else { return Some(value) };
+        let Some(inner) = crate::pasted::unquoted(value.trim()) else { return Some(value) };
 
         let has_inner_quote = inner.contains(|character| value.starts_with(character));
         // A file can have quotes in its name.

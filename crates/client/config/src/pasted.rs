@@ -41,11 +41,6 @@ pub(super) fn unquoted(text: &str) -> Option<&str> {
     QUOTES.iter().find_map(inside)
 }
 
-/// The value of a variable between `"` or `'`. Backquotes stand for a command that was not run.
-pub(super) fn unquoted_value(text: &str) -> Option<&str> {
-    unquoted(text).filter(|_| !text.starts_with('`'))
-}
-
 /// Describes the first character that cannot be seen, or that looks like one on the keyboard.
 pub(super) fn describe_lookalike(text: &str) -> Option<String> {
     text.chars().find_map(|character| {

@@ -216,7 +216,7 @@ impl SecretReference {
         }
 
         // `docker run --env-file` keeps the quotes around a value.
-        let unquoted = pasted::unquoted_value(text.trim()).filter(|_| self.location.is_variable());
+        let unquoted = pasted::unquoted(text.trim()).filter(|_| self.location.is_variable());
         split_reference(unquoted.unwrap_or(text))
     }
 

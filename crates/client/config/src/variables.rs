@@ -53,8 +53,11 @@ fn read_setting(setting: &ConfigKey, environment: &Environment, layers: &mut Lay
 
     let mut previous: Option<&str> = None;
     for name in setting.variables.iter().copied().chain([own_variable.as_str()]) {
-        let is_plain = setting.visibility == FieldVisibility::Plain;
-        let text = if is_plain { environment.setting(name) } else { environment.get(name) };
+        // Any word is a valid owner, also that of a command in backquotes that no shell has run.
+        let written = environment.get(name);
+        let is_command = setting.name == "owner" && written.is_some_and(|text| text.contains('`'));
+        let keeps_quotes = is_command || setting.visibility == FieldVisibility::Secret;
+        let text = if keeps_quotes { written } else { environment.setting(name) };
         let Some(text) = text else { continue };
 
         let input = ConfigInput::Variable(name.into());

@@ -348,5 +348,8 @@ fn parse_operator_count(value: &LocatedValue) -> Result<Option<usize>, Diagnosti
 }
 
 fn parse_owner(value: &LocatedValue) -> Result<OwnerMark, Diagnostic> {
-    OwnerMark::of(value.trimmed_text()?).map_err(|error| value.error(error))
+    let owner = value.trimmed_text()?;
+    let hint = "a command in backquotes is not run; write its result instead";
+    OwnerMark::of(owner)
+        .map_err(|error| value.error(error).with_optional_hint(owner.contains('`').then_some(hint)))
 }

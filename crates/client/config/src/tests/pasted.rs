@@ -256,7 +256,7 @@ fn a_reference_in_quotes_is_never_the_secret() {
     ]));
     assert_eq!(settings.secrets()[0].expose(), "s3cret-token");
 
-    let error = first_error(with_token("`file:/etc/token`"));
+    let error = first_error(with_token("\"'file:/etc/token'\""));
     assert!(error.contains("this is a reference with quotes around it"), "{error}");
 }
 
@@ -270,7 +270,16 @@ fn a_cloudflare_token_with_a_space_gets_a_note_and_stops_no_other_account() {
 }
 
 #[test]
-fn backquotes_around_a_variable_are_not_removed() {
-    let environment = crate::Environment::from([("DYNFLARE_OWNER", "`hostname`")]);
-    assert_eq!(environment.setting("DYNFLARE_OWNER"), Some("`hostname`"));
+fn backquotes_are_removed_from_variables_but_a_command_does_not_become_the_owner() {
+    let with = |variable| {
+        from_world([("RECORDS", "a.duckdns.org"), ("DUCKDNS_TOKEN", "s3cret-token"), variable])
+    };
+
+    let (settings, _) = good(with(("DYNFLARE_STATE_DIR", "`/state`")));
+    assert_eq!(settings.state_dir.value, Some(PathBuf::from("/state")));
+    good(with(("DYNFLARE_INTERVAL", "`5m`")));
+    good(with(("DYNFLARE_OWNER", "'nas'")));
+
+    let error = first_error(with(("DYNFLARE_OWNER", "`hostname`")));
+    assert!(error.contains("a command in backquotes is not run"), "{error}");
 }
