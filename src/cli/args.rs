@@ -392,7 +392,9 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
     };
 
     if global.dry_run && always_applies_changes(&command) {
-        let message = "this command has no dry run, and would apply its changes";
+        let message = "this command has no dry run, and would apply its changes; leave out \
+                       `--dry-run` to apply them, or use `dynflare plan` to see what an update \
+                       would change";
         return Err(EarlyExit(clap_command().error(ErrorKind::ArgumentConflict, message)));
     }
 

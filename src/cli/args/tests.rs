@@ -79,6 +79,7 @@ fn a_command_that_cannot_leave_out_its_changes_rejects_a_dry_run() {
     for command in rejected {
         let error = stop(&format!("--dry-run {command}"));
         assert!(error.is_mistake() && error.sentence().contains("has no dry run"), "{command}");
+        assert!(error.sentence().contains("use `dynflare plan`"), "{command}");
     }
     for command in accepted {
         assert_eq!(invoke(&format!("{command} --dry-run")).steps, StepMode::Show, "{command}");
