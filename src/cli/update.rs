@@ -284,6 +284,16 @@ fn save(
     if let Some(warning) = history_warning {
         outcome.notes.push(note(warning));
     }
+
+    let is_new_failure = |record: &RecordEvent| {
+        record.is_write_only && record.outcome.fault().is_some() && !record.was_held
+    };
+    if !state.is_usable() && records.iter().any(is_new_failure) {
+        outcome.notes.push(note(
+            "without a saved state, each run sends a failed update again, and providers ban \
+             clients for that; make `state_dir` writable",
+        ));
+    }
     evaluation
 }
 

@@ -142,6 +142,22 @@ async fn a_read_only_state_causes_no_repeat_with_an_unconfirmed_address_of_the_o
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_run_with_a_read_only_state_says_that_it_cannot_wait_after_a_refusal() {
+    let Some(mut home) = Home::new(OnlyIpv4, NoIp, Cron) else { return };
+    home.add_name();
+    home.expect_run(INTERVAL, 0);
+    home.state.make_read_only();
+    home.provider.revoke_token();
+    home.reconnect(2);
+
+    for _ in 0..2 {
+        let text = home.expect_run(INTERVAL, 1).text;
+        assert!(text.contains("badauth") && text.contains("each run sends a failed"), "{text}");
+        assert!(!text.contains("next attempt") && !text.contains("until you act"), "{text}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_run_with_a_read_only_state_warns_if_only_one_server_has_the_address() {
     let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
     let [_current, stale] = ScriptedServer::start_name_servers(&home);
