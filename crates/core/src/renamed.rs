@@ -60,6 +60,26 @@ macro_rules! enums {
     };
 }
 
+/// Declares aliases for the methods of a type.
+macro_rules! methods {
+    ($owner:ident: $(
+        $(#[$attribute:meta])*
+        $old:ident = $new:ident($($parameter:ident: $type:ty),*) $(-> $result:ty)?;
+    )+) => {
+        #[doc(hidden)]
+        #[allow(clippy::needless_arbitrary_self_type, reason = "`self` is an ordinary parameter")]
+        impl $owner {
+            $(
+                #[deprecated = concat!("renamed to `", stringify!($new), "`")]
+                $(#[$attribute])*
+                pub fn $old($($parameter: $type),*) $(-> $result)? {
+                    Self::$new($($parameter),*)
+                }
+            )+
+        }
+    };
+}
+
 pub(crate) mod address {
     use crate::address::SpecialPurposeBlock;
     use core::net::IpAddr;
@@ -486,223 +506,115 @@ pub(crate) mod uplink {
     }
 }
 
-#[doc(hidden)]
-impl HostId {
-    #[deprecated = "renamed to `address_in`"]
-    pub fn under(self, prefix: Prefix) -> Result<Ipv6Addr, HostIdError> {
-        self.address_in(prefix)
-    }
+methods! { HostId:
+    under = address_in(self: Self, prefix: Prefix) -> Result<Ipv6Addr, HostIdError>;
 }
 
-#[doc(hidden)]
-impl Absence {
-    #[deprecated = "renamed to `extended`"]
+methods! { Absence:
     #[must_use]
-    pub fn again(self, now: u64, grace: u64) -> Self {
-        self.extended(now, grace)
-    }
+    again = extended(self: Self, now: u64, grace: u64) -> Self;
 }
 
-#[doc(hidden)]
-impl AgreedAddresses {
-    #[deprecated = "renamed to `for_additional_address`"]
+methods! { AgreedAddresses:
     #[must_use]
-    pub fn beside(&self, address: IpAddr) -> Self {
-        self.for_additional_address(address)
-    }
-
-    #[deprecated = "renamed to `for_family`"]
-    pub fn of(&self, family: Family) -> &DetectedAddress {
-        self.for_family(family)
-    }
+    beside = for_additional_address(self: &Self, address: IpAddr) -> Self;
+    of = for_family(self: &Self, family: Family) -> &DetectedAddress;
 }
 
-#[doc(hidden)]
-impl DesiredRrSet {
-    #[deprecated = "renamed to `matches_template`"]
-    pub fn fits(&self, content: &str) -> bool {
-        self.matches_template(content)
-    }
-
-    #[deprecated = "renamed to `contains_value`"]
-    pub fn wants(&self, content: &str) -> bool {
-        self.contains_value(content)
-    }
+methods! { DesiredRrSet:
+    fits = matches_template(self: &Self, content: &str) -> bool;
+    wants = contains_value(self: &Self, content: &str) -> bool;
 }
 
-#[doc(hidden)]
-impl HostIdSet {
-    #[deprecated = "renamed to `addresses_in_network_of`"]
-    pub fn beside(&self, address: Ipv6Addr) -> Vec<Ipv6Addr> {
-        self.addresses_in_network_of(address)
-    }
-
-    #[deprecated = "renamed to `prefix_length`"]
-    pub fn length(&self) -> u8 {
-        self.prefix_length()
-    }
+methods! { HostIdSet:
+    beside = addresses_in_network_of(self: &Self, address: Ipv6Addr) -> Vec<Ipv6Addr>;
+    length = prefix_length(self: &Self) -> u8;
 }
 
-#[doc(hidden)]
-impl OwnerMark {
-    #[deprecated = "renamed to `ownership_of`"]
-    pub fn found_in(&self, comment: &str) -> Ownership {
-        self.ownership_of(comment)
-    }
-
-    #[deprecated = "renamed to `unnamed`"]
-    pub fn plain() -> Self {
-        Self::unnamed()
-    }
+methods! { OwnerMark:
+    found_in = ownership_of(self: &Self, comment: &str) -> Ownership;
+    plain = unnamed() -> Self;
 }
 
-#[doc(hidden)]
-impl ContentTemplate {
-    #[deprecated = "renamed to `matches_content`"]
-    pub fn fits(&self, rtype: RecordType, content: &str) -> bool {
-        self.matches_content(rtype, content)
-    }
-
-    #[deprecated = "renamed to `has_placeholder`"]
-    pub fn needs(&self, family: Family) -> bool {
-        self.has_placeholder(family)
-    }
+methods! { ContentTemplate:
+    fits = matches_content(self: &Self, rtype: RecordType, content: &str) -> bool;
+    needs = has_placeholder(self: &Self, family: Family) -> bool;
 }
 
-#[doc(hidden)]
-impl RecordTemplate {
-    #[deprecated = "renamed to `value_count`"]
-    pub fn breadth(&self) -> usize {
-        self.value_count()
-    }
-
-    #[deprecated = "renamed to `derive_for_uplinks`"]
-    pub fn derive_all(&self, known: &[AgreedAddresses]) -> DesiredRrSetOutcome {
-        self.derive_for_uplinks(known)
-    }
-
-    #[deprecated = "renamed to `empty_rrset`"]
-    pub fn nothing(&self) -> DesiredRrSet {
-        self.empty_rrset()
-    }
-
-    #[deprecated = "renamed to `with_host_ids`"]
-    pub fn with_hosts(self, hosts: HostIdSet) -> Result<Self, RecordTemplateError> {
-        self.with_host_ids(hosts)
-    }
+methods! { RecordTemplate:
+    breadth = value_count(self: &Self) -> usize;
+    derive_all = derive_for_uplinks(self: &Self, known: &[AgreedAddresses]) -> DesiredRrSetOutcome;
+    nothing = empty_rrset(self: &Self) -> DesiredRrSet;
+    with_hosts = with_host_ids(self: Self, hosts: HostIdSet) -> Result<Self, RecordTemplateError>;
 }
 
-#[doc(hidden)]
-impl Fault {
-    #[deprecated = "renamed to `with_hint`"]
+methods! { Fault:
     #[must_use]
-    pub fn hint(self, hint: impl Into<String>) -> Self {
-        self.with_hint(hint)
-    }
-
-    #[deprecated = "renamed to `with_retry_after`"]
+    hint = with_hint(self: Self, hint: impl Into<String>) -> Self;
     #[must_use]
-    pub fn retry_after(self, wait: Option<Duration>) -> Self {
-        self.with_retry_after(wait)
-    }
-
-    #[deprecated = "renamed to `with_reply`"]
+    retry_after = with_retry_after(self: Self, wait: Option<Duration>) -> Self;
     #[must_use]
-    pub fn said(self, reply: impl Into<String>) -> Self {
-        self.with_reply(reply)
-    }
-
-    #[deprecated = "renamed to `with_status`"]
+    said = with_reply(self: Self, reply: impl Into<String>) -> Self;
     #[must_use]
-    pub fn status(self, status: impl Into<String>) -> Self {
-        self.with_status(status)
-    }
+    status = with_status(self: Self, status: impl Into<String>) -> Self;
 }
 
-#[doc(hidden)]
-impl Incidents {
-    #[deprecated = "renamed to `has_same_notifications`"]
-    pub fn tell_as(&self, other: &Self) -> bool {
-        self.has_same_notifications(other)
-    }
+methods! { Incidents:
+    tell_as = has_same_notifications(self: &Self, other: &Self) -> bool;
 }
 
-#[doc(hidden)]
-impl AttemptOutcome {
-    #[deprecated = "renamed to `is_up_to_date`"]
-    pub fn is_right(self) -> bool {
-        self.is_up_to_date()
-    }
+methods! { AttemptOutcome:
+    is_right = is_up_to_date(self: Self) -> bool;
 }
 
-#[doc(hidden)]
-impl Scheduler {
-    #[deprecated = "renamed to `is_awaiting_answer`"]
-    pub fn awaits(&self, record: usize) -> bool {
-        self.is_awaiting_answer(record)
-    }
-
-    #[deprecated = "renamed to `next_wake_up`"]
-    pub fn due(&self) -> Option<MonotonicTime> {
-        self.next_wake_up()
-    }
-
-    #[deprecated = "renamed to `last_healthy`"]
-    pub fn fine(&self) -> Option<u64> {
-        self.last_healthy()
-    }
-
-    #[deprecated = "renamed to `is_loading_config`"]
-    pub fn is_loading(&self) -> bool {
-        self.is_loading_config()
-    }
-
-    #[deprecated = "renamed to `is_up_to_date`"]
-    pub fn is_right(&self, record: usize) -> Option<bool> {
-        self.is_up_to_date(record)
-    }
-
-    #[deprecated = "renamed to `sync_incidents`"]
-    pub fn learn(&mut self, incidents: &Incidents, now: CurrentTime) {
-        self.sync_incidents(incidents, now);
-    }
-
-    #[deprecated = "renamed to `handle_event`"]
-    pub fn on(&mut self, now: CurrentTime, event: DaemonEvent) -> Vec<SchedulerAction> {
-        self.handle_event(now, event)
-    }
-
-    #[deprecated = "renamed to `for_single_run`"]
+methods! { Scheduler:
+    awaits = is_awaiting_answer(self: &Self, record: usize) -> bool;
+    due = next_wake_up(self: &Self) -> Option<MonotonicTime>;
+    fine = last_healthy(self: &Self) -> Option<u64>;
+    is_loading = is_loading_config(self: &Self) -> bool;
+    is_right = is_up_to_date(self: &Self, record: usize) -> Option<bool>;
+    learn = sync_incidents(self: &mut Self, incidents: &Incidents, now: CurrentTime);
+    on = handle_event(
+        self: &mut Self, now: CurrentTime, event: DaemonEvent
+    ) -> Vec<SchedulerAction>;
     #[must_use]
-    pub fn once(self) -> Self {
-        self.for_single_run()
-    }
-
-    #[deprecated = "renamed to `with_incidents`"]
+    once = for_single_run(self: Self) -> Self;
     #[must_use]
-    pub fn recalling(self, incidents: &Incidents, now: CurrentTime) -> Self {
-        self.with_incidents(incidents, now)
-    }
+    recalling = with_incidents(self: Self, incidents: &Incidents, now: CurrentTime) -> Self;
+    under_way = current_round_cause(self: &Self) -> Option<RoundCause>;
+    waits_for_somebody = has_suspended_record(self: &Self) -> bool;
+    wants = settings(self: &Self) -> &SchedulerSettings;
+    was_passed_over = has_been_skipped(self: &Self, record: usize) -> bool;
+}
 
-    #[deprecated = "renamed to `current_round_cause`"]
-    pub fn under_way(&self) -> Option<RoundCause> {
-        self.current_round_cause()
-    }
-
-    #[deprecated = "renamed to `has_suspended_record`"]
-    pub fn waits_for_somebody(&self) -> bool {
-        self.has_suspended_record()
-    }
-
-    #[deprecated = "renamed to `settings`"]
-    pub fn wants(&self) -> &SchedulerSettings {
-        self.settings()
-    }
-
-    #[deprecated = "renamed to `has_been_skipped`"]
-    pub fn was_passed_over(&self, record: usize) -> bool {
-        self.has_been_skipped(record)
-    }
+methods! { SavedState:
+    abandon = forget_intended(self: &mut Self, key: &AccountRrSetKey, fresh: &[String]);
+    decides_as = is_equivalent_to(self: &Self, other: &Self) -> bool;
+    end_left_over = note_values_current(self: &mut Self, key: &AccountRrSetKey);
+    intend = note_intended(
+        self: &mut Self, key: &AccountRrSetKey, values: &[String]
+    ) -> Vec<String>;
+    note_left_over = note_values_outdated(
+        self: &mut Self, key: &AccountRrSetKey, now: u64, grace: u64
+    ) -> GraceState;
+    ours = managed_values(self: &Self, key: &AccountRrSetKey) -> Vec<String>;
+    publish = note_published(self: &mut Self, key: &AccountRrSetKey, values: &[String], now: u64);
+    publish_at = note_accepted_push(
+        self: &mut Self,
+        key: &AccountRrSetKey,
+        values: &[String],
+        now: u64,
+        account: SettingsFingerprint
+    );
+    record_change = note_change(
+        self: &mut Self, key: &AccountRrSetKey, effect: &PlanEffect, now: u64
+    );
+    refused = note_push_refused(self: &mut Self, key: &AccountRrSetKey, earlier: Option<LastPush>);
+    send = note_push(self: &mut Self, key: &AccountRrSetKey, now: u64);
+    sent = last_push(self: &Self, key: &AccountRrSetKey) -> Option<LastPush>;
+    taken_by = accepting_account(self: &Self, key: &AccountRrSetKey) -> Option<SettingsFingerprint>;
+    unsent = note_push_not_sent(self: &mut Self, key: &AccountRrSetKey, earlier: Option<LastPush>);
+    written = last_written(self: &Self, key: &AccountRrSetKey) -> Option<u64>;
 }
 
 #[doc(hidden)]
@@ -715,76 +627,10 @@ impl SavedState {
         };
     }
 
-    #[deprecated = "renamed to `forget_intended`"]
-    pub fn abandon(&mut self, key: &AccountRrSetKey, fresh: &[String]) {
-        self.forget_intended(key, fresh);
-    }
-
-    #[deprecated = "renamed to `is_equivalent_to`"]
-    pub fn decides_as(&self, other: &Self) -> bool {
-        self.is_equivalent_to(other)
-    }
-
-    #[deprecated = "renamed to `note_values_current`"]
-    pub fn end_left_over(&mut self, key: &AccountRrSetKey) {
-        self.note_values_current(key);
-    }
-
-    #[deprecated = "renamed to `note_intended`"]
-    pub fn intend(&mut self, key: &AccountRrSetKey, values: &[String]) -> Vec<String> {
-        self.note_intended(key, values)
-    }
-
     /// Whether someone else may have created a managed value.
     #[deprecated = "replaced by `known_values`"]
     pub fn is_taken_over(&self, key: &AccountRrSetKey) -> bool {
         self.entries().any(|(other, entry)| other == key && entry.taken_over)
-    }
-
-    #[deprecated = "renamed to `note_values_outdated`"]
-    pub fn note_left_over(&mut self, key: &AccountRrSetKey, now: u64, grace: u64) -> GraceState {
-        self.note_values_outdated(key, now, grace)
-    }
-
-    #[deprecated = "renamed to `managed_values`"]
-    pub fn ours(&self, key: &AccountRrSetKey) -> Vec<String> {
-        self.managed_values(key)
-    }
-
-    #[deprecated = "renamed to `note_published`"]
-    pub fn publish(&mut self, key: &AccountRrSetKey, values: &[String], now: u64) {
-        self.note_published(key, values, now);
-    }
-
-    #[deprecated = "renamed to `note_accepted_push`"]
-    pub fn publish_at(
-        &mut self,
-        key: &AccountRrSetKey,
-        values: &[String],
-        now: u64,
-        account: SettingsFingerprint,
-    ) {
-        self.note_accepted_push(key, values, now, account);
-    }
-
-    #[deprecated = "renamed to `note_change`"]
-    pub fn record_change(&mut self, key: &AccountRrSetKey, effect: &PlanEffect, now: u64) {
-        self.note_change(key, effect, now);
-    }
-
-    #[deprecated = "renamed to `note_push_refused`"]
-    pub fn refused(&mut self, key: &AccountRrSetKey, earlier: Option<LastPush>) {
-        self.note_push_refused(key, earlier);
-    }
-
-    #[deprecated = "renamed to `note_push`"]
-    pub fn send(&mut self, key: &AccountRrSetKey, now: u64) {
-        self.note_push(key, now);
-    }
-
-    #[deprecated = "renamed to `last_push`"]
-    pub fn sent(&self, key: &AccountRrSetKey) -> Option<LastPush> {
-        self.last_push(key)
     }
 
     /// `adopts`: someone else created the values that a write makes managed. `anew`: Dynflare
@@ -796,219 +642,90 @@ impl SavedState {
         entry.taken_over = adopts || (entry.taken_over && !anew);
         self.restore(key.clone(), entry);
     }
-
-    #[deprecated = "renamed to `accepting_account`"]
-    pub fn taken_by(&self, key: &AccountRrSetKey) -> Option<SettingsFingerprint> {
-        self.accepting_account(key)
-    }
-
-    #[deprecated = "renamed to `note_push_not_sent`"]
-    pub fn unsent(&mut self, key: &AccountRrSetKey, earlier: Option<LastPush>) {
-        self.note_push_not_sent(key, earlier);
-    }
-
-    #[deprecated = "renamed to `last_written`"]
-    pub fn written(&self, key: &AccountRrSetKey) -> Option<u64> {
-        self.last_written(key)
-    }
 }
 
-#[doc(hidden)]
-impl ShownNotices {
-    #[deprecated = "renamed to `note_shown`"]
-    pub fn is_news(&mut self, text: &str, now: u64) -> bool {
-        self.note_shown(text, now)
-    }
-
-    #[deprecated = "renamed to `last_applied_at`"]
-    pub fn last(&self, text: &str) -> Option<u64> {
-        self.last_applied_at(text)
-    }
+methods! { ShownNotices:
+    is_news = note_shown(self: &mut Self, text: &str, now: u64) -> bool;
+    last = last_applied_at(self: &Self, text: &str) -> Option<u64>;
 }
 
-#[doc(hidden)]
-impl Opinion {
-    #[deprecated = "renamed to `masked_to`"]
+methods! { Opinion:
     #[must_use]
-    pub fn part(self, part: AddressPart) -> Self {
-        self.masked_to(part)
-    }
+    part = masked_to(self: Self, part: AddressPart) -> Self;
 }
 
-#[doc(hidden)]
-impl QuorumVote {
-    #[deprecated = "renamed to `with_address_parts`"]
+methods! { QuorumVote:
     #[must_use]
-    pub fn about(self, parts: &[AddressPart]) -> Self {
-        self.with_address_parts(parts)
-    }
-
-    #[deprecated = "renamed to `handle_event`"]
-    pub fn on(&mut self, now: Duration, event: QuorumEvent) -> Vec<QuorumAction> {
-        self.handle_event(now, event)
-    }
+    about = with_address_parts(self: Self, parts: &[AddressPart]) -> Self;
+    on = handle_event(self: &mut Self, now: Duration, event: QuorumEvent) -> Vec<QuorumAction>;
 }
 
-#[doc(hidden)]
-impl QuorumRules {
-    #[deprecated = "renamed to `panel_size`"]
-    pub fn panel(&self) -> usize {
-        self.panel_size()
-    }
-
-    #[deprecated = "renamed to `with_timeouts`"]
-    pub fn timed(self, timeouts: QuorumTimeouts) -> Result<Self, QuorumRulesError> {
-        self.with_timeouts(timeouts)
-    }
+methods! { QuorumRules:
+    panel = panel_size(self: &Self) -> usize;
+    timed = with_timeouts(self: Self, timeouts: QuorumTimeouts) -> Result<Self, QuorumRulesError>;
 }
 
-#[doc(hidden)]
-impl Random {
-    #[deprecated = "renamed to `next_u64`"]
-    pub fn throw(&mut self) -> u64 {
-        self.next_u64()
-    }
+methods! { Random:
+    throw = next_u64(self: &mut Self) -> u64;
 }
 
-#[doc(hidden)]
-impl RequestBudget {
-    #[deprecated = "renamed to `start_cooldown`"]
-    pub fn rest_until(&mut self, until: MonotonicTime, now: MonotonicTime) {
-        self.start_cooldown(until, now);
-    }
-
-    #[deprecated = "renamed to `cooldown_left`"]
-    pub fn rests(&self, now: MonotonicTime) -> Option<Duration> {
-        self.cooldown_left(now)
-    }
+methods! { RequestBudget:
+    rest_until = start_cooldown(self: &mut Self, until: MonotonicTime, now: MonotonicTime);
+    rests = cooldown_left(self: &Self, now: MonotonicTime) -> Option<Duration>;
 }
 
-#[doc(hidden)]
-impl Jitter {
-    #[deprecated = "renamed to `random_delay`"]
-    pub fn late(most: Duration, random: u64) -> Duration {
-        Self::random_delay(most, random)
-    }
-
-    #[deprecated = "renamed to `apply`"]
-    pub fn spread(self, interval: Duration, random: u64) -> Duration {
-        self.apply(interval, random)
-    }
+methods! { Jitter:
+    late = random_delay(most: Duration, random: u64) -> Duration;
+    spread = apply(self: Self, interval: Duration, random: u64) -> Duration;
 }
 
-#[doc(hidden)]
-impl Suspension {
-    #[deprecated = "renamed to `remaining`"]
-    pub fn stands(&self, now: u64) -> Option<SuspensionPeriod> {
-        self.remaining(now)
-    }
+methods! { Suspension:
+    stands = remaining(self: &Self, now: u64) -> Option<SuspensionPeriod>;
 }
 
-#[doc(hidden)]
-impl UplinkHistory {
-    #[deprecated = "renamed to `selected_uplinks`"]
-    pub fn all_followed(&self) -> impl Iterator<Item = (&str, Family, &str)> {
-        self.selected_uplinks()
-    }
-
-    #[deprecated = "renamed to `observations`"]
-    pub fn all_seen(&self) -> impl Iterator<Item = (&str, Family, UplinkObservation)> {
-        self.observations()
-    }
-
-    #[deprecated = "renamed to `note_selected`"]
-    pub fn follow(&mut self, list: &str, family: Family, uplink: &str) {
-        self.note_selected(list, family, uplink);
-    }
-
-    #[deprecated = "renamed to `selected_uplink`"]
-    pub fn followed(&self, list: &str, family: Family) -> Option<&str> {
-        self.selected_uplink(list, family)
-    }
-
-    #[deprecated = "renamed to `note_network_only`"]
-    pub fn hold(&mut self, uplink: &str, family: Family, now: u64) {
-        self.note_network_only(uplink, family, now);
-    }
-
-    #[deprecated = "renamed to `observation`"]
-    pub fn seen(&self, uplink: &str, family: Family) -> Option<UplinkObservation> {
-        self.observation(uplink, family)
-    }
+methods! { UplinkHistory:
+    all_followed = selected_uplinks(self: &Self) -> impl Iterator<Item = (&str, Family, &str)>;
+    all_seen = observations(self: &Self) -> impl Iterator<Item = (&str, Family, UplinkObservation)>;
+    follow = note_selected(self: &mut Self, list: &str, family: Family, uplink: &str);
+    followed = selected_uplink(self: &Self, list: &str, family: Family) -> Option<&str>;
+    hold = note_network_only(self: &mut Self, uplink: &str, family: Family, now: u64);
+    seen = observation(self: &Self, uplink: &str, family: Family) -> Option<UplinkObservation>;
 }
 
-#[doc(hidden)]
-impl SafetyLimits {
-    #[deprecated = "renamed to `for_record_deletion`"]
+methods! { SafetyLimits:
     #[must_use]
-    pub fn withdrawing(&self, made: usize) -> Self {
-        self.for_record_deletion(made)
-    }
+    withdrawing = for_record_deletion(self: &Self, made: usize) -> Self;
 }
 
-#[doc(hidden)]
-impl DomainName {
-    #[deprecated = "renamed to `with_suffix`"]
-    pub fn below(&self, zone: &Self) -> Result<Self, DomainNameError> {
-        self.with_suffix(zone)
-    }
+methods! { DomainName:
+    below = with_suffix(self: &Self, zone: &Self) -> Result<Self, DomainNameError>;
 }
 
-#[doc(hidden)]
-impl Pool {
-    #[deprecated = "renamed to `with_priorities`"]
+methods! { Pool:
     #[must_use]
-    pub fn with_turns(self, turns: Vec<SourcePriority>) -> Self {
-        self.with_priorities(turns)
-    }
+    with_turns = with_priorities(self: Self, turns: Vec<SourcePriority>) -> Self;
 }
 
-#[doc(hidden)]
-impl PushReason {
-    #[deprecated = "renamed to `previous_values`"]
-    pub fn before(&self) -> &[String] {
-        self.previous_values()
-    }
+methods! { PushReason:
+    before = previous_values(self: &Self) -> &[String];
 }
 
-#[doc(hidden)]
-impl VoteTally {
-    #[deprecated = "renamed to `most_votes`"]
-    pub fn lead(&self) -> usize {
-        self.most_votes()
-    }
-
-    #[deprecated = "renamed to `second_most_votes`"]
-    pub fn second(&self) -> usize {
-        self.second_most_votes()
-    }
+methods! { VoteTally:
+    lead = most_votes(self: &Self) -> usize;
+    second = second_most_votes(self: &Self) -> usize;
 }
 
-#[doc(hidden)]
-impl SourceBreaker {
-    #[deprecated = "renamed to `priority`"]
-    pub fn turn(&self, now: u64) -> SourcePriority {
-        self.priority(now)
-    }
+methods! { SourceBreaker:
+    turn = priority(self: &Self, now: u64) -> SourcePriority;
 }
 
-#[doc(hidden)]
-impl SourceBreakers {
-    #[deprecated = "renamed to `priorities`"]
-    pub fn turns(&self, sources: &[(&str, &str)], family: Family, now: u64) -> Vec<SourcePriority> {
-        self.priorities(sources, family, now)
-    }
+methods! { SourceBreakers:
+    turns = priorities(
+        self: &Self, sources: &[(&str, &str)], family: Family, now: u64
+    ) -> Vec<SourcePriority>;
 }
 
-#[doc(hidden)]
-impl Verdict {
-    #[deprecated = "renamed to `agreeing_on_part`"]
-    pub fn agreeing_on(&self, part: AddressPart) -> impl Iterator<Item = &Ballot> {
-        self.agreeing_on_part(part)
-    }
-
-    #[deprecated = "renamed to `outcome_for_part`"]
-    pub fn outcome_of(&self, part: AddressPart) -> QuorumOutcome {
-        self.outcome_for_part(part)
-    }
+methods! { Verdict:
+    agreeing_on = agreeing_on_part(self: &Self, part: AddressPart) -> impl Iterator<Item = &Ballot>;
+    outcome_of = outcome_for_part(self: &Self, part: AddressPart) -> QuorumOutcome;
 }
