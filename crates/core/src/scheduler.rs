@@ -45,6 +45,7 @@ use crate::pacing::{Debounce, MonotonicTime};
 use crate::random::Random;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
+use alloc::vec;
 use alloc::vec::Vec;
 use core::time::Duration;
 use detection_state::DetectionStates;
@@ -113,7 +114,7 @@ impl Scheduler {
     /// Creates a scheduler. Its first event starts the first round.
     pub fn new(settings: SchedulerSettings, now: CurrentTime, seed: u64) -> Self {
         let mut scheduler = Self {
-            jobs: settings.records.iter().map(|_| TrackedRecord::new()).collect(),
+            jobs: vec![TrackedRecord::default(); settings.records.len()],
             settings,
             detection: DetectionStates::default(),
             pauses: BTreeMap::new(),
@@ -139,7 +140,7 @@ impl Scheduler {
         if matches!(self.phase, Phase::New) {
             self.phase = Phase::Idle;
             self.requests.ask(RoundCause::Start, now.at);
-            self.sentinel = self.settings.timing.sentinel.map(|every| now.at + every);
+            self.plan_sentinel(now);
             self.plan_regular(now);
         }
         match event {
@@ -173,13 +174,8 @@ impl Scheduler {
         match &self.phase {
             Phase::New => Some(MonotonicTime::START),
             Phase::Idle => {
-                let retries = self
-                    .jobs
-                    .iter()
-                    .enumerate()
-                    .filter_map(|(record, _)| self.record_due_at(record));
-                let others = [self.regular, self.sentinel, self.requests.due(), self.file.due()];
-                others.into_iter().flatten().chain(retries).min()
+                let others = [self.sentinel, self.file.due()];
+                others.into_iter().flatten().chain(self.next_round().map(|(at, _)| at)).min()
             }
             Phase::Round(round) if round.stopped_asking => Some(round.until),
             Phase::Round(round) => [Some(round.until), self.requests.due(), self.file.due()]
@@ -196,18 +192,12 @@ impl Scheduler {
 
     /// The time and reason of the next planned round.
     pub fn next_round(&self) -> Option<(MonotonicTime, RoundCause)> {
-        let retries = (0..self.jobs.len()).filter_map(|record| self.record_due_at(record));
+        let retries = (0..self.jobs.len()).filter_map(|record| self.next_try(record));
         let retry = retries.min().map(|at| (at, RoundCause::Retry));
         [self.requests.next_round(), self.regular.map(|at| (at, RoundCause::Schedule)), retry]
             .into_iter()
             .flatten()
             .min()
-    }
-
-    /// When a record is retried before the next regular round. `None` if it is processed with the
-    /// others.
-    pub fn next_try(&self, record: usize) -> Option<MonotonicTime> {
-        self.record_due_at(record)
     }
 
     /// Gives the wait for the failure of a record that the next event reports. The scheduler then
@@ -275,10 +265,7 @@ impl Scheduler {
 
     /// Why the current round was started; `None` between rounds.
     pub fn current_round_cause(&self) -> Option<RoundCause> {
-        match &self.phase {
-            Phase::Round(round) => Some(round.cause),
-            Phase::New | Phase::Idle | Phase::Loading | Phase::Stopping(_) | Phase::Ended => None,
-        }
+        if let Phase::Round(round) = &self.phase { Some(round.cause) } else { None }
     }
 
     /// The current settings.

@@ -1,5 +1,6 @@
 //! The known address of each detection path, and reported addresses that are currently ignored.
 
+use crate::address::Family;
 use crate::pacing::MonotonicTime;
 use crate::quorum::Opinion;
 use crate::random::Random;
@@ -105,14 +106,7 @@ impl DetectionStates {
         now: MonotonicTime,
         random: &mut Random,
     ) -> bool {
-        let lines: Vec<DetectionPath> = self
-            .0
-            .keys()
-            .filter(|line| {
-                line.family == crate::address::Family::of(reported) && line.uplink.is_none()
-            })
-            .cloned()
-            .collect();
-        lines.iter().any(|line| self.note_sighting(line, reported, now, random))
+        let default_route = DetectionPath { family: Family::of(reported), uplink: None };
+        self.note_sighting(&default_route, reported, now, random)
     }
 }

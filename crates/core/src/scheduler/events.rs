@@ -129,19 +129,15 @@ pub enum AttemptOutcome {
 impl AttemptOutcome {
     /// Whether this process has nothing to do for the record.
     pub fn is_up_to_date(self) -> bool {
-        match self {
+        matches!(
+            self,
             Self::Right
-            | Self::AsBefore
-            | Self::Changed
-            | Self::Absent
-            | Self::LeftOver
-            | Self::LeftToWriter => true,
-            Self::NotAgreed
-            | Self::Refused
-            | Self::Guarded(_)
-            | Self::Unanswered
-            | Self::Failed(..) => false,
-        }
+                | Self::AsBefore
+                | Self::Changed
+                | Self::Absent
+                | Self::LeftOver
+                | Self::LeftToWriter
+        )
     }
 }
 

@@ -37,8 +37,7 @@ impl Scheduler {
     /// Continues the work of another replica, with its incidents. All records are read again.
     pub fn take_over(&mut self, incidents: &Incidents, now: CurrentTime) {
         for (scheduled, job) in self.settings.records.iter().zip(&mut self.jobs) {
-            let tracked = core::mem::replace(job, TrackedRecord::new());
-            *job = tracked.reset().without_incident();
+            *job = core::mem::take(job).reset().without_incident();
             if let Some(incident) = incidents.of(&scheduled.place) {
                 job.resume_incident(incident.incident, now);
             }

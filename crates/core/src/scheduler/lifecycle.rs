@@ -26,7 +26,7 @@ impl Scheduler {
         now: CurrentTime,
         actions: &mut Vec<SchedulerAction>,
     ) {
-        if !matches!(self.phase, Phase::Loading) {
+        if !self.is_loading_config() {
             return;
         }
         self.phase = Phase::Idle;
@@ -65,7 +65,7 @@ impl Scheduler {
         let mut known: BTreeMap<AccountRrSetKey, TrackedRecord> =
             keys.zip(core::mem::take(&mut self.jobs)).collect();
         let track = |scheduled: &ScheduledRecord| {
-            known.remove(&scheduled.place).map_or_else(TrackedRecord::new, keep)
+            known.remove(&scheduled.place).map(keep).unwrap_or_default()
         };
         self.jobs = self.settings.records.iter().map(track).collect();
         self.update_unanswered_accounts();

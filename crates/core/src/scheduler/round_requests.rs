@@ -61,19 +61,15 @@ impl RoundRequests {
         }
         // A round requested by the user also uses a token, if there is one.
         let _paced = self.bucket.take(now);
-        self.clear_requests();
-        self.cause.take()
+        let cause = self.cause;
+        self.clear();
+        cause
     }
 
-    /// Removes the requests because a full round starts anyway, but keeps the reason.
-    pub(super) fn clear_requests(&mut self) {
+    /// Removes all requests, because a full round starts.
+    pub(super) fn clear(&mut self) {
         self.interfaces.clear();
         self.requested = None;
-    }
-
-    /// Removes all requests and the reason.
-    pub(super) fn clear(&mut self) {
-        self.clear_requests();
         self.cause = None;
     }
 }

@@ -43,13 +43,8 @@ impl Scheduler {
         match &mut self.phase {
             Phase::Round(round) if round.until <= now.at => {
                 actions.push(SchedulerAction::DropRound);
-                let timed_out = AttemptOutcome::Failed(FaultClass::Unexpected, None);
-                let outcomes = round.records.iter().map(|record| (*record, timed_out)).collect();
-                self.round_ended(
-                    &RoundReport { endings: outcomes, agreed: Vec::new() },
-                    now,
-                    actions,
-                );
+                // All of its records count as not processed.
+                self.round_ended(&RoundReport::default(), now, actions);
                 self.advance(now, actions);
             }
             Phase::Round(round) => {
@@ -130,17 +125,7 @@ impl Scheduler {
         let read_policy = |record: usize| match cause {
             RoundCause::Schedule => self.jobs[record].read_policy(now, audit),
             // There is a reason to expect differences, so the records are always read.
-            RoundCause::Start
-            | RoundCause::Retry
-            | RoundCause::Address
-            | RoundCause::Sentinel
-            | RoundCause::Interfaces
-            | RoundCause::Router
-            | RoundCause::Resumed
-            | RoundCause::ClockSet
-            | RoundCause::Reload
-            | RoundCause::WriterChanged
-            | RoundCause::Kick => ReadPolicy::Always,
+            _ => ReadPolicy::Always,
         };
         (0..self.jobs.len()).filter(is_ready).map(|record| (record, read_policy(record))).collect()
     }
@@ -165,7 +150,7 @@ impl Scheduler {
 
     /// The records whose own time has come, and others that must be processed with them.
     fn overdue(&self, now: MonotonicTime) -> Vec<(usize, ReadPolicy)> {
-        let due = |record: &usize| self.record_due_at(*record).is_some_and(|at| at <= now);
+        let due = |record: &usize| self.next_try(*record).is_some_and(|at| at <= now);
         let name = |record: usize| {
             let ScheduledRecord { place: key, together, .. } = &self.settings.records[record];
             together.then_some((&key.account, &key.key.name))
@@ -186,9 +171,10 @@ impl Scheduler {
             .collect()
     }
 
-    /// When a record is processed separately, taking into account the pause that its provider asked
-    /// for. `None` while the provider has not answered.
-    pub(super) fn record_due_at(&self, record: usize) -> Option<MonotonicTime> {
+    /// When a record is retried before the next regular round, but not before the end of a pause
+    /// that its provider asked for. `None` if it is processed with the others, or while its
+    /// provider has not answered.
+    pub fn next_try(&self, record: usize) -> Option<MonotonicTime> {
         let at = match self.jobs.get(record)?.schedule {
             RecordSchedule::Usual | RecordSchedule::Never | RecordSchedule::Unanswered { .. } => {
                 return None;

@@ -14,7 +14,7 @@ impl Scheduler {
     /// Replaces the records instead of loading the configuration, and requests a round. Unlike a
     /// new configuration, this does not end the suspension of the other records.
     pub fn replace_records(&mut self, settings: SchedulerSettings, now: CurrentTime) {
-        if !matches!(self.phase, Phase::Loading) {
+        if !self.is_loading_config() {
             return;
         }
         self.phase = Phase::Idle;

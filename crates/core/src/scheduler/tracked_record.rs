@@ -1,6 +1,6 @@
 //! The state of one record: whether it is up to date, and when it is processed next.
 
-use crate::fault::{FaultClass, RetryCondition};
+use crate::fault::{FaultClass, FaultPolicy, RetryCondition};
 use crate::incident::{Incident, SentNotification};
 use crate::pacing::{Backoff, MonotonicTime};
 use crate::scheduler::events::{AttemptOutcome, CurrentTime, ReadPolicy};
@@ -10,9 +10,10 @@ use alloc::collections::BTreeMap;
 use core::time::Duration;
 
 /// When a record is processed next.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum RecordSchedule {
     /// In every round.
+    #[default]
     Usual,
     /// At this time, and in every round before it.
     Soon(MonotonicTime),
@@ -60,7 +61,7 @@ pub(super) enum IncidentChange {
 }
 
 /// The scheduler's state of one record.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct TrackedRecord {
     pub(super) schedule: RecordSchedule,
     /// The wait for the outcome that is reported next. It replaces the scheduler's own delays.
@@ -86,21 +87,6 @@ pub(super) struct TrackedRecord {
 }
 
 impl TrackedRecord {
-    pub(super) fn new() -> Self {
-        Self {
-            schedule: RecordSchedule::Usual,
-            wait: None,
-            attempts: BTreeMap::new(),
-            incident: None,
-            fault: None,
-            settled: None,
-            read_without_address: None,
-            up_to_date: None,
-            corrected: false,
-            is_known_as_temporary: false,
-        }
-    }
-
     /// Continues an incident of an earlier process.
     pub(super) fn resume_incident(&mut self, incident: Incident, now: CurrentTime) {
         let before = Duration::from_secs(now.wall.saturating_sub(incident.since));
@@ -224,10 +210,7 @@ impl TrackedRecord {
         if let Some(wait) = self.wait.take() {
             self.follow_wait(wait, now, random);
             return match outcome {
-                AttemptOutcome::Failed(class, _) if class.policy().is_temporary() => {
-                    self.notify_failing(now, threshold)
-                }
-                AttemptOutcome::Failed(..) => self.notify_permanent(),
+                AttemptOutcome::Failed(class, _) => self.notify_fault(class, now, threshold),
                 _ => self.notify_refused(),
             };
         }
@@ -290,7 +273,8 @@ impl TrackedRecord {
                 None
             }
             AttemptOutcome::Failed(class, retry_after) => {
-                self.failed(class, retry_after, (now, threshold), random)
+                self.follow_policy(class.policy(), retry_after, now, random);
+                self.notify_fault(class, now, threshold)
             }
         }
     }
@@ -320,34 +304,21 @@ impl TrackedRecord {
     }
 
     /// The scheduler's own delays, for callers that give no wait.
-    fn failed(
+    fn follow_policy(
         &mut self,
-        class: FaultClass,
+        policy: FaultPolicy,
         retry_after: Option<Duration>,
-        (now, threshold): (CurrentTime, NotifyThreshold),
+        now: CurrentTime,
         random: u64,
-    ) -> Option<IncidentChange> {
-        match class.policy().again {
-            RetryCondition::Later => {
-                let wait = self
-                    .note_failure(now, OUTAGE_BACKOFF, random)
-                    .max(retry_after.unwrap_or_default());
-                self.schedule = RecordSchedule::Soon(now.at + wait);
-                self.notify_failing(now, threshold)
-            }
-            RetryCondition::AfterChange => {
-                let wait = self
-                    .note_failure(now, timing::PERMANENT_BACKOFF, random)
-                    .max(retry_after.unwrap_or_default());
-                self.schedule = RecordSchedule::Late(now.at + wait);
-                self.notify_permanent()
-            }
-            RetryCondition::AfterHuman => {
-                self.note_failure(now, timing::PERMANENT_BACKOFF, random);
-                self.schedule = RecordSchedule::Never;
-                self.notify_permanent()
-            }
-        }
+    ) {
+        let backoff =
+            if policy.is_temporary() { OUTAGE_BACKOFF } else { timing::PERMANENT_BACKOFF };
+        let wait = self.note_failure(now, backoff, random).max(retry_after.unwrap_or_default());
+        self.schedule = match policy.again {
+            RetryCondition::Later => RecordSchedule::Soon(now.at + wait),
+            RetryCondition::AfterChange => RecordSchedule::Late(now.at + wait),
+            RetryCondition::AfterHuman => RecordSchedule::Never,
+        };
     }
 
     fn note_in_order(&mut self) {
@@ -396,8 +367,15 @@ impl TrackedRecord {
 
     /// Notifies the user of a permanent problem at once. After the notification of a temporary one,
     /// another one says that action is necessary.
-    fn notify_permanent(&mut self) -> Option<IncidentChange> {
-        if core::mem::take(&mut self.is_known_as_temporary) {
+    fn notify_fault(
+        &mut self,
+        class: FaultClass,
+        now: CurrentTime,
+        threshold: NotifyThreshold,
+    ) -> Option<IncidentChange> {
+        if class.policy().is_temporary() {
+            self.notify_failing(now, threshold)
+        } else if core::mem::take(&mut self.is_known_as_temporary) {
             self.notify_refused()
         } else {
             self.notify()
