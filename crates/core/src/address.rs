@@ -1,6 +1,7 @@
 //! Addresses: families, prefixes, host identifiers, and which addresses can be published.
 
 use alloc::string::String;
+use alloc::vec::Vec;
 use core::fmt;
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use core::str::FromStr;
@@ -31,6 +32,13 @@ impl Family {
             IpAddr::V4(_) => Self::V4,
             IpAddr::V6(_) => Self::V6,
         }
+    }
+
+    /// The other family.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn other(self) -> Self {
+        if self == Self::V4 { Self::V6 } else { Self::V4 }
     }
 
     /// The length of an address in bits.
@@ -109,8 +117,7 @@ impl Prefix {
 
     /// Whether the prefix contains an address. Never true for an address of the other family.
     pub fn contains(&self, address: IpAddr) -> bool {
-        Self::covering(address, self.length)
-            .is_ok_and(|other| other == *self && Family::of(address) == Family::of(self.address))
+        Self::covering(address, self.length) == Ok(*self)
     }
 
     /// The first address.
@@ -125,11 +132,11 @@ impl Prefix {
 }
 
 const fn mask32(length: u8) -> u32 {
-    if length == 0 { 0 } else { u32::MAX << (32 - length as u32) }
+    u32::MAX.unbounded_shl(32 - length as u32)
 }
 
 const fn mask128(length: u8) -> u128 {
-    if length == 0 { 0 } else { u128::MAX << (128 - length as u32) }
+    u128::MAX.unbounded_shl(128 - length as u32)
 }
 
 impl FromStr for Prefix {
@@ -207,20 +214,15 @@ impl FromStr for HostId {
         let Some(mac) = text.strip_prefix("mac(").and_then(|rest| rest.strip_suffix(')')) else {
             return text.parse().map(Self).map_err(|_| HostIdError::Form);
         };
-        let mut octets = [0_u8; 6];
-        let mut parts = mac.split([':', '-']);
-        for octet in &mut octets {
+        let parse_octet = |part: &str| {
             // `from_str_radix` would also accept a sign.
-            let two_digits =
-                |part: &&str| part.len() == 2 && part.bytes().all(|b| b.is_ascii_hexdigit());
-            let part = parts.next().filter(two_digits).ok_or(HostIdError::Form)?;
-            *octet = u8::from_str_radix(part, 16).map_err(|_| HostIdError::Form)?;
-        }
-        if parts.next().is_some() {
+            let is_valid = part.len() == 2 && part.bytes().all(|b| b.is_ascii_hexdigit());
+            if is_valid { u8::from_str_radix(part, 16).ok() } else { None }
+        };
+        let octets: Option<Vec<u8>> = mac.split([':', '-']).map(parse_octet).collect();
+        let Some(&[first, second, third, fourth, fifth, sixth]) = octets.as_deref() else {
             return Err(HostIdError::Form);
-        }
-        let [first, second, third, device @ ..] = octets;
-        let [fourth, fifth, sixth] = device;
+        };
         let eui64 =
             u64::from_be_bytes([first ^ 0x02, second, third, 0xff, 0xfe, fourth, fifth, sixth]);
         Ok(Self(Ipv6Addr::from_bits(u128::from(eui64))))

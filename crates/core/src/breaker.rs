@@ -141,10 +141,8 @@ impl SourceBreaker {
     pub fn priority(&self, now: u64) -> SourcePriority {
         match self.state(now) {
             BreakerState::Open(_) => SourcePriority::Last,
-            BreakerState::Closed | BreakerState::OnTrial if self.was_asked_lately(now) => {
-                SourcePriority::Rested
-            }
-            BreakerState::Closed | BreakerState::OnTrial => SourcePriority::Drawn,
+            _ if self.was_asked_lately(now) => SourcePriority::Rested,
+            _ => SourcePriority::Drawn,
         }
     }
 
@@ -194,9 +192,7 @@ impl SourceBreakers {
         let asked: BTreeSet<&str> = asked.map(|(_, operator)| *operator).collect();
         let priority = |(source, operator): &(&str, &str)| match breaker(source).priority(now) {
             SourcePriority::Drawn if asked.contains(operator) => SourcePriority::Rested,
-            priority @ (SourcePriority::Drawn | SourcePriority::Rested | SourcePriority::Last) => {
-                priority
-            }
+            priority => priority,
         };
         sources.iter().map(priority).collect()
     }

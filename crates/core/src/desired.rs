@@ -10,7 +10,7 @@ use crate::name::DomainName;
 use crate::quorum::AddressPart;
 use crate::record::{
     RecordAttributes, RecordType, RrSetKey, are_contents_exclusive, comparison_form,
-    presentation_form,
+    contains_content, presentation_form,
 };
 use alloc::borrow::ToOwned;
 use alloc::string::{String, ToString};
@@ -91,9 +91,7 @@ fn of_family(family: Family, known: DetectedAddress) -> DetectedAddress {
         DetectedAddress::Address(address) if Family::of(address) != family => {
             DetectedAddress::Unknown("the address belongs to the other address family".to_owned())
         }
-        DetectedAddress::Address(_) | DetectedAddress::NoAddress | DetectedAddress::Unknown(_) => {
-            known
-        }
+        _ => known,
     }
 }
 
@@ -292,7 +290,7 @@ impl RecordTemplate {
     pub fn needs(&self) -> Vec<(Family, AddressPart)> {
         let part = |family| match (&self.hosts, family) {
             (Some(hosts), Family::V6) => AddressPart::Network(hosts.prefix_length()),
-            (Some(_) | None, Family::V4 | Family::V6) => AddressPart::Whole,
+            _ => AddressPart::Whole,
         };
         self.families().into_iter().map(|family| (family, part(family))).collect()
     }
@@ -343,10 +341,9 @@ impl RecordTemplate {
             }
         }
         match absent {
-            Some(family) if values.is_empty() => return DesiredRrSetOutcome::Absent(family),
-            Some(_) | None => {}
+            Some(family) if values.is_empty() => DesiredRrSetOutcome::Absent(family),
+            _ => DesiredRrSetOutcome::Desired(self.desired(compatible(self.key.rtype, values))),
         }
-        DesiredRrSetOutcome::Desired(self.desired(compatible(self.key.rtype, values)))
     }
 
     /// The desired state without any values, for deleting the records created by Dynflare.
@@ -367,14 +364,7 @@ impl RecordTemplate {
                 .into_iter()
                 .map(|host| agreed.with(IpAddr::V6(host)))
                 .collect(),
-            (
-                Some(_) | None,
-                DetectedAddress::Address(_)
-                | DetectedAddress::NoAddress
-                | DetectedAddress::Unknown(_),
-            ) => {
-                vec![agreed.clone()]
-            }
+            _ => vec![agreed.clone()],
         }
     }
 
@@ -396,11 +386,8 @@ impl RecordTemplate {
 fn compatible(rtype: RecordType, values: Vec<String>) -> Vec<String> {
     let mut kept: Vec<String> = Vec::new();
     for value in values {
-        let excludes = |other: &String| {
-            are_contents_exclusive(rtype, other, &value)
-                || comparison_form(rtype, other) == comparison_form(rtype, &value)
-        };
-        if !kept.iter().any(excludes) {
+        let excludes = |other: &String| are_contents_exclusive(rtype, other, &value);
+        if !kept.iter().any(excludes) && !contains_content(rtype, &kept, &value) {
             kept.push(value);
         }
     }
@@ -457,8 +444,7 @@ impl DesiredRrSet {
 
     /// Whether `content` equals one of the values, regardless of notation.
     pub fn contains_value(&self, content: &str) -> bool {
-        let content = comparison_form(self.key.rtype, content);
-        self.values.iter().any(|value| comparison_form(self.key.rtype, value) == content)
+        contains_content(self.key.rtype, &self.values, content)
     }
 
     /// Whether one of the templates could have produced `content` with other addresses.

@@ -104,14 +104,6 @@ impl PathKey {
     fn of(path: &DetectionPath) -> Self {
         Self { family: path.family, uplink: path.uplink.as_deref().map(str::to_owned) }
     }
-
-    fn for_other_family(&self) -> Self {
-        let family = match self.family {
-            Family::V4 => Family::V6,
-            Family::V6 => Family::V4,
-        };
-        Self { family, uplink: self.uplink.clone() }
-    }
 }
 
 /// The default is the direct way. Times are in seconds since 1970-01-01 UTC.
@@ -148,9 +140,10 @@ impl RouteHistory {
         published: PublishedMatch,
     ) -> DetourDecision {
         let key = PathKey::of(path);
-        let is_expected = match (self.0.get(&key), self.0.get(&key.for_other_family())) {
-            (Some(usual), _) | (None, Some(usual)) => usual.is_through(detour),
-            (None, None) => published == PublishedMatch::Nothing,
+        let other_family = PathKey { family: key.family.other(), ..key.clone() };
+        let is_expected = match self.0.get(&key).or(self.0.get(&other_family)) {
+            Some(usual) => usual.is_through(detour),
+            None => published == PublishedMatch::Nothing,
         };
         if is_expected || published == PublishedMatch::Same {
             DetourDecision::Warn

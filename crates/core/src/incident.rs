@@ -86,7 +86,8 @@ impl serde::Serialize for IncidentEntry {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Incidents(
-    #[cfg_attr(feature = "serde", serde(with = "rows"))] BTreeMap<AccountRrSetKey, IncidentEntry>,
+    #[cfg_attr(feature = "serde", serde(with = "rows"))]
+    pub(crate)  BTreeMap<AccountRrSetKey, IncidentEntry>,
 );
 
 impl Incidents {
@@ -115,15 +116,13 @@ impl Incidents {
 
     /// Whether both contain the same notifications. Incidents without a notification are ignored.
     pub fn has_same_notifications(&self, other: &Self) -> bool {
-        fn notifications(
-            incidents: &Incidents,
-        ) -> impl Iterator<Item = (&AccountRrSetKey, u64, SentNotification)> {
+        let [own, others] = [self, other].map(|incidents| {
             let all = incidents
                 .all()
                 .map(|(key, IncidentEntry { incident, .. })| (key, incident.since, incident.known));
             all.filter(|(_, _, known)| *known != SentNotification::Nothing)
-        }
-        notifications(self).eq(notifications(other))
+        });
+        own.eq(others)
     }
 
     /// All incidents in order, for saving.

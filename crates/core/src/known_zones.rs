@@ -1,6 +1,7 @@
 //! The zones of records, as the providers identify them. With them, a run can start with reading
 //! the records.
 
+use crate::map_changes::apply_changes;
 use crate::name::DomainName;
 #[cfg(feature = "serde")]
 use crate::serialization::rows;
@@ -59,16 +60,7 @@ impl KnownZones {
 
     /// Applies the changes between `before` and `after`.
     pub fn merge(&mut self, before: &Self, after: &Self) {
-        for (query, zone) in
-            after.0.iter().filter(|(query, zone)| before.0.get(query) != Some(zone))
-        {
-            self.0.insert(query.clone(), zone.clone());
-        }
-        before
-            .0
-            .keys()
-            .filter(|query| !after.0.contains_key(query))
-            .for_each(|query| drop(self.0.remove(query)));
+        apply_changes(&mut self.0, &before.0, &after.0);
     }
 }
 

@@ -82,6 +82,7 @@ pub mod fault;
 pub mod incident;
 pub mod known_zones;
 pub mod lease;
+mod map_changes;
 pub mod name;
 pub mod notice;
 pub mod pacing;

@@ -5,6 +5,7 @@
 //! the zone.
 
 use alloc::borrow::ToOwned;
+use alloc::format;
 use alloc::string::String;
 use core::fmt;
 
@@ -85,10 +86,7 @@ impl DomainName {
 
     /// Appends `zone` to this name: `www` below `example.org` is `www.example.org`.
     pub fn with_suffix(&self, zone: &Self) -> Result<Self, DomainNameError> {
-        let mut text = self.0.clone();
-        text.push('.');
-        text.push_str(&zone.0);
-        Self::parse(&text)
+        Self::parse(&format!("{self}.{zone}"))
     }
 
     /// The name as text, without the trailing dot.

@@ -84,14 +84,16 @@ pub fn parse_duration(text: &str) -> Option<Duration> {
 #[doc(hidden)]
 pub fn show_duration(duration: Duration) -> String {
     let milliseconds = duration.as_millis();
-    match milliseconds {
-        0 => "0s".into(),
-        ms if ms % 86_400_000 == 0 => format!("{}d", ms / 86_400_000),
-        ms if ms % 3_600_000 == 0 => format!("{}h", ms / 3_600_000),
-        ms if ms % 60_000 == 0 => format!("{}m", ms / 60_000),
-        ms if ms % 1_000 == 0 => format!("{}s", ms / 1_000),
-        ms => format!("{ms}ms"),
+    if milliseconds == 0 {
+        return "0s".into();
     }
+
+    for (unit, length) in [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1_000)] {
+        if milliseconds.is_multiple_of(length) {
+            return format!("{}{unit}", milliseconds / length);
+        }
+    }
+    format!("{milliseconds}ms")
 }
 
 #[cfg(test)]

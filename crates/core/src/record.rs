@@ -8,6 +8,7 @@ use core::fmt;
 use core::str::FromStr;
 
 mod content;
+pub(crate) use content::contains_content;
 pub use content::{are_contents_exclusive, comparison_form, presentation_form};
 
 #[doc(hidden)]
@@ -68,13 +69,7 @@ impl RecordType {
         match self {
             Self::A => Some(Family::V4),
             Self::Aaaa => Some(Family::V6),
-            Self::Caa
-            | Self::Cname
-            | Self::Https
-            | Self::Mx
-            | Self::Srv
-            | Self::Svcb
-            | Self::Txt => None,
+            _ => None,
         }
     }
 
@@ -220,7 +215,6 @@ pub struct RrSet {
 impl RrSet {
     /// Whether the set contains all of these values, regardless of their notation.
     pub fn contains_all(&self, values: &[String]) -> bool {
-        let form = |value: &String| comparison_form(self.key.rtype, value);
-        values.iter().all(|value| self.values.iter().any(|other| form(other) == form(value)))
+        values.iter().all(|value| contains_content(self.key.rtype, &self.values, value))
     }
 }

@@ -86,6 +86,11 @@ impl Absence {
         Self { seen: now, lasted: self.lasted.saturating_add(elapsed) }
     }
 
+    /// Continues an `earlier` absence with another observation, or starts one.
+    pub(crate) fn observed(earlier: Option<Self>, now: u64, grace: u64) -> Self {
+        earlier.map_or(Self::begin(now), |earlier| earlier.extended(now, grace))
+    }
+
     /// Notes that nothing is known from now until the next observation. This time does not count,
     /// and afterwards at least [`DEFAULT_GRACE`] is left, or all of `grace` if that is shorter:
     /// what was absent may be starting again.

@@ -11,10 +11,11 @@ use crate::dns_finding::DnsFinding;
 use crate::dns_state::DnsState;
 use crate::incident::Incidents;
 use crate::known_zones::KnownZones;
+use crate::map_changes::apply_changes;
 use crate::name::DomainName;
 use crate::notice::ShownNotices;
 use crate::plan::{KnownValues, ObservedRecords, PlanEffect, PlannedChange, Steps};
-use crate::record::{AccountRrSetKey, comparison_form};
+use crate::record::{AccountRrSetKey, contains_content};
 use crate::record_policy::{Absence, GraceState};
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, rows};
@@ -237,7 +238,7 @@ impl SavedState {
     /// old and the new values count as managed, and a later read shows which ones exist. Returns
     /// the values that no earlier write has intended.
     pub fn note_intended(&mut self, key: &AccountRrSetKey, values: &[String]) -> Vec<String> {
-        let intended = &mut self.places.entry(key.clone()).or_default().intended;
+        let intended = &mut self.entry_mut(key).intended;
         let fresh = values.iter().filter(|value| !intended.contains(value)).cloned().collect();
         intended.retain(|value| !values.contains(value));
         intended.extend_from_slice(values);
@@ -253,7 +254,7 @@ impl SavedState {
             self.note_replaced(key, change);
         } else if !change.after.are_all_created() {
             // An earlier version would otherwise delete the new values.
-            let entry = self.places.entry(key.clone()).or_default();
+            let entry = self.entry_mut(key);
             entry.created.clone_from(&change.before.created);
             entry.taken_over = true;
         }
@@ -275,7 +276,7 @@ impl SavedState {
     /// Notes the managed values after a confirmed write, or after reading them.
     pub fn note_known(&mut self, key: &AccountRrSetKey, known: &KnownValues, now: u64) {
         self.note_published(key, &known.managed, now);
-        let entry = self.places.entry(key.clone()).or_default();
+        let entry = self.entry_mut(key);
         entry.created.clone_from(&known.created);
         entry.taken_over = !known.are_all_created();
     }
@@ -295,25 +296,22 @@ impl SavedState {
             }
             ObservedRecords::Accepted { .. } => return false,
         };
-        let rtype = key.key.rtype;
-        let exists = |created: &&String| {
-            let form = comparison_form(rtype, created);
-            values.iter().any(|value| comparison_form(rtype, value) == form)
-        };
-        let created: Vec<String> = known.created.iter().filter(exists).cloned().collect();
-        let entry = self.places.get_mut(key).filter(|_| created != known.created);
-        let is_missing = entry.is_some();
-        if let Some(entry) = entry {
-            entry.taken_over = true;
-            entry.created = created;
+        let mut created = known.created.clone();
+        created.retain(|value| contains_content(key.key.rtype, &values, value));
+        if created == known.created {
+            return false;
         }
-        is_missing
+
+        let entry = self.entry_mut(key);
+        entry.taken_over = true;
+        entry.created = created;
+        true
     }
 
     /// Notes the managed values after a confirmed write. To note which of them Dynflare created,
     /// use [`Self::note_known`].
     pub fn note_published(&mut self, key: &AccountRrSetKey, values: &[String], now: u64) {
-        let entry = self.places.entry(key.clone()).or_default();
+        let entry = self.entry_mut(key);
         entry.published = values.to_vec();
         entry.published.sort();
         entry.published.dedup();
@@ -330,7 +328,7 @@ impl SavedState {
 
     /// Notes a change. It also counts if the values stayed the same, since something was written.
     pub fn note_change(&mut self, key: &AccountRrSetKey, effect: &PlanEffect, now: u64) {
-        let entry = self.places.entry(key.clone()).or_default();
+        let entry = self.entry_mut(key);
         let change = PastChange { at: now, from: effect.removed.clone(), to: effect.added.clone() };
         entry.changes.push(change);
         entry.unreported += 1;
@@ -366,17 +364,15 @@ impl SavedState {
     /// Notes that there is certainly no address now. Returns how many seconds are missing until
     /// this has lasted for `grace` seconds.
     pub fn note_absence(&mut self, key: &AccountRrSetKey, now: u64, grace: u64) -> u64 {
-        let absence = &mut self.places.entry(key.clone()).or_default().absence;
-        absence
-            .insert(absence.map_or(Absence::begin(now), |absence| absence.extended(now, grace)))
-            .left(grace)
+        let absence = &mut self.entry_mut(key).absence;
+        absence.insert(Absence::observed(*absence, now, grace)).left(grace)
     }
 
     /// How many seconds are missing until there has certainly been no address for `grace` seconds,
     /// if there is none now.
     pub fn absence_left(&self, key: &AccountRrSetKey, now: u64, grace: u64) -> u64 {
         let absence = self.places.get(key).and_then(|entry| entry.absence);
-        absence.map_or(Absence::begin(now), |absence| absence.extended(now, grace)).left(grace)
+        Absence::observed(absence, now, grace).left(grace)
     }
 
     /// Notes that there is an address, or that it is unknown.
@@ -394,13 +390,13 @@ impl SavedState {
         now: u64,
         grace: u64,
     ) -> GraceState {
-        let left_over = &mut self.places.entry(key.clone()).or_default().left_over;
+        let left_over = &mut self.entry_mut(key).left_over;
         let earlier = left_over.map(|absence| absence.left(grace));
-        let absence = left_over.map_or(Absence::begin(now), |absence| absence.extended(now, grace));
+        let absence = Absence::observed(*left_over, now, grace);
         *left_over = Some(absence);
         match (absence.left(grace), earlier) {
             (0, Some(0)) => GraceState::Already,
-            (0, Some(_) | None) => GraceState::SinceNow,
+            (0, _) => GraceState::SinceNow,
             _ => GraceState::NotYet,
         }
     }
@@ -459,11 +455,14 @@ impl SavedState {
             let is_recent = |change: &PastChange| change.at.abs_diff(now) < KEPT_FOR;
             has_values || entry.changes.iter().any(is_recent) || is_used(&key.key.name)
         });
-        self.details.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
-        self.dns.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
-        self.dns_states.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
-        self.waits.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
-        self.unmanaged.retain(|key, _| self.places.contains_key(key) || is_used(&key.key.name));
+
+        let is_kept =
+            |key: &AccountRrSetKey| self.places.contains_key(key) || is_used(&key.key.name);
+        self.details.retain(|key, _| is_kept(key));
+        self.dns.retain(|key, _| is_kept(key));
+        self.dns_states.retain(|key, _| is_kept(key));
+        self.waits.retain(|key, _| is_kept(key));
+        self.unmanaged.retain(|key, _| is_kept(key));
     }
 
     /// Removes the state of a record set.
@@ -524,6 +523,20 @@ impl SavedState {
     /// Restores a saved entry.
     pub fn restore(&mut self, key: AccountRrSetKey, entry: SavedRrSetState) {
         self.places.insert(key, entry);
+    }
+
+    /// Applies the changes of the record sets and of their failures between `before` and `after`.
+    #[doc(hidden)]
+    pub fn merge_records(&mut self, before: &Self, after: &Self) {
+        apply_changes(&mut self.places, &before.places, &after.places);
+        apply_changes(&mut self.stops.0, &before.stops.0, &after.stops.0);
+        apply_changes(&mut self.refusals, &before.refusals, &after.refusals);
+        apply_changes(&mut self.troubles.0, &before.troubles.0, &after.troubles.0);
+    }
+
+    /// The entry of a record set, which is created if it is missing.
+    fn entry_mut(&mut self, key: &AccountRrSetKey) -> &mut SavedRrSetState {
+        self.places.entry(key.clone()).or_default()
     }
 }
 

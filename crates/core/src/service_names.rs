@@ -13,6 +13,7 @@
 //! has not listed since then stays unknown while its group is empty. Otherwise, its grace period is
 //! longer by the time that a start may take.
 
+use crate::map_changes::apply_changes;
 use crate::name::DomainName;
 use crate::record_policy::Absence;
 #[cfg(feature = "serde")]
@@ -182,9 +183,7 @@ impl SavedServiceName {
     }
 
     fn note_missing(&mut self, now: u64, grace: u64) {
-        let period = self.period(grace);
-        self.absence =
-            Some(self.absence.map_or(Absence::begin(now), |known| known.extended(now, period)));
+        self.absence = Some(Absence::observed(self.absence, now, self.period(grace)));
     }
 }
 
@@ -311,12 +310,6 @@ impl ServiceNames {
 
     /// Applies the changes between two other states.
     pub fn merge(&mut self, base: &Self, current: &Self) {
-        for (key, saved) in current.0.iter().filter(|(key, saved)| base.0.get(*key) != Some(*saved))
-        {
-            self.0.insert(key.to_owned(), saved.clone());
-        }
-        for key in base.0.keys().filter(|key| !current.0.contains_key(*key)) {
-            self.0.remove(key);
-        }
+        apply_changes(&mut self.0, &base.0, &current.0);
     }
 }

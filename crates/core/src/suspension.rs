@@ -67,11 +67,7 @@ impl Suspension {
 
     /// The answer as a fault, without its time.
     pub fn fault(&self) -> Fault {
-        let fault = Fault::new(self.class, self.what.clone());
-        match &self.said {
-            Some(output) => fault.with_reply(output.clone()),
-            None => fault,
-        }
+        Fault { said: self.said.clone(), ..Fault::new(self.class, &self.what) }
     }
 }
 
@@ -88,7 +84,8 @@ pub enum SuspensionPeriod {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Suspensions(
-    #[cfg_attr(feature = "serde", serde(with = "rows"))] BTreeMap<SuspensionScope, Suspension>,
+    #[cfg_attr(feature = "serde", serde(with = "rows"))]
+    pub(crate)  BTreeMap<SuspensionScope, Suspension>,
 );
 
 impl Suspensions {

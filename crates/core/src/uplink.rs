@@ -174,15 +174,14 @@ struct Followed {
 #[cfg(feature = "serde")]
 mod seen {
     use super::{Family, UplinkObservation};
-    use alloc::borrow::Cow;
     use alloc::collections::BTreeMap;
     use alloc::string::String;
     use alloc::vec::Vec;
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
     #[derive(Serialize, Deserialize)]
-    struct Row<'a> {
-        uplink: Cow<'a, str>,
+    struct Row {
+        uplink: String,
         #[serde(flatten)]
         seen: UplinkObservation,
     }
@@ -193,7 +192,7 @@ mod seen {
     ) -> Result<S::Ok, S::Error> {
         serializer.collect_seq(
             all.iter().map(|((uplink, _), observation)| Row {
-                uplink: uplink.into(),
+                uplink: uplink.clone(),
                 seen: *observation,
             }),
         )
@@ -202,14 +201,11 @@ mod seen {
     pub(super) fn deserialize<'de, D: Deserializer<'de>>(
         deserializer: D,
     ) -> Result<BTreeMap<(String, Family), UplinkObservation>, D::Error> {
-        let entry = |Row { uplink, seen: observation }: Row<'_>| {
+        let entry = |Row { uplink, seen: observation }: Row| {
             // Old files do not contain `last`. `since` is the latest time for which they prove an
             // accepted address.
             let last = observation.last.max(observation.since.unwrap_or(0));
-            (
-                (uplink.into_owned(), Family::of(observation.address)),
-                UplinkObservation { last, ..observation },
-            )
+            ((uplink, Family::of(observation.address)), UplinkObservation { last, ..observation })
         };
         Ok(Vec::deserialize(deserializer)?.into_iter().map(entry).collect())
     }
@@ -227,19 +223,12 @@ impl UplinkHistory {
     /// Notes the accepted address of an uplink, or that there was none.
     pub fn note(&mut self, uplink: &str, family: Family, found: Option<IpAddr>, now: u64) {
         let key = (uplink.to_owned(), family);
-        match (self.seen.get_mut(&key), found) {
-            (Some(observation), Some(address)) => {
-                *observation = UplinkObservation {
-                    since: Some(observation.since.unwrap_or(now).min(now)),
-                    last: now,
-                    address,
-                }
-            }
-            (Some(observation), None) => observation.since = None,
-            (None, Some(address)) => {
-                self.seen.insert(key, UplinkObservation { since: Some(now), last: now, address });
-            }
-            (None, None) => {}
+        if let Some(address) = found {
+            let since = self.seen.get(&key).and_then(|earlier| earlier.since);
+            let since = Some(since.unwrap_or(now).min(now));
+            self.seen.insert(key, UplinkObservation { address, last: now, since });
+        } else if let Some(observation) = self.seen.get_mut(&key) {
+            observation.since = None;
         }
     }
 

@@ -8,7 +8,7 @@
 
 use crate::address::Prefix;
 use core::fmt;
-use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use core::net::{IpAddr, Ipv6Addr};
 
 /// The purpose of the blocks of Cloudflare's proxy.
 const PROXY: &str = "Cloudflare";
@@ -31,8 +31,9 @@ impl fmt::Display for SpecialPurposeBlock {
 /// Fails with the reason if an address must not be published.
 pub fn check_publishable(address: IpAddr) -> Result<(), SpecialPurposeBlock> {
     let found = match address {
-        IpAddr::V4(v4) => special4(v4),
-        IpAddr::V6(v6) => special6(v6),
+        IpAddr::V4(_) if find_block(REACHABLE4, address).is_some() => None,
+        IpAddr::V4(_) => find_block(BLOCKS4, address),
+        IpAddr::V6(v6) => find_block(BLOCKS6, address).or_else(|| unassigned_block(v6)),
     };
     found.map_or(Ok(()), Err)
 }
@@ -42,36 +43,24 @@ pub(crate) fn is_proxy_address(address: IpAddr) -> bool {
     check_publishable(address).is_err_and(|block| block.purpose == PROXY)
 }
 
-fn special4(address: Ipv4Addr) -> Option<SpecialPurposeBlock> {
-    let contains_address = |row: &&Ipv4BlockRow| {
-        let block = Prefix { address: IpAddr::V4(Ipv4Addr::from(row.0)), length: row.1 };
-        block.contains(IpAddr::V4(address))
-    };
-    if REACHABLE4.iter().any(|row| contains_address(&row)) {
-        return None;
-    }
-    BLOCKS4.iter().find(contains_address).map(|row| SpecialPurposeBlock {
-        purpose: row.2,
-        block: Prefix { address: IpAddr::V4(Ipv4Addr::from(row.0)), length: row.1 },
-    })
+/// The first block of a table that contains the address.
+fn find_block<A: Copy + Into<IpAddr>>(
+    table: &[(A, u8, &'static str)],
+    address: IpAddr,
+) -> Option<SpecialPurposeBlock> {
+    let mut blocks = table.iter().map(|&(first, length, purpose)| SpecialPurposeBlock {
+        purpose,
+        block: Prefix { address: first.into(), length },
+    });
+    blocks.find(|special| special.block.contains(address))
 }
 
-fn special6(address: Ipv6Addr) -> Option<SpecialPurposeBlock> {
-    let contains_address = |row: &&Ipv6BlockRow| {
-        let block = Prefix { address: IpAddr::V6(Ipv6Addr::from(row.0)), length: row.1 };
-        block.contains(IpAddr::V6(address))
-    };
-    if let Some(row) = BLOCKS6.iter().find(contains_address) {
-        let block = Prefix { address: IpAddr::V6(Ipv6Addr::from(row.0)), length: row.1 };
-        return Some(SpecialPurposeBlock { purpose: row.2, block });
-    }
-    // Global unicast addresses have only been assigned from 2000::/3 (RFC 4291 §2.4, RFC 3587).
-    let global =
-        Prefix { address: IpAddr::V6(Ipv6Addr::new(0x2000, 0, 0, 0, 0, 0, 0, 0)), length: 3 };
-    let everything = Prefix { address: IpAddr::V6(Ipv6Addr::UNSPECIFIED), length: 0 };
-    (!global.contains(IpAddr::V6(address))).then_some(SpecialPurposeBlock {
+/// Global unicast addresses have only been assigned from `2000::/3` (RFC 4291 §2.4, RFC 3587).
+fn unassigned_block(address: Ipv6Addr) -> Option<SpecialPurposeBlock> {
+    let is_global = matches!(address.segments()[0], 0x2000..=0x3fff);
+    (!is_global).then_some(SpecialPurposeBlock {
         purpose: "not assigned for global unicast",
-        block: everything,
+        block: Prefix { address: IpAddr::V6(Ipv6Addr::UNSPECIFIED), length: 0 },
     })
 }
 

@@ -10,9 +10,9 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::net::IpAddr;
 
-/// Characters that replace the addresses when a template is compared with a content. They cannot
-/// occur in a template or an address.
-const MARKERS: [(Family, char); 2] = [(Family::V4, '\u{1}'), (Family::V6, '\u{2}')];
+/// Characters that replace the addresses when a template is compared with a content, in the order
+/// of [`Family::BOTH`]. They cannot occur in a template or an address.
+const MARKERS: [&str; 2] = ["\u{1}", "\u{2}"];
 
 /// The longest possible address: `ffff:ffff:ffff:ffff:ffff:ffff:255.255.255.255`.
 const MAX_ADDRESS_LENGTH: usize = 45;
@@ -139,14 +139,14 @@ impl ContentTemplate {
         rtype: RecordType,
         convert: impl Fn(&str) -> Result<String, E>,
     ) -> Result<Self, E> {
-        let has_names = match rtype {
+        let has_names = matches!(
+            rtype,
             RecordType::Cname
-            | RecordType::Https
-            | RecordType::Mx
-            | RecordType::Srv
-            | RecordType::Svcb => true,
-            RecordType::A | RecordType::Aaaa | RecordType::Caa | RecordType::Txt => false,
-        };
+                | RecordType::Https
+                | RecordType::Mx
+                | RecordType::Srv
+                | RecordType::Svcb
+        );
         let convert_field = |field: &str| {
             // Service parameters contain no names.
             if field.is_ascii() || field.contains('=') {
@@ -195,33 +195,25 @@ impl ContentTemplate {
     /// Whether this template could have produced `content`, as returned by a provider, with some
     /// addresses. All placeholders of a family must match the same address.
     pub fn matches_content(&self, rtype: RecordType, content: &str) -> bool {
-        let pattern = comparison_form(rtype, &self.with_markers());
+        let pattern = comparison_form(rtype, &self.with_texts(MARKERS));
         matches(&pattern, &comparison_form(rtype, content), [None, None])
     }
 
     /// The text with example addresses, to determine the kind of content.
     pub(super) fn sample(&self) -> String {
+        self.with_texts(["192.0.2.1", "2001:db8::1"])
+    }
+
+    /// The text with these replacements for its placeholders.
+    fn with_texts(&self, [ipv4, ipv6]: [&str; 2]) -> String {
         self.0
             .iter()
             .map(|part| match part {
                 Part::Text(literal) => literal.as_str(),
-                Part::Address(Family::V4) => "192.0.2.1",
-                Part::Address(Family::V6) => "2001:db8::1",
+                Part::Address(Family::V4) => ipv4,
+                Part::Address(Family::V6) => ipv6,
             })
             .collect()
-    }
-
-    fn with_markers(&self) -> String {
-        let mut text = String::new();
-        for part in &self.0 {
-            match part {
-                Part::Text(literal) => text.push_str(literal),
-                Part::Address(family) => {
-                    text.extend(MARKERS.iter().filter(|row| row.0 == *family).map(|row| row.1));
-                }
-            }
-        }
-        text
     }
 }
 
@@ -234,22 +226,21 @@ fn push_text(parts: &mut Vec<Part>, literal: &mut String) {
 /// Whether `text` matches `pattern` with an address in place of each marker. `found` contains the
 /// addresses so far, in the order of [`MARKERS`].
 fn matches(pattern: &str, text: &str, found: [Option<IpAddr>; 2]) -> bool {
-    let next = pattern.char_indices().find_map(|(at, c)| {
-        MARKERS.iter().position(|row| row.1 == c).map(|marker| (at, marker, at + c.len_utf8()))
-    });
-    let Some((at, marker, end)) = next else { return pattern == text };
+    let positions =
+        (0..MARKERS.len()).filter_map(|marker| Some((pattern.find(MARKERS[marker])?, marker)));
+    let Some((at, marker)) = positions.min() else { return pattern == text };
     let Some(rest) = text.strip_prefix(&pattern[..at]) else { return false };
     let longest = rest.bytes().take(MAX_ADDRESS_LENGTH).take_while(|b| is_address(*b)).count();
     (2..=longest).rev().any(|length| {
         let Ok(address) = rest[..length].parse::<IpAddr>() else { return false };
-        if Family::of(address) != MARKERS[marker].0
+        if Family::of(address) != Family::BOTH[marker]
             || found[marker].is_some_and(|other| other != address)
         {
             return false;
         }
         let mut found = found;
         found[marker] = Some(address);
-        matches(&pattern[end..], &rest[length..], found)
+        matches(&pattern[at + 1..], &rest[length..], found)
     })
 }
 

@@ -3,7 +3,7 @@
 
 use crate::desired::DesiredRrSet;
 use crate::plan::{PushStep, RecordChange, RrSetReplacement};
-use crate::record::{RrSetKey, comparison_form};
+use crate::record::{RrSetKey, comparison_form, contains_content};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -55,13 +55,11 @@ impl PlanEffect {
 
     /// The effect of replacing the values `before` with those `after`.
     pub(crate) fn between(key: &RrSetKey, before: &[String], after: &[String]) -> Self {
-        let missing_in = |set: &[String], value: &String| {
-            let value = comparison_form(key.rtype, value);
-            !set.iter().any(|other| comparison_form(key.rtype, other) == value)
+        let only_in = |values: &[String], others: &[String]| {
+            let is_missing = |value: &&String| !contains_content(key.rtype, others, value);
+            values.iter().filter(is_missing).cloned().collect()
         };
-        let added = after.iter().filter(|value| missing_in(before, value)).cloned().collect();
-        let removed = before.iter().filter(|value| missing_in(after, value)).cloned().collect();
-        Self::new(key, added, removed)
+        Self::new(key, only_in(after, before), only_in(before, after))
     }
 
     fn new(key: &RrSetKey, mut added: Vec<String>, mut removed: Vec<String>) -> Self {

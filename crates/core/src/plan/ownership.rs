@@ -8,7 +8,7 @@
 use crate::desired::{DesiredRrSet, Ownership, TakeoverPolicy};
 use crate::plan::known::take;
 use crate::plan::{KnownValues, ObservedValue, PlanNote, PlanRefusal, UnmanagedReason};
-use crate::record::{RecordType, are_contents_exclusive, comparison_form};
+use crate::record::{RecordType, are_contents_exclusive, comparison_form, contains_content};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -205,8 +205,7 @@ fn sort<'v>(
             sorted.others.push(value);
             continue;
         }
-        let is_in =
-            |values: &[String]| values.iter().any(|other| is_same(desired, other, &value.content));
+        let is_in = |values: &[String]| contains_content(desired.key.rtype, values, &value.content);
         let owned = |evidence, is_created, is_known| OwnedValue {
             position,
             value,

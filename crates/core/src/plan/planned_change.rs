@@ -32,9 +32,7 @@ impl PlannedChange {
                 let ownership = desired.owner.ownership_of(comment.map_or("", String::as_str));
                 (ownership != Ownership::Ours).then(|| content.clone())
             }
-            RecordChange::Update { content: None, .. }
-            | RecordChange::Create { .. }
-            | RecordChange::Delete { .. } => None,
+            _ => None,
         };
         Self {
             effect: plan.effect(desired),
@@ -67,8 +65,8 @@ impl PlannedChange {
                 let done = changes.iter().zip(is_done).filter(|(_, is_done)| **is_done);
                 self.before.after(self.effect.key.rtype, done.map(|(change, _)| change))
             }
-            Steps::RrSet(_) | Steps::Push(_) if is_done.contains(&true) => self.after.clone(),
-            Steps::RrSet(_) | Steps::Push(_) => self.before.clone(),
+            _ if is_done.contains(&true) => self.after.clone(),
+            _ => self.before.clone(),
         }
     }
 }

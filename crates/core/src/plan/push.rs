@@ -3,6 +3,7 @@
 
 use crate::desired::DesiredRrSet;
 use crate::record::{RrSetKey, comparison_form};
+use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -125,12 +126,8 @@ impl PushStep {
 }
 
 fn is_same(desired: &DesiredRrSet, before: &[String]) -> bool {
-    let comparable = |values: &[String]| {
-        let mut values: Vec<_> =
-            values.iter().map(|value| comparison_form(desired.key.rtype, value)).collect();
-        values.sort();
-        values.dedup();
-        values
+    let comparable = |values: &[String]| -> BTreeSet<String> {
+        values.iter().map(|value| comparison_form(desired.key.rtype, value)).collect()
     };
     comparable(&desired.values) == comparable(before)
 }

@@ -8,7 +8,7 @@ use crate::plan::ownership::{self, MarkedValue};
 use crate::plan::{
     KnownValues, ObservedValue, PlanEffect, PlanNote, PlanRefusal, RefreshState, RrSetReplacement,
 };
-use crate::record::RrSet;
+use crate::record::{RecordAttributes, RrSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -138,29 +138,22 @@ fn seen(value: &str) -> ObservedValue {
 
 /// The new TTL. Adds a note if the current one differs from the setting and is kept.
 fn ttl(plan: &mut RrSetPlan, observed: &RrSet, desired: &DesiredRrSet) -> u32 {
-    let expected = desired.attributes.ttl;
-    let current = observed.ttl.filter(|_| !observed.values.is_empty());
-    match (current, expected, desired.on_drift) {
-        (None, expected, DriftPolicy::Leave | DriftPolicy::Correct) => {
-            expected.or(observed.ttl).unwrap_or(DEFAULT_TTL)
-        }
-        (Some(current), None, DriftPolicy::Leave | DriftPolicy::Correct) => current,
-        (Some(_), Some(expected), DriftPolicy::Correct) if !desired.values.is_empty() => expected,
-        (Some(current), Some(expected), DriftPolicy::Leave | DriftPolicy::Correct) => {
-            if current != expected && !desired.values.is_empty() {
-                plan.notes.push(PlanNote::Drift {
-                    record: seen(&observed.values.join(", ")),
-                    wanted: crate::record::RecordAttributes {
-                        ttl: Some(expected),
-                        ..Default::default()
-                    },
-                    there: crate::record::RecordAttributes {
-                        ttl: Some(current),
-                        ..Default::default()
-                    },
-                });
-            }
-            current
-        }
+    let Some(current) = observed.ttl.filter(|_| !observed.values.is_empty()) else {
+        return desired.attributes.ttl.or(observed.ttl).unwrap_or(DEFAULT_TTL);
+    };
+    let expected = desired.attributes.ttl.unwrap_or(current);
+    if expected == current || desired.values.is_empty() {
+        return current;
     }
+    if desired.on_drift == DriftPolicy::Correct {
+        return expected;
+    }
+
+    let with_ttl = |ttl| RecordAttributes { ttl: Some(ttl), ..RecordAttributes::default() };
+    plan.notes.push(PlanNote::Drift {
+        record: seen(&observed.values.join(", ")),
+        wanted: with_ttl(expected),
+        there: with_ttl(current),
+    });
+    current
 }

@@ -17,18 +17,12 @@ pub enum Steps {
 impl Steps {
     /// The changes of individual records. Empty for the other kinds.
     pub fn changes(&self) -> &[RecordChange] {
-        match self {
-            Self::Records(changes) => changes,
-            Self::RrSet(_) | Self::Push(_) => &[],
-        }
+        if let Self::Records(changes) = self { changes } else { &[] }
     }
 
     /// The replacement of a record set, if it is one.
     pub fn replace(&self) -> Option<&RrSetReplacement> {
-        match self {
-            Self::Records(_) | Self::Push(_) => None,
-            Self::RrSet(step) => Some(step),
-        }
+        if let Self::RrSet(step) = self { Some(step) } else { None }
     }
 
     /// Whether the previous values are known.

@@ -30,13 +30,7 @@ pub fn are_contents_exclusive(rtype: RecordType, one: &str, other: &str) -> bool
     match rtype {
         RecordType::Cname => true,
         RecordType::Txt => kind(one).is_some_and(|one| Some(one) == kind(other)),
-        RecordType::A
-        | RecordType::Aaaa
-        | RecordType::Caa
-        | RecordType::Https
-        | RecordType::Mx
-        | RecordType::Srv
-        | RecordType::Svcb => false,
+        _ => false,
     }
 }
 
@@ -58,6 +52,16 @@ pub fn comparison_form(rtype: RecordType, content: &str) -> String {
     }
 }
 
+/// Whether `content` is one of the values, regardless of notation.
+pub(crate) fn contains_content(
+    rtype: RecordType,
+    values: &[impl AsRef<str>],
+    content: &str,
+) -> bool {
+    let content = comparison_form(rtype, content);
+    values.iter().any(|value| comparison_form(rtype, value.as_ref()) == content)
+}
+
 /// Converts a content to the presentation form in which it is written: addresses as in RFC 5952,
 /// TXT as quoted character strings of at most 255 octets (RFC 1035 §5.1), and other types
 /// unchanged, without surrounding white space.
@@ -66,12 +70,7 @@ pub fn presentation_form(rtype: RecordType, content: &str) -> String {
     match rtype {
         RecordType::A | RecordType::Aaaa => comparison_form(rtype, content),
         RecordType::Txt => quoted(&text_of(content)),
-        RecordType::Caa
-        | RecordType::Cname
-        | RecordType::Https
-        | RecordType::Mx
-        | RecordType::Srv
-        | RecordType::Svcb => content.to_owned(),
+        _ => content.to_owned(),
     }
 }
 
@@ -142,8 +141,7 @@ fn unescape<'a>(rest: &'a str, text: &mut String) -> Option<&'a str> {
 }
 
 fn quoted(text: &str) -> String {
-    let mut strings = Vec::new();
-    let mut string = String::new();
+    let mut strings = String::new();
     let mut octets = 0;
     let mut rest = text;
     while let Some(c) = rest.chars().next() {
@@ -151,19 +149,18 @@ fn quoted(text: &str) -> String {
         let is_escape = c == '\\' && rest.get(1..4).is_some_and(is_octet);
         let (taken, length) = if is_escape { (4, 1) } else { (c.len_utf8(), c.len_utf8()) };
         if octets + length > MAX_STRING_LENGTH {
-            strings.push(core::mem::take(&mut string));
+            // Ends this string, and starts the next one.
+            strings.push_str("\" \"");
             octets = 0;
         }
         if !is_escape && matches!(c, '"' | '\\') {
-            string.push('\\');
+            strings.push('\\');
         }
-        string.push_str(&rest[..taken]);
+        strings.push_str(&rest[..taken]);
         octets += length;
         rest = &rest[taken..];
     }
-    strings.push(string);
-    let strings: Vec<String> = strings.iter().map(|string| format!("\"{string}\"")).collect();
-    strings.join(" ")
+    format!("\"{strings}\"")
 }
 
 fn is_octet(code: &str) -> bool {

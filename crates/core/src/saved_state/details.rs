@@ -1,6 +1,7 @@
 //! What is stored about a record in addition to its values: its options, and what the status shows
 //! about it.
 
+use crate::map_changes::apply_changes;
 use crate::record::{AccountRrSetKey, RecordAttributes};
 use crate::saved_state::SavedState;
 #[cfg(feature = "serde")]
@@ -113,16 +114,9 @@ impl SavedState {
 
     /// Applies the changes of details between `before` and `after`.
     pub fn merge_details(&mut self, before: &Self, after: &Self) {
-        for (key, details) in
-            after.all_details().filter(|(key, details)| before.details(key) != Some(details))
-        {
-            self.details.insert(key.clone(), details.clone());
-        }
-        self.details
-            .retain(|key, _| after.details.contains_key(key) || !before.details.contains_key(key));
-
+        apply_changes(&mut self.details, &before.details, &after.details);
+        apply_changes(&mut self.waits, &before.waits, &after.waits);
         self.merge_dns(before, after);
-        self.merge_waits(before, after);
 
         for key in before.unmanaged.keys().chain(after.unmanaged.keys()) {
             if before.unmanaged_values(key) != after.unmanaged_values(key) {

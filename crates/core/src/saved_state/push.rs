@@ -130,14 +130,13 @@ impl SavedState {
         account: SettingsFingerprint,
     ) {
         self.note_published(key, values, now);
-        self.places.entry(key.clone()).or_default().taken_by = Some(account);
+        self.entry_mut(key).taken_by = Some(account);
     }
 
     /// Notes that a request is about to be sent to a provider whose records cannot be read. Until
     /// there is an answer, its effect is unknown.
     pub fn note_push(&mut self, key: &AccountRrSetKey, now: u64) {
-        self.places.entry(key.clone()).or_default().sent =
-            Some(LastPush { at: now, outcome: PushCertainty::No });
+        self.entry_mut(key).sent = Some(LastPush { at: now, outcome: PushCertainty::No });
     }
 
     /// Notes that the last request was not sent after all. `earlier` is the request before it.
@@ -158,7 +157,7 @@ impl SavedState {
     /// Notes why an accepted request was sent. This determines when the same values may be sent
     /// again.
     pub fn note_push_reason(&mut self, key: &AccountRrSetKey, reason: &PushReason, now: u64) {
-        self.places.entry(key.clone()).or_default().repeats.note_accepted(reason, now);
+        self.entry_mut(key).repeats.note_accepted(reason, now);
     }
 
     /// Notes that this machine was offline. Another one may have updated the name meanwhile, so the

@@ -73,11 +73,6 @@ pub enum FailureSubject {
 }
 
 impl FailedUpdate {
-    /// An update of which only the reply is known.
-    pub fn of(refusal: RecordRefusal) -> Self {
-        Self { refusal, attempt: None, subject: FailureSubject::Record, status: None, hint: None }
-    }
-
     /// The reply as a fault.
     pub fn fault(&self) -> Fault {
         let (status, hint) = (self.status.clone(), self.hint.clone());
@@ -146,7 +141,9 @@ impl SavedState {
 
     /// Replaces the failed update of a record by one of which only the reply is known.
     pub fn note_refusal(&mut self, key: &AccountRrSetKey, refusal: RecordRefusal) {
-        self.note_failed_update(key, FailedUpdate::of(refusal));
+        let subject = FailureSubject::Record;
+        let update = FailedUpdate { refusal, attempt: None, subject, status: None, hint: None };
+        self.note_failed_update(key, update);
     }
 
     /// Notes that DNS lacks a record, if it is refused.
@@ -172,17 +169,6 @@ impl SavedState {
             Some(wait) => self.waits.insert(key.clone(), ReportedWait { until: wait.until() }),
             None => self.waits.remove(key),
         };
-    }
-
-    /// Applies the changes of reported waits between `before` and `after`.
-    pub(super) fn merge_waits(&mut self, before: &Self, after: &Self) {
-        for (key, wait) in &after.waits {
-            if before.waits.get(key) != Some(wait) {
-                self.waits.insert(key.clone(), *wait);
-            }
-        }
-        self.waits
-            .retain(|key, _| after.waits.contains_key(key) || !before.waits.contains_key(key));
     }
 
     /// Like [`Self::lift_suspensions`], but for one account.

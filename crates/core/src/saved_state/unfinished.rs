@@ -46,7 +46,7 @@ impl SavedState {
     /// over.
     pub(super) fn note_replaced(&mut self, key: &AccountRrSetKey, change: &PlannedChange) {
         let (PlannedChange { before, after, .. }, managed) = (change, self.managed_values(key));
-        let entry = self.places.entry(key.clone()).or_default();
+        let entry = self.entry_mut(key);
         let is_repeated = entry.intended == after.managed
             && before.managed.iter().all(|value| managed.contains(value));
         if is_repeated {
@@ -116,15 +116,14 @@ impl SavedState {
     /// Notes whether that is the case.
     #[doc(hidden)]
     pub fn note_unlisted(&mut self, key: &AccountRrSetKey, is_unlisted: bool) {
-        self.places.entry(key.clone()).or_default().repeats.without_effect =
-            if is_unlisted { UNLISTED } else { 0 };
+        self.entry_mut(key).repeats.without_effect = if is_unlisted { UNLISTED } else { 0 };
     }
 
     /// Notes which values Dynflare has created with a write that is confirmed, but not published.
     /// It stays unfinished.
     #[doc(hidden)]
     pub fn note_unpublished(&mut self, key: &AccountRrSetKey, written: &KnownValues) {
-        let entry = self.places.entry(key.clone()).or_default();
+        let entry = self.entry_mut(key);
         entry.created.clone_from(&written.created);
         entry.taken_over = true;
     }
