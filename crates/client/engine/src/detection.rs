@@ -1,6 +1,7 @@
 //! The result of a detection together with its sources.
 
-use dynflare_core::address::{Family, Prefix};
+use dynflare_core::address::{DetectedAddress, Family, Prefix};
+use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch};
 use dynflare_core::fault::Fault;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, Verdict};
@@ -124,6 +125,28 @@ impl DetectionReport {
         match self.verdict().outcome.agreed()? {
             Opinion::Address(address) => Some(address),
             Opinion::NoAddress => None,
+        }
+    }
+
+    /// The address for the templates of records.
+    pub(crate) fn detected_address(&self) -> DetectedAddress {
+        self.to_address(self.verdict().outcome)
+    }
+
+    /// Adds the results for networks to the addresses for templates.
+    pub(crate) fn add_networks_to(&self, mut agreed: AgreedAddresses) -> AgreedAddresses {
+        for &(length, outcome) in &self.verdict().networks {
+            agreed = agreed.with_network(length, self.to_address(outcome));
+        }
+        agreed
+    }
+
+    fn to_address(&self, outcome: QuorumOutcome) -> DetectedAddress {
+        match outcome.agreed() {
+            _ if self.is_held() => DetectedAddress::Unknown("detour".to_owned()),
+            Some(Opinion::Address(address)) => DetectedAddress::Address(address),
+            Some(Opinion::NoAddress) => DetectedAddress::NoAddress,
+            None => DetectedAddress::Unknown(outcome.as_str().to_owned()),
         }
     }
 

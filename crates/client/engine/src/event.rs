@@ -202,9 +202,7 @@ pub fn changed_attributes(steps: &Steps) -> Option<RecordAttributes> {
         RecordChange::Update { attributes, .. } if !attributes.is_empty() => {
             Some(attributes.clone())
         }
-        RecordChange::Update { .. } | RecordChange::Create { .. } | RecordChange::Delete { .. } => {
-            None
-        }
+        _ => None,
     })
 }
 

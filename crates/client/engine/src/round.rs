@@ -49,6 +49,7 @@ pub use input::unsaved_failures::UnsavedFailures;
 pub use input::{DnsAccess, DnsView, RegularCheck, Round, RoundMode};
 pub use interrupt::Interrupt;
 pub use managed_record::{AddressInput, ManagedRecord};
+use record::RoundRecord;
 pub use results::RecordResults;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -150,8 +151,8 @@ fn note_detections(
 
     let now = context.round.now;
     let mut state = context.state();
-    for managed in &context.round.records {
-        UplinkSelector { context, managed, preferred: &[] }.remember(&mut state);
+    for record in RoundRecord::all(context) {
+        UplinkSelector { record, preferred: &[] }.remember(&mut state);
     }
 
     let mut opened = Vec::new();

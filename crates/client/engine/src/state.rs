@@ -38,7 +38,7 @@ pub struct StateHandle {
     shared: Arc<Shared>,
     store: Option<Arc<dyn StateStore>>,
     pub(crate) guard: ConfigGuard,
-    is_single_run: bool,
+    pub(crate) is_single_run: bool,
     pub(crate) is_for_task: bool,
 }
 
@@ -87,10 +87,6 @@ impl StateHandle {
     #[must_use]
     pub fn for_single_run(self) -> Self {
         Self { is_single_run: true, ..self }
-    }
-
-    pub(crate) fn is_single_run(&self) -> bool {
-        self.is_single_run
     }
 
     /// Whether the next check will know what this one has done. A daemon remembers that even

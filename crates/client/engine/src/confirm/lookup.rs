@@ -237,9 +237,10 @@ impl Confirmer {
     /// The addresses of a name at each public name server that answers before the deadline. A
     /// server may return none.
     pub async fn look_up_addresses(&self, key: &RrSetKey, deadline: Instant) -> Vec<Vec<IpAddr>> {
-        let zone =
-            timeout_at(deadline, self.find_enclosing_zone(key.name.clone())).await.ok().flatten();
-        let mut answers = self.query_all(zone.map(|(_, servers)| servers).unwrap_or_default(), key);
+        let search = self.find_enclosing_zone(key.name.clone());
+        let Ok(Some((_, servers))) = timeout_at(deadline, search).await else { return Vec::new() };
+
+        let mut answers = self.query_all(servers, key);
         let mut found = Vec::new();
         while let Ok(Some(answer)) = timeout_at(deadline, answers.join_next()).await {
             let Ok(Ok((server, message))) = answer else { continue };

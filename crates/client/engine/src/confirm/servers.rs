@@ -3,9 +3,9 @@
 
 use crate::confirm::Confirmer;
 use crate::confirm::ask::query_resolver;
-use domain::base::iana::{Class, Rcode};
+use domain::base::iana::Rcode;
 use domain::base::name::{FlattenInto, ToName};
-use domain::base::{Message, Rtype};
+use domain::base::{Message, RecordSection, Rtype};
 use domain::rdata::{A, Aaaa, Ns};
 use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
@@ -283,11 +283,9 @@ impl Confirmer {
 
 /// The names of the servers, without duplicates.
 fn names(message: &Message<Vec<u8>>, zone: &EncodedName) -> Vec<EncodedName> {
-    let records = message.answer().into_iter().flatten().filter_map(Result::ok);
-    let of_zone =
-        records.filter(|record| record.owner().name_eq(zone) && record.class() == Class::IN);
-    let servers = of_zone.filter_map(|record| record.into_record::<Ns<_>>().ok()?);
-    servers.map(|record| record.data().nsdname().flatten_into()).unique().collect()
+    let records = message.answer().into_iter().flat_map(RecordSection::limit_to_in::<Ns<_>>);
+    let of_zone = records.flatten().filter(|record| record.owner().name_eq(zone));
+    of_zone.map(|record| record.data().nsdname().flatten_into()).unique().collect()
 }
 
 /// The addresses in an answer. Their owner names are not compared with the question, because the

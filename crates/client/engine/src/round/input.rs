@@ -4,7 +4,8 @@ pub(super) mod sightings;
 pub(super) mod unsaved_failures;
 
 use crate::confirm::NameServers;
-use crate::round::address::detections::{DetectionPath, DetectionSetup};
+use crate::round::address::detection_history::AddressConfirmations;
+use crate::round::address::detections::DetectionSetup;
 use crate::round::interrupt::Interrupt;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
 use crate::state::StateHandle;
@@ -19,7 +20,6 @@ use dynflare_provider::credential_source::CredentialSource;
 use dynflare_provider::push::PushLimits;
 use sightings::DnsSightings;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 use std::sync::Arc;
 use unsaved_failures::UnsavedFailures;
 
@@ -102,7 +102,7 @@ pub struct RegularCheck {
     /// What the name servers have returned in earlier checks. The round updates it.
     pub sightings: DnsSightings,
     /// For each path, the address of the last vote, and the source whose turn it is to confirm it.
-    pub confirmations: BTreeMap<DetectionPath, (IpAddr, String)>,
+    pub confirmations: AddressConfirmations,
 }
 
 impl Round {
@@ -161,6 +161,6 @@ impl Round {
     /// Whether this is an update from cron, which waits an hour if a look is unlikely to show
     /// something new. With `--force`, the user asks for a look.
     pub(super) fn spares_looks(&self) -> bool {
-        self.state.is_single_run() && self.mode.writes() && !self.is_forced
+        self.state.is_single_run && self.mode.writes() && !self.is_forced
     }
 }

@@ -5,7 +5,6 @@
 use dynflare_core::fault::{Fault, FaultClass};
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use std::any::Any;
-use std::convert::identity;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::task::Poll;
@@ -37,7 +36,7 @@ pub(super) async fn read_all<K, T>(
     pieces: Vec<(K, impl Future<Output = Result<T, Fault>>)>,
 ) -> Vec<(K, Result<T, Fault>)> {
     let results = run_until_outage(pieces, unanswered).await;
-    results.into_iter().map(|(key, result)| (key, result.and_then(identity))).collect()
+    results.into_iter().map(|(key, result)| (key, result.flatten())).collect()
 }
 
 /// The fault of a request without a response. An error in a response may only concern one name.

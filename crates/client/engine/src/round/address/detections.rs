@@ -7,9 +7,8 @@ use crate::round::address::detours::NetworkSnapshots;
 use crate::round::address::review::ReviewSetup;
 use crate::round::interrupt::Interrupt;
 use crate::round::managed_record::ManagedRecord;
-use dynflare_core::address::{DetectedAddress, Family};
-use dynflare_core::desired::AgreedAddresses;
-use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, QuorumRules};
+use dynflare_core::address::Family;
+use dynflare_core::quorum::{AddressPart, Opinion, QuorumRules};
 pub use dynflare_core::uplink::DetectionPath;
 use dynflare_net::{BoxFuture, Network, SocketBinding};
 use dynflare_source::{AddressFilters, Detection, DetectionContext, Source};
@@ -59,7 +58,7 @@ pub struct Uplink {
 impl DetectionSetup {
     /// The parameters for a detection.
     pub fn detection_context(&self) -> DetectionContext<'_> {
-        let Self { sources, rules, filters, network, uplinks: _, seed: _, review: _ } = self;
+        let Self { sources, rules, filters, network, .. } = self;
         DetectionContext { sources, rules, filters, network }
     }
 
@@ -305,29 +304,5 @@ impl RunningDetections {
             reports.extend(self.wait_for(key).await);
         }
         reports
-    }
-}
-
-/// Converts the result of a detection.
-pub(crate) fn detected_address(report: &DetectionReport) -> DetectedAddress {
-    to_observation(report, report.verdict().outcome)
-}
-
-/// Adds the results for networks.
-pub(crate) fn with_networks(agreed: AgreedAddresses, report: &DetectionReport) -> AgreedAddresses {
-    let networks = report.verdict().networks.iter();
-    networks.fold(agreed, |agreed, (length, outcome)| {
-        agreed.with_network(*length, to_observation(report, *outcome))
-    })
-}
-
-fn to_observation(report: &DetectionReport, outcome: QuorumOutcome) -> DetectedAddress {
-    match outcome {
-        _ if report.is_held() => DetectedAddress::Unknown("detour".to_owned()),
-        QuorumOutcome::Agreed(Opinion::Address(address)) => DetectedAddress::Address(address),
-        QuorumOutcome::Agreed(Opinion::NoAddress) => DetectedAddress::NoAddress,
-        QuorumOutcome::Split | QuorumOutcome::TooFew | QuorumOutcome::Unknown => {
-            DetectedAddress::Unknown(outcome.as_str().to_owned())
-        }
     }
 }

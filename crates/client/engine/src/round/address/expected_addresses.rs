@@ -2,7 +2,7 @@
 
 use crate::detection::DetectionReport;
 use crate::round::address::detection_history::DetectionHistory;
-use crate::round::address::detections::{DetectionSetup, detected_address, with_networks};
+use crate::round::address::detections::DetectionSetup;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, DesiredRrSetOutcome, OwnerMark, RecordTemplate};
@@ -64,10 +64,8 @@ fn agreed_addresses(report: &DetectionReport) -> Vec<AgreedAddresses> {
     let agreed = if report.is_absent() {
         AgreedAddresses::new(DetectedAddress::NoAddress, DetectedAddress::NoAddress)
     } else {
-        with_networks(
-            AgreedAddresses::new(detected_address(report), detected_address(report)),
-            report,
-        )
+        let address = report.detected_address();
+        report.add_networks_to(AgreedAddresses::new(address.clone(), address))
     };
     let additional = report
         .additional_addresses()

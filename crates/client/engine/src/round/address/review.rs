@@ -112,7 +112,7 @@ impl ReviewSetup {
 fn reported_ipv6_addresses(report: &DetectionReport) -> Vec<IpAddr> {
     let addresses = report.verdict().ballots.iter().filter_map(|ballot| match ballot.opinion {
         Opinion::Address(address @ IpAddr::V6(_)) => Some(address),
-        Opinion::Address(IpAddr::V4(_)) | Opinion::NoAddress => None,
+        _ => None,
     });
     addresses.collect()
 }

@@ -138,8 +138,8 @@ fn must_report_offline(
 
     // A record without values leaves the report to the name's record of the other family.
     if matches!(event.outcome, RecordOutcome::Absent(_)) {
-        let other = if family == Family::V4 { Family::V6 } else { Family::V4 };
-        let only_other_has_values = has_values(record, other) && !has_values(record, family);
+        let only_other_has_values =
+            has_values(record, family.other()) && !has_values(record, family);
         return !only_other_has_values && !is_ipv4_in_other_round(record, reports);
     }
     true

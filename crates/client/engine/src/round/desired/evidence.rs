@@ -2,9 +2,10 @@
 //! uplinks it follows.
 
 use crate::detection::DetectionReport;
-use crate::round::address::detections::{DetectionProgress, detected_address, with_networks};
+use crate::round::address::detections::DetectionProgress;
 use crate::round::context::RoundContext;
-use crate::round::managed_record::{AddressInput, ManagedRecord};
+use crate::round::managed_record::AddressInput;
+use crate::round::record::RoundRecord;
 use dynflare_core::address::{DetectedAddress, Family};
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::quorum::{Opinion, QuorumOutcome};
@@ -21,12 +22,10 @@ pub(crate) struct KnownAddresses {
     pub(crate) reports: Vec<Arc<DetectionReport>>,
 }
 
-/// A record with the data for selecting its uplink: the detections, their settings and the results
-/// of earlier rounds.
-#[derive(Clone, Copy)]
+/// Selects the uplinks and addresses of a record, from the detections and the results of earlier
+/// rounds.
 pub(crate) struct UplinkSelector<'a> {
-    pub(crate) context: &'a RoundContext,
-    pub(crate) managed: &'a ManagedRecord,
+    pub(crate) record: RoundRecord<'a>,
     /// The addresses that the record prefers if the machine has several, best first.
     pub(crate) preferred: &'a [IpAddr],
 }
@@ -47,7 +46,7 @@ type Reports = Vec<Arc<DetectionReport>>;
 impl UplinkSelector<'_> {
     /// The known addresses for the record. `None` while it depends on a running detection.
     pub(super) fn known_addresses(&self) -> Option<KnownAddresses> {
-        let addresses = match &self.managed.addresses {
+        let addresses = match &self.record.addresses {
             AddressInput::Pool | AddressInput::Source(_) => return self.detected_addresses(),
             AddressInput::Given(addresses) => vec![addresses.clone()],
             // Without any addresses, a template has no values.
@@ -57,7 +56,7 @@ impl UplinkSelector<'_> {
     }
 
     fn detected_addresses(&self) -> Option<KnownAddresses> {
-        let routes = match &self.managed.uplink_selection {
+        let routes = match &self.record.uplink_selection {
             UplinkSelection::Default => vec![Route::Default],
             UplinkSelection::InTurn(names) => vec![Route::Failover(names)],
             UplinkSelection::All(names) => names.iter().map(Route::Uplink).collect(),
@@ -144,7 +143,7 @@ impl UplinkSelector<'_> {
                 "an internal error interrupted the detection".to_owned(),
             )),
             DetectionProgress::Finished(report) => {
-                let found = detected_address(&report);
+                let found = report.detected_address();
                 reports.push(report);
                 Some(found)
             }
@@ -164,7 +163,7 @@ impl UplinkSelector<'_> {
 
         match self.progress(Family::V6, uplink) {
             DetectionProgress::Finished(report) if self.needs_family(Family::V6) => {
-                with_networks(addresses, &report)
+                report.add_networks_to(addresses)
             }
             _ => addresses,
         }
@@ -173,7 +172,7 @@ impl UplinkSelector<'_> {
     /// The position of a detection's route. Only a record with the addresses of all its uplinks has
     /// several routes.
     fn route_index(&self, report: &DetectionReport) -> usize {
-        match &self.managed.uplink_selection {
+        match &self.record.uplink_selection {
             UplinkSelection::All(names) => {
                 names.iter().position(|name| Some(name) == report.uplink.as_ref()).unwrap_or(0)
             }
@@ -182,7 +181,7 @@ impl UplinkSelector<'_> {
     }
 
     fn needs_family(&self, family: Family) -> bool {
-        self.managed.template.families().contains(&family)
+        self.record.template.families().contains(&family)
     }
 
     /// If one of several published uplinks does not respond, its previous address is kept as long
@@ -203,8 +202,8 @@ impl UplinkSelector<'_> {
         }
 
         let has_agreed = |name: &Arc<str>| self.state(family, name) == UplinkState::Agreed;
-        let is_any_agreed = self.managed.uplink_selection.names().iter().any(has_agreed);
-        match self.context.uplink_history.observation(name, family) {
+        let is_any_agreed = self.record.uplink_selection.names().iter().any(has_agreed);
+        match self.record.context.uplink_history.observation(name, family) {
             // An agreement about the network is more recent than the previous address.
             Some(seen) if is_any_agreed && !has_agreed(name) => {
                 DetectedAddress::Address(seen.address)
@@ -215,9 +214,9 @@ impl UplinkSelector<'_> {
 
     /// The progress of a detection. A finished one has the address that this record prefers.
     fn progress(&self, family: Family, uplink: Option<&Arc<str>>) -> DetectionProgress {
-        match self.context.detections.progress(&self.managed.detection_key(family, uplink)) {
+        match self.record.context.detections.progress(&self.record.detection_key(family, uplink)) {
             DetectionProgress::Finished(report) => {
-                let own = report.for_record(&self.managed.template, self.preferred);
+                let own = report.for_record(&self.record.template, self.preferred);
                 DetectionProgress::Finished(own.map_or(report, Arc::new))
             }
             progress => progress,
@@ -239,7 +238,7 @@ impl UplinkSelector<'_> {
             DetectionProgress::Finished(report) => report,
         };
 
-        let needs = self.managed.template.needs();
+        let needs = self.record.template.needs();
         let parts = needs.iter().filter(|(other, _)| *other == family);
         let outcomes: Vec<QuorumOutcome> =
             parts.map(|(_, part)| report.verdict().outcome_for_part(*part)).collect();
@@ -258,9 +257,9 @@ impl UplinkSelector<'_> {
 
     /// The uplink that the record follows for this family.
     fn choice(&self, family: Family) -> UplinkChoice {
-        let uplinks = &self.managed.uplink_selection;
+        let uplinks = &self.record.uplink_selection;
         let names = uplinks.names();
-        let RoundContext { round, uplink_history, .. } = self.context;
+        let RoundContext { round, uplink_history, .. } = self.record.context;
         let candidate = |name: &Arc<str>| UplinkCandidate {
             standing: self.state(family, name),
             since: uplink_history.observation(name, family).and_then(|seen| seen.since),
@@ -279,10 +278,10 @@ impl UplinkSelector<'_> {
 
     /// Saves which uplinks the record follows. Called after all of its detections.
     pub(crate) fn remember(&self, state: &mut SavedState) {
-        let uplinks = &self.managed.uplink_selection;
+        let uplinks = &self.record.uplink_selection;
         let UplinkSelection::InTurn(names) = uplinks else { return };
 
-        for family in self.managed.template.families() {
+        for family in self.record.template.families() {
             if let UplinkChoice::Follow(index) = self.choice(family)
                 && self.state(family, &names[index]) == UplinkState::Agreed
             {

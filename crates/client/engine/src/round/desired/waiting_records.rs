@@ -45,7 +45,7 @@ impl<'a> WaitingRecords<'a> {
         let mut ready = Vec::new();
         for record in std::mem::take(&mut self.records) {
             let preferred = &preferred_addresses(record, listed_values(&record));
-            let selector = UplinkSelector { context, managed: &record, preferred };
+            let selector = UplinkSelector { record, preferred };
             match selector.known_addresses() {
                 Some(known) => ready.push((record, known)),
                 None => self.records.push(record),

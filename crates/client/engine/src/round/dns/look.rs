@@ -37,10 +37,8 @@ const MAX_FURTHER_ATTEMPTS: usize = 2;
 impl RoundRecord<'_> {
     /// Where the record appears, or why it is not looked up.
     pub(crate) fn dns_view(self) -> Result<DnsView, DnsObstacle> {
-        let access = match &self.round().dns {
-            Some(access) if self.is_compared_with_dns => access,
-            Some(_) | None => return Err(DnsObstacle::NotAsked),
-        };
+        let access = self.round().dns.as_ref().filter(|_| self.is_compared_with_dns);
+        let access = access.ok_or(DnsObstacle::NotAsked)?;
 
         let view = access.views.get(&self.account).copied().unwrap_or_default();
         let is_hidden = view == DnsView::Hidden

@@ -85,18 +85,10 @@ pub(crate) struct ExpectedAnswer<'a> {
 }
 
 impl ExpectedAnswer<'_> {
-    fn has_values(&self, answer: &RrSet) -> bool {
-        if self.is_proxied {
-            !answer.values.is_empty()
-        } else {
-            answer.contains_all(&self.desired.values)
-        }
-    }
-
     fn matches(&self, answer: &RrSet) -> bool {
         let is_desired = |value: &String| self.desired.contains_value(value);
         if self.is_proxied {
-            return self.has_values(answer) && !answer.values.iter().any(is_desired);
+            return !answer.values.is_empty() && !answer.values.iter().any(is_desired);
         }
 
         // A TTL of 1 stands for the provider's choice.
@@ -105,7 +97,7 @@ impl ExpectedAnswer<'_> {
             .values
             .iter()
             .filter(|value| !is_desired(value) && self.desired.could_replace(value));
-        self.has_values(answer)
+        answer.contains_all(&self.desired.values)
             && (ttl.is_none() || ttl == answer.ttl)
             && others.all(|value| self.unmanaged.contains(value))
     }

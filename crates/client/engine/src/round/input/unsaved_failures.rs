@@ -25,13 +25,12 @@ impl UnsavedFailures {
     pub fn note_failure(
         &mut self,
         event: &RecordEvent,
-        kind: FailureKind,
+        mut kind: FailureKind,
         now: u64,
     ) -> Option<Wait> {
         let key = event.account_rrset_key();
         let values = event.desired.as_ref().map_or(&[][..], |desired| &desired.values);
 
-        let mut kind = kind;
         if let Some(fault @ Fault { retry_after: Some(wait), .. }) = event.outcome.fault() {
             // Rounds up the wait and the current time, because the adapter counts milliseconds.
             let seconds = wait.as_secs().saturating_add(u64::from(wait.subsec_nanos() > 0) + 1);

@@ -105,8 +105,8 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
 
     /// Decides about the records, and makes their changes.
     pub(super) async fn update(mut self, records: Vec<PendingRecord<'a>>) -> AttemptResults<'a> {
-        let decisions = self.decide_with_wildcards(&records).await;
-        let decisions = self.reconsider_new_names(decisions).await;
+        let mut decisions = self.decide_with_wildcards(&records).await;
+        new_names::reconsider(self.zone, &mut decisions).await;
 
         for (pending, decision) in records.into_iter().zip(decisions) {
             match decision {
@@ -136,12 +136,7 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
                 // Other records have appeared, which the user must resolve in any case.
                 Ok(refusal @ UpdateDecision::Refuse(_)) => self.report_decision(pending, refusal),
                 // The change is still missing, or the listing has failed.
-                Ok(
-                    UpdateDecision::Change(_)
-                    | UpdateDecision::DeleteLater(_)
-                    | UpdateDecision::Block(_),
-                )
-                | Err(_) => self.report_unconfirmed(&pending),
+                Ok(_) | Err(_) => self.report_unconfirmed(&pending),
             }
         }
 
@@ -193,19 +188,6 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
 
         // Every decision that is no update, such as "hides a wildcard", becomes a fault.
         decisions.into_iter().map(|decision| decision.and_then(update_or_fault)).collect()
-    }
-
-    /// Refuses to create a name that is an alias, or that belongs to a delegated zone.
-    async fn reconsider_new_names(
-        &self,
-        decisions: Vec<Result<UpdateDecision, Fault>>,
-    ) -> Vec<Result<UpdateDecision, Fault>> {
-        let without_faults = decisions.iter().filter_map(|decision| decision.as_ref().ok());
-        let new_names = new_names::examine_new_names(self.zone, without_faults.collect()).await;
-        decisions
-            .into_iter()
-            .map(|decision| decision.map(|update| new_names.reconsider(update)))
-            .collect()
     }
 
     /// A record has its desired values. It is finished, unless the write that has set them is not

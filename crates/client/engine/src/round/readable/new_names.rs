@@ -9,6 +9,7 @@ use crate::round::dns::look::{answers, run_lookups};
 use crate::round::isolation::run_all;
 use crate::round::readable::zone::ReadableZone;
 use dynflare_core::decision::UpdateDecision;
+use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RrSetReplacement};
 use dynflare_core::record::{RecordType, RrSetKey};
@@ -18,31 +19,6 @@ use tokio::time::Instant;
 
 /// The time limit for the name servers, because the update waits for them.
 const LIMIT: Duration = Duration::from_millis(900);
-
-/// What prevents new names from having records, or makes these ineffective.
-#[derive(Default)]
-pub(super) struct NewNames {
-    /// The targets of aliases.
-    aliases: BTreeMap<DomainName, String>,
-    /// The delegated zones that contain the names.
-    delegations: BTreeMap<DomainName, DomainName>,
-}
-
-impl NewNames {
-    /// The decision about a record, which depends on whether its name can have one.
-    pub(super) fn reconsider(&self, decision: UpdateDecision) -> UpdateDecision {
-        let Some(key) = new_key(&decision).cloned() else { return decision };
-        let UpdateDecision::Change(mut change) = decision else { return decision };
-        if let Some(target) = self.aliases.get(&key.name) {
-            let target = ObservedValue { content: target.clone(), id: None };
-            return UpdateDecision::Refuse(PlanRefusal::Cname(target));
-        }
-        if let Some(zone) = self.delegations.get(&key.name) {
-            change.notes.push(PlanNote::Delegated(zone.clone()));
-        }
-        UpdateDecision::Change(change)
-    }
-}
 
 /// The name and type of the records that a decision creates. `None` if there are some already, or
 /// if only the alias itself is created.
@@ -54,44 +30,52 @@ fn new_key(decision: &UpdateDecision) -> Option<&RrSetKey> {
     is_new.then_some(&expect.key)
 }
 
-/// Examines the names that get their first record by these decisions.
-pub(super) async fn examine_new_names(
+/// Examines the names that get their first record by these decisions. The decision for an alias
+/// becomes a refusal, and that for a delegated name gets a note.
+pub(super) async fn reconsider(
     zone: &ReadableZone<'_>,
-    decisions: Vec<&UpdateDecision>,
-) -> NewNames {
-    let Some(adapter) = zone.rrset_adapter() else {
-        return NewNames::default();
-    };
+    decisions: &mut [Result<UpdateDecision, Fault>],
+) {
+    let Some(adapter) = zone.rrset_adapter() else { return };
     // One query for each name is sufficient.
     let names: BTreeMap<&DomainName, &RrSetKey> =
-        decisions.into_iter().filter_map(new_key).map(|key| (&key.name, key)).collect();
+        decisions.iter().flatten().filter_map(new_key).map(|key| (&key.name, key)).collect();
     if names.is_empty() {
-        return NewNames::default();
+        return;
     }
 
     let compared_names = names_compared_with_dns(zone);
-    let name_servers = match &zone.context.round.dns {
-        Some(access) if adapter.has_public_zones() => Some(&access.name_servers),
-        Some(_) | None => None,
-    };
+    let dns = zone.context.round.dns.as_ref().filter(|_| adapter.has_public_zones());
 
     let zone = &zone.identity;
     let deadline = Instant::now() + LIMIT;
-    let mut aliases = Vec::new();
-    let mut delegations = Vec::new();
+    let mut alias_lookups = Vec::new();
+    let mut delegation_lookups = Vec::new();
     for (name, key) in names {
-        if let Some(name_servers) = name_servers
+        if let Some(dns) = dns
             && *name != zone.name
             && compared_names.contains(name)
         {
-            delegations
-                .push((name.clone(), name_servers.find_delegation(&zone.name, key, deadline)));
+            let lookup = dns.name_servers.find_delegation(&zone.name, key, deadline);
+            delegation_lookups.push((name.clone(), lookup));
         }
-        aliases.push((name.clone(), async move { adapter.find_alias(zone, name).await }));
+        alias_lookups.push((name.clone(), async move { adapter.find_alias(zone, name).await }));
     }
+    let (aliases, delegations) =
+        tokio::join!(run_all(alias_lookups), run_lookups(delegation_lookups, deadline));
+    let aliases = answers(aliases);
 
-    let (aliases, delegations) = tokio::join!(run_all(aliases), run_lookups(delegations, deadline));
-    NewNames { aliases: answers(aliases), delegations }
+    for decision in decisions.iter_mut().flatten() {
+        let Some(key) = new_key(decision) else { continue };
+        if let Some(target) = aliases.get(&key.name) {
+            let target = ObservedValue { content: target.clone(), id: None };
+            *decision = UpdateDecision::Refuse(PlanRefusal::Cname(target));
+        } else if let Some(delegated) = delegations.get(&key.name)
+            && let UpdateDecision::Change(change) = decision
+        {
+            change.notes.push(PlanNote::Delegated(delegated.clone()));
+        }
+    }
 }
 
 /// The names of this account for which the public name servers may be asked.

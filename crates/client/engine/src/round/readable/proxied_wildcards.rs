@@ -15,7 +15,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{Record, RrSetKey};
 use itertools::Itertools;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// Notes in the events of new records which proxied wildcard has answered for their name.
 pub(super) async fn note_proxied_wildcards(
@@ -53,18 +53,15 @@ pub(super) async fn note_proxied_wildcards(
         .collect();
     new_records.retain(|event| !chosen.contains(&event.key.name) && has_public_value(event));
 
-    let keys: BTreeMap<DomainName, Vec<RrSetKey>> = new_records
-        .iter()
-        .map(|event| (event.key.name.clone(), keys_above(&event.key.name)))
-        .collect();
-    let all_keys: Vec<RrSetKey> = keys.values().flatten().cloned().sorted().dedup().collect();
+    let keys = new_records.iter().flat_map(|event| keys_above(&event.key.name));
+    let all_keys: Vec<RrSetKey> = keys.sorted().dedup().collect();
     if all_keys.is_empty() {
         return;
     }
 
     let above = zone.read(all_keys).await;
     for event in new_records {
-        let covering = covering_records(&above, &keys[&event.key.name]).unwrap_or_default();
+        let covering = covering_records(&above, &keys_above(&event.key.name)).unwrap_or_default();
         event.proxied_wildcard = proxied_wildcard(&covering).cloned();
     }
 }
@@ -86,7 +83,7 @@ fn creates_address(event: &RecordEvent) -> bool {
 fn has_proxy_choice(event: &RecordEvent) -> bool {
     let is_proxied = |change: &RecordChange| match change {
         RecordChange::Create { attributes, .. } => attributes.proxied == Some(true),
-        RecordChange::Update { .. } | RecordChange::Delete { .. } => false,
+        _ => false,
     };
     changes(event).iter().any(is_proxied)
         || event.desired.as_ref().is_some_and(|desired| desired.attributes.proxied.is_some())

@@ -15,10 +15,6 @@ use dynflare_core::plan::{
 };
 use dynflare_core::record::RrSet;
 use dynflare_provider::RrSetAdapter;
-use std::convert::identity;
-
-/// How often a round tries to publish a zone.
-const MAX_ATTEMPTS: usize = 2;
 
 /// The adapter, if changes of the zone must be published.
 pub(super) fn publisher<'a>(zone: &ReadableZone<'a>) -> Option<&'a dyn RrSetAdapter> {
@@ -55,21 +51,18 @@ pub(super) fn unpublished_change(
 }
 
 /// Publishes the changes of the zone, if the provider requires that. If the result is unclear,
-/// the request is repeated, which does no harm.
+/// the request is repeated once, which does no harm.
 pub(super) async fn publish(zone: &ReadableZone<'_>) -> Result<(), Fault> {
     let Some(adapter) = publisher(zone) else { return Ok(()) };
     let work = async move {
-        for _ in 1..MAX_ATTEMPTS {
-            match adapter.publish(&zone.identity).await {
-                Err(fault) if fault.class.policy().relist => {}
-                result => return result,
-            }
+        match adapter.publish(&zone.identity).await {
+            Err(fault) if fault.class.policy().relist => adapter.publish(&zone.identity).await,
+            result => result,
         }
-        adapter.publish(&zone.identity).await
     };
 
     let result = isolate(while_permitted(&zone.context.round.state, work)).await;
-    result.and_then(identity).and_then(identity).map_err(|fault| Fault {
+    result.flatten().flatten().map_err(|fault| Fault {
         what: format!("the record is saved, but publishing the zone failed: {}", fault.what),
         ..fault
     })

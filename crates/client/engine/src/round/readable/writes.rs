@@ -7,7 +7,6 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{RrSetReplacement, Steps};
 use dynflare_provider::RrSetAdapter;
 use futures_util::future::OptionFuture;
-use std::convert::identity;
 
 /// The result of the changes for one record.
 pub(super) enum RecordWriteOutcome {
@@ -93,9 +92,9 @@ async fn replace(
     }
 
     let replace = |step| async move {
-        send_write(state, async { adapter.replace(zone, step).await }).await.and_then(identity)
+        send_write(state, async { adapter.replace(zone, step).await }).await.flatten()
     };
     let mut results = run_all(steps.iter().map(replace).enumerate().collect()).await;
     results.sort_by_key(|(position, _)| *position);
-    Ok(results.into_iter().map(|(_, result)| result.and_then(identity)).collect())
+    Ok(results.into_iter().map(|(_, result)| result.flatten()).collect())
 }

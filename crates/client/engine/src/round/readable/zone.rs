@@ -6,7 +6,6 @@ use crate::round::readable::existing_records::ExistingRecords;
 use dynflare_core::record::{Record, RrSetKey};
 use dynflare_provider::{ProviderZone, RecordAdapter, RecordFilter, RrSetAdapter, SharedResponses};
 use itertools::Itertools;
-use std::convert::identity;
 
 /// The adapter of a provider that can be read.
 #[derive(Clone, Copy)]
@@ -42,7 +41,7 @@ impl<'a> ReadableZone<'a> {
                 let by_name = |records: Vec<Record>| {
                     records.into_iter().into_group_map_by(|record| record.key.name.clone())
                 };
-                ExistingRecords::Records(isolate(list).await.and_then(identity).map(by_name))
+                ExistingRecords::Records(isolate(list).await.flatten().map(by_name))
             }
             ReadableAdapter::RrSets(adapter) => {
                 let responses = &SharedResponses::default();

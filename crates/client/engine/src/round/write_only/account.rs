@@ -108,10 +108,7 @@ impl<'a> WriteOnlyAccount<'a> {
 
 /// The record with the same name in the other address family.
 pub(super) fn other_family(key: &AccountRrSetKey) -> Option<(Family, AccountRrSetKey)> {
-    let family = match key.key.rtype.family()? {
-        Family::V4 => Family::V6,
-        Family::V6 => Family::V4,
-    };
+    let family = key.key.rtype.family()?.other();
     let mut other = key.clone();
     other.key.rtype = family.into();
     Some((family, other))

@@ -30,14 +30,11 @@ pub(super) fn forget(account: WriteOnlyAccount) {
 }
 
 fn convert_earlier_refusals(account: WriteOnlyAccount, state: &mut SavedState) {
-    let lasting = state
-        .stops
-        .all()
-        .filter(|(scope, suspension)| scope.account == account.name && suspension.until.is_none());
-    let lasting: Vec<_> =
-        lasting.map(|(scope, refusal)| (scope.clone(), refusal.clone())).collect();
-    for (scope, refusal) in lasting {
-        narrow(account, &scope, refusal, state);
+    let earlier = state.stops.clone();
+    for (scope, refusal) in earlier.all() {
+        if scope.account == account.name && refusal.until.is_none() {
+            narrow(account, scope, refusal.clone(), state);
+        }
     }
 }
 
