@@ -23,7 +23,8 @@ async fn a_static_source_knows_both_families() {
     let (sources, rules, filters, network) = ([fixed], panel(1), filters(), network());
     let context =
         DetectionContext { sources: &sources, rules: &rules, filters: &filters, network: &network };
-    let detection = context.detect(Family::V6, 1).await.expect("the pool has enough operators");
+    let detection =
+        context.detect_parts(Family::V6, &[], 1).await.expect("the pool has enough operators");
     assert_eq!(detection.verdict.outcome, QuorumOutcome::Agreed(Opinion::NoAddress));
 }
 

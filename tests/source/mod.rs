@@ -49,7 +49,7 @@ fn opinion(address: &str) -> Opinion {
 async fn detect(sources: &[Source], rules: &QuorumRules) -> Detection {
     let (filters, network) = (filters(), network());
     let context = DetectionContext { sources, rules, filters: &filters, network: &network };
-    context.detect(Family::V4, 1).await.expect("the pool has enough operators")
+    context.detect_parts(Family::V4, &[], 1).await.expect("the pool has enough operators")
 }
 
 /// The result of a detection with this source alone: its answer or the error message.

@@ -144,8 +144,10 @@ async fn asks_another_source_if_one_is_slow_and_cancels_the_slow_request() {
     };
     for seed in 0..20 {
         let (asked, dropped) = (field.asked(), field.dropped());
-        let detection =
-            context.detect(Family::V4, seed).await.expect("the pool has enough operators");
+        let detection = context
+            .detect_parts(Family::V4, &[], seed)
+            .await
+            .expect("the pool has enough operators");
         assert_eq!(detection.verdict.outcome, QuorumOutcome::Agreed(opinion(TRUE)));
         tokio::task::yield_now().await;
         let hedged = detection.verdict.dropped.len();
@@ -181,8 +183,10 @@ async fn two_colluding_sources_of_five_cannot_change_the_result() {
         network: &network,
     };
     for seed in 0..50 {
-        let detection =
-            context.detect(Family::V4, seed).await.expect("the pool has enough operators");
+        let detection = context
+            .detect_parts(Family::V4, &[], seed)
+            .await
+            .expect("the pool has enough operators");
         assert_eq!(detection.verdict.outcome, QuorumOutcome::Agreed(opinion(TRUE)));
         assert!(
             detection
@@ -232,7 +236,7 @@ async fn too_few_operators_for_a_family_are_an_error_with_both_numbers() {
     let context =
         DetectionContext { sources: &sources, rules: &rules, filters: &filters, network: &network };
     assert_eq!(context.check_source_count(Family::V4), Ok(()));
-    let refused = context.detect(Family::V6, 1).await.expect_err("refused");
+    let refused = context.detect_parts(Family::V6, &[], 1).await.expect_err("refused");
     assert_eq!(refused, PoolError::TooFew { usable: 0, quorum: 3 });
 }
 

@@ -177,7 +177,8 @@ async fn rejects_addresses_that_are_not_public() {
         ([source(echo.base())], panel(1), dynflare_source::AddressFilters::default());
     let context =
         DetectionContext { sources: &sources, rules: &rules, filters: &none, network: &network };
-    let detection = context.detect(Family::V4, 1).await.expect("the pool has enough operators");
+    let detection =
+        context.detect_parts(Family::V4, &[], 1).await.expect("the pool has enough operators");
     let failure = detection.answers[0].result.clone().expect_err("refused");
     assert_eq!(
         failure.fault.what,
@@ -215,10 +216,11 @@ async fn over_ipv6_accepts_only_public_ipv6_addresses() {
             filters: &filters,
             network: &network,
         };
-        let detection = context.detect(Family::V6, 1).await.expect("the pool has enough operators");
+        let detection =
+            context.detect_parts(Family::V6, &[], 1).await.expect("the pool has enough operators");
         assert_eq!(result_of(&detection).is_ok(), believed, "{text}");
         assert!(
-            context.detect(Family::V4, 1).await.is_err(),
+            context.detect_parts(Family::V4, &[], 1).await.is_err(),
             "a source with an IPv6 address is not asked over IPv4"
         );
     }
@@ -238,7 +240,8 @@ async fn rejects_an_address_of_the_other_family_and_uses_only_the_requested_one(
     let context =
         DetectionContext { sources: &[both], rules: &rules, filters: &filters, network: &network };
     let before = echo.connection_count();
-    let detection = context.detect(Family::V6, 1).await.expect("the pool has enough operators");
+    let detection =
+        context.detect_parts(Family::V6, &[], 1).await.expect("the pool has enough operators");
     assert!(result_of(&detection).is_err());
     assert_eq!(echo.connection_count(), before);
 }
@@ -296,8 +299,10 @@ async fn ignores_sources_with_an_unknown_name_or_an_expired_certificate() {
     let context =
         DetectionContext { sources: &sources, rules: &rules, filters: &filters, network: &network };
     for seed in 0..8 {
-        let detection =
-            context.detect(Family::V4, seed).await.expect("the pool has enough operators");
+        let detection = context
+            .detect_parts(Family::V4, &[], seed)
+            .await
+            .expect("the pool has enough operators");
         assert_eq!(detection.verdict.outcome, QuorumOutcome::Agreed(opinion(TRUE)));
     }
     let everybody = context.ask_all(Family::V4).await;
@@ -321,7 +326,8 @@ async fn a_source_over_tls_uses_one_connection() {
     let (sources, rules, filters) = ([source(echo.base())], panel(1), filters());
     let context =
         DetectionContext { sources: &sources, rules: &rules, filters: &filters, network: &network };
-    let detection = context.detect(Family::V4, 1).await.expect("the pool has enough operators");
+    let detection =
+        context.detect_parts(Family::V4, &[], 1).await.expect("the pool has enough operators");
     assert_eq!(result_of(&detection), Ok(opinion(TRUE)));
     assert_eq!((echo.request_count(), echo.connection_count()), (1, 1));
 }

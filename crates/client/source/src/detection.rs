@@ -118,12 +118,8 @@ impl DetectionContext<'_> {
         self.pool(family).map(|_| ())
     }
 
-    /// Asks a panel of sources, drawn with `seed`, until the vote is decided.
-    pub async fn detect(&self, family: Family, seed: u64) -> Result<Detection, PoolError> {
-        self.detect_parts(family, &[AddressPart::Whole], seed).await
-    }
-
-    /// Like [`Self::detect`], but continues until each of these parts of the address is decided.
+    /// Asks a panel of sources, drawn with `seed`, until each of these parts of the address is
+    /// decided. Without parts, the vote is on the whole address.
     pub async fn detect_parts(
         &self,
         family: Family,
@@ -228,7 +224,7 @@ struct DetectionRun<'a> {
     skipped: VecDeque<QuorumEvent>,
     /// The failures of the candidates that are no longer waited for. Only those that were late are
     /// reported.
-    dropped: Vec<(usize, SourceAnswer)>,
+    dropped: Vec<SourceAnswer>,
     answers: Vec<SourceAnswer>,
 }
 
@@ -321,10 +317,8 @@ impl<'a> DetectionRun<'a> {
         let result =
             Err(SourceError { fault: late_fault(duration, log.unfinished_phase()), no_route });
         let source = self.source_indexes[candidate];
-        self.dropped.push((
-            candidate,
-            SourceAnswer { source, result, duration, details: AnswerDetails::default() },
-        ));
+        let details = AnswerDetails::default();
+        self.dropped.push(SourceAnswer { source, result, duration, details });
     }
 
     /// Waits for the next answer, at most until `wake`.
@@ -441,7 +435,7 @@ impl<'a> DetectionRun<'a> {
             networks: parts.iter().filter_map(network).collect(),
             quorum: rules.quorum(),
             panel: rules.panel_size(),
-            failed: failed.filter(|candidate| !late.contains(candidate)).collect(),
+            failed: failed.collect(),
             late,
             dropped: Vec::new(),
             ballots,
@@ -451,8 +445,17 @@ impl<'a> DetectionRun<'a> {
     /// Adds a failure for each source that timed out, and converts candidate numbers to indexes
     /// among all sources.
     fn finish(mut self, mut verdict: Verdict) -> Detection {
-        self.dropped.retain(|(candidate, ..)| verdict.late.contains(candidate));
-        self.answers.extend(self.dropped.into_iter().map(|(_, answer)| answer));
+        for ballot in &mut verdict.ballots {
+            ballot.source = self.source_indexes[ballot.source];
+        }
+        for candidate in
+            [&mut verdict.failed, &mut verdict.late, &mut verdict.dropped].into_iter().flatten()
+        {
+            *candidate = self.source_indexes[*candidate];
+        }
+
+        self.dropped.retain(|answer| verdict.late.contains(&answer.source));
+        self.answers.extend(self.dropped);
 
         // A service that is down must not hide that there is no route.
         if self.answers.iter().all(|answer| answer.result.is_err())
@@ -464,14 +467,7 @@ impl<'a> DetectionRun<'a> {
                 failure.no_route = true;
             }
         }
-        for ballot in &mut verdict.ballots {
-            ballot.source = self.source_indexes[ballot.source];
-        }
-        for candidate in
-            [&mut verdict.failed, &mut verdict.late, &mut verdict.dropped].into_iter().flatten()
-        {
-            *candidate = self.source_indexes[*candidate];
-        }
+
         Detection {
             family: self.family,
             verdict,

@@ -13,7 +13,7 @@ mod query;
 
 pub use message::fuzz;
 
-pub use query::DnsSpecError;
+pub(super) use query::DnsSpecError;
 
 use crate::family_endpoints::{FamilyEndpoints, is_reachable_over};
 use crate::server::ServerTransport;

@@ -9,12 +9,12 @@
 use crate::failure::{unavailable, unexpected};
 use crate::family_endpoints::{FamilyEndpoints, is_reachable_over};
 use crate::http::check_status;
-use crate::table::operator_of;
+use crate::table::{default_voting_right, operator_of};
 use crate::{Engine, LIMIT, Source, SourceError, SourceQuestion, excerpt, one_address};
 use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
-use dynflare_core::quorum::{Opinion, VotingRight};
+use dynflare_core::quorum::Opinion;
 use dynflare_net::base_url::UrlScheme;
 use dynflare_net::clock::unix_now;
 use dynflare_net::connect_back::{ConnectBackKey, ConnectBackRequest};
@@ -27,7 +27,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 /// The URLs of the server, and the key that verifies its answers.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 struct EchoEngine {
     urls: FamilyEndpoints<BaseUrl>,
     verifier: Option<EchoVerifier>,
@@ -43,8 +43,7 @@ impl Source {
             is_reachable_over(base.host(), family)
         });
         let plain = urls.all().any(|base| base.scheme() == UrlScheme::Http);
-        let vote =
-            if plain && verifier.is_none() { VotingRight::Witness } else { VotingRight::Full };
+        let vote = default_voting_right(!plain || verifier.is_some());
         Self { vote, ..Self::new(id, EchoEngine { urls, verifier }).with_operator(operator) }
     }
 }

@@ -2,10 +2,11 @@
 
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
+use std::collections::BTreeMap;
 
 /// One endpoint for each family that a service serves.
 #[derive(Clone, Debug)]
-pub(super) struct FamilyEndpoints<T>(Vec<(Family, T)>);
+pub(super) struct FamilyEndpoints<T>(BTreeMap<Family, T>);
 
 impl<T> FamilyEndpoints<T> {
     /// Takes the endpoints for IPv4 and IPv6, except those that cannot serve their family.
@@ -19,14 +20,14 @@ impl<T> FamilyEndpoints<T> {
 
     /// The endpoint for this family.
     pub(super) fn get(&self, family: Family) -> Result<&T, Fault> {
-        let found =
-            self.0.iter().find(|(served, _)| *served == family).map(|(_, endpoint)| endpoint);
-        found.ok_or_else(|| Fault::new(FaultClass::Invalid, format!("does not support {family}")))
+        self.0
+            .get(&family)
+            .ok_or_else(|| Fault::new(FaultClass::Invalid, format!("does not support {family}")))
     }
 
     /// All endpoints, the one for IPv4 first.
     pub(super) fn all(&self) -> impl Iterator<Item = &T> {
-        self.0.iter().map(|(_, endpoint)| endpoint)
+        self.0.values()
     }
 
     /// The endpoints for these families.

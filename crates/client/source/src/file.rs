@@ -18,7 +18,7 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 /// The path of the file.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct FileEngine {
     pub(super) path: PathBuf,
 }

@@ -7,7 +7,7 @@ use dynflare_core::quorum::Opinion;
 use std::net::IpAddr;
 
 /// The configured addresses, at most one of each family.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct StaticEngine {
     pub(super) addresses: Vec<IpAddr>,
 }

@@ -116,7 +116,6 @@ impl HttpEngine {
             secrets
                 .extend([value, value.rsplit(' ').next().unwrap_or_default()].map(str::to_owned));
         }
-        let secrets: Vec<&str> = secrets.iter().map(String::as_str).collect();
         let Fault { said, hint, .. } = SecretMasker::new(&secrets).fault(&failure.fault);
         SourceError { fault: Fault { said, hint, ..failure.fault }, ..failure }
     }

@@ -6,8 +6,8 @@
 //! The third goes to an address without a server, where only an interceptor can answer. [`observe`]
 //! sends the queries, and [`judge`] evaluates the answers without I/O.
 
-use crate::dns::WhoamiEngine;
-use crate::{DnsSpecError, Engine, SourceError, SourceQuestion};
+use crate::dns::{DnsSpecError, WhoamiEngine};
+use crate::{Engine, SourceError, SourceQuestion};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::quorum::Opinion;
 use std::net::IpAddr;

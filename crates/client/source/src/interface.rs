@@ -20,10 +20,10 @@ use dynflare_net::socket_binding::InterfaceName;
 use itertools::Itertools;
 use selection::{AddressCriteria, AddressSelection, NoInterface, UnselectedReason};
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 /// A named interface, or the one of the default route.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct InterfaceEngine {
     criteria: AddressCriteria,
 }
@@ -108,7 +108,7 @@ impl Engine for InterfaceEngine {
         let device = question.route.binding.device;
         criteria.name = criteria.name.or_else(|| device.map(|device| device.name().to_owned()));
         let selection = criteria.judge(&snapshot, question.family, question.filters)?;
-        let mut details = question.lock_details();
+        let mut details = question.details.lock().unwrap_or_else(PoisonError::into_inner);
         if criteria.name.is_none()
             && snapshot.link(&selection.link).is_some_and(NetworkLink::is_vpn)
         {

@@ -41,18 +41,15 @@ pub mod time_limits;
 mod tunnel;
 
 pub use detection::{Detection, DetectionContext, SourceAnswer};
-pub use dns::DnsSpecError;
 pub use echo::ConnectBackServer;
 pub use failure::SourceError;
 pub use filters::AddressFilters;
 pub use interface::InterfaceSpecError;
-pub use pattern::{LinePattern, LinePatternError};
+pub use pattern::LinePattern;
 pub use settings::SourceSettings;
 pub use spec::SpecError;
-pub use stun::StunSpecError;
 pub use table::{BuiltInSource, SOURCES, SharedRiskGroup, SourceKind};
 use text::{excerpt, not_an_address, one_address};
-pub use tunnel::TunnelSpecError;
 
 use async_trait::async_trait;
 use dynflare_core::address::{Family, Prefix, SpecialPurposeBlock};
@@ -65,7 +62,7 @@ use itertools::Itertools;
 use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// The largest answer that is read, in bytes. A longer one cannot be a single address.
@@ -109,13 +106,6 @@ pub struct AnswerDetails {
     pub vpn_interface: Option<String>,
     /// Whether the source has answered with an address that is not accepted.
     pub is_refused: bool,
-}
-
-impl SourceQuestion<'_> {
-    /// The additional information, to add something to it.
-    fn lock_details(&self) -> MutexGuard<'_, AnswerDetails> {
-        self.details.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 /// The protocol of one kind of source.

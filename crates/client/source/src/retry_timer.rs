@@ -9,7 +9,6 @@ use tokio::time::Instant;
 const INTERVAL: Duration = Duration::from_millis(300);
 
 /// The remaining time of one question, and when the next attempt may start.
-#[derive(Clone, Copy, Debug)]
 pub(super) struct RetryTimer {
     end: Instant,
     next: Instant,

@@ -131,7 +131,7 @@ pub async fn query_router(
 
 /// Why a protocol returned no usable address. `external` is the router's address if that address is
 /// the reason.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 struct RouterError {
     failure: Box<SourceError>,
     external: Option<Ipv4Addr>,
@@ -202,7 +202,7 @@ impl<'a> RouterClient<'a> {
 }
 
 /// The router as an address source.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 struct RouterEngine {
     /// One protocol, or all if `None`.
     protocol: Option<RouterProtocol>,

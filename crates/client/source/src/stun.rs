@@ -25,7 +25,7 @@ use message::StunRequest;
 const PORTS: [u16; 2] = [3478, 5349];
 
 /// One STUN server.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct StunEngine {
     pub(super) server: SourceServer,
 }

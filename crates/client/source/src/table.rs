@@ -54,7 +54,7 @@ pub enum SourceKind {
 }
 
 /// Operators that a single event could break, or make return wrong answers, at the same time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SharedRiskGroup {
     /// Their answers pass through Cloudflare.
     BehindCloudflare,

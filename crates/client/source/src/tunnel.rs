@@ -16,8 +16,7 @@ mod ngrok;
 mod program;
 mod spec;
 
-pub use spec::TunnelSpecError;
-pub(super) use spec::parse_tunnel_source;
+pub(super) use spec::{TunnelSpecError, parse_tunnel_source};
 
 use crate::failure::{unavailable, unexpected};
 use crate::family_endpoints::is_reachable_over;
@@ -39,8 +38,8 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 
 /// How the public URL of the tunnel is found.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum TunnelUrlSource {
+#[derive(Clone, Debug)]
+enum TunnelUrlSource {
     /// The tunnel has this fixed URL.
     Fixed(BaseUrl),
     /// The ngrok agent at this URL knows it.
@@ -50,28 +49,28 @@ pub(super) enum TunnelUrlSource {
 }
 
 /// The settings of a tunnel source.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct TunnelSettings {
+#[derive(Clone, Debug)]
+struct TunnelSettings {
     /// How the public URL is found.
-    pub(super) url_source: TunnelUrlSource,
+    url_source: TunnelUrlSource,
     /// The local port that the tunnel forwards to. If `None`, the ngrok agent reports it, or a free
     /// port is passed to the command.
-    pub(super) port: Option<u16>,
+    port: Option<u16>,
     /// The command that opens the tunnel, with the placeholder `{port}`. It runs without a shell,
     /// and all of its child processes are ended with it.
-    pub(super) command: Option<Vec<String>>,
+    command: Option<Vec<String>>,
     /// Environment variables that are not passed to the command.
-    pub(super) hidden_variables: Vec<String>,
+    hidden_variables: Vec<String>,
     /// How the edge server forwards the client's address.
-    pub(super) method: ForwardingMethod,
+    method: ForwardingMethod,
     /// How many of the last entries were added by the tunnel's own servers. The leftmost of these
     /// counts.
-    pub(super) hops: NonZeroUsize,
+    hops: NonZeroUsize,
 }
 
 /// The tunnel source.
 #[derive(Debug)]
-pub(super) struct TunnelEngine {
+struct TunnelEngine {
     settings: TunnelSettings,
     listener: Mutex<Weak<TunnelListener>>,
 }
@@ -80,7 +79,7 @@ pub(super) struct TunnelEngine {
 const SKIP_PAGE_HEADERS: [&str; 2] = ["bypass-tunnel-reminder", "ngrok-skip-browser-warning"];
 
 impl TunnelEngine {
-    pub(super) fn new(settings: TunnelSettings) -> Self {
+    fn new(settings: TunnelSettings) -> Self {
         Self { settings, listener: Mutex::new(Weak::new()) }
     }
 

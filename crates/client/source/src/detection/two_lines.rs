@@ -53,7 +53,7 @@ impl DetectionContext<'_> {
 
     /// Asks the operators again until a quorum of them has reported `kept`.
     async fn find_quorum(&self, vote: &Detection, kept: Opinion) -> Option<Detection> {
-        let is_kept = |answer: &SourceAnswer| answer.result.as_ref().ok() == Some(&kept);
+        let is_kept = |answer: &SourceAnswer| answer.result == Ok(kept);
         let answered = vote.answers.iter().filter(|answer| answer.result.is_ok());
         let mut answers: BTreeMap<usize, SourceAnswer> =
             answered.map(|answer| (self.operator(answer.source), answer.clone())).collect();

@@ -28,13 +28,10 @@ pub(super) async fn ask(
 
 /// Parses an answer (RFC 6886 §3.2, §3.5). `None` if the datagram does not answer this request.
 fn read(message: &[u8]) -> Option<Result<Ipv4Addr, RouterError>> {
-    let [version, operation, high, low, rest @ ..] = message else { return None };
     // The requested opcode with the response bit. A router that only supports another version
     // reports that in the same four bytes, with its own version (RFC 6886 §3.5, RFC 6887 §7.2 and
     // appendix A).
-    if operation & 0x7f != 0 || operation & 0x80 == 0 {
-        return None;
-    }
+    let [version, 0x80, high, low, rest @ ..] = message else { return None };
     let code = match (version, u16::from_be_bytes([*high, *low])) {
         (0, code) => code,
         (2, _) => 1,

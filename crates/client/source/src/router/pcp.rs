@@ -73,18 +73,19 @@ impl Drop for Lease {
 
 impl Mapping {
     /// A MAP request (RFC 6887 §7.1, §11.1) with a lifetime in seconds. Zero deletes the mapping.
-    fn request(&self, lifetime: u32) -> [u8; LENGTH] {
-        let mut request = [0; LENGTH];
-        request[0] = VERSION;
-        request[1] = MAP;
-        request[4..8].copy_from_slice(&lifetime.to_be_bytes());
-        request[8..24].copy_from_slice(&self.client.to_ipv6_mapped().octets());
-        request[24..36].copy_from_slice(&self.nonce);
-        request[36] = UDP;
-        request[40..42].copy_from_slice(&self.port.to_be_bytes());
-        // The suggested external address: any IPv4 address (§5).
-        request[44..60].copy_from_slice(&Ipv4Addr::UNSPECIFIED.to_ipv6_mapped().octets());
-        request
+    fn request(&self, lifetime: u32) -> Vec<u8> {
+        let fields: &[&[u8]] = &[
+            &[VERSION, MAP, 0, 0],
+            &lifetime.to_be_bytes(),
+            &self.client.to_ipv6_mapped().octets(),
+            &self.nonce,
+            &[UDP, 0, 0, 0],
+            &self.port.to_be_bytes(),
+            // The suggested external port and address: any port, and any IPv4 address (§5).
+            &[0, 0],
+            &Ipv4Addr::UNSPECIFIED.to_ipv6_mapped().octets(),
+        ];
+        fields.concat()
     }
 
     /// Parses an answer (RFC 6887 §7.2, §11.1). `None` if the datagram does not answer this
@@ -112,8 +113,7 @@ impl Mapping {
         if !is_ours {
             return None;
         }
-        let mut octets = [0; 16];
-        octets.copy_from_slice(&message[44..60]);
+        let octets: [u8; 16] = *message[44..].first_chunk()?;
         let external =
             Ipv6Addr::from(octets).to_ipv4_mapped().filter(|address| !address.is_unspecified());
         if *result == 0 {
@@ -173,7 +173,7 @@ mod tests {
 
     /// An answer to the request of `OURS`.
     fn answer(result: u8, external: &str) -> Vec<u8> {
-        let mut message = OURS.request(LIFETIME).to_vec();
+        let mut message = OURS.request(LIFETIME);
         message[1] |= 0x80;
         message[3] = result;
         message[8..24].fill(0);

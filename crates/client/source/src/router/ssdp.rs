@@ -94,7 +94,7 @@ impl IgnoredReplies {
 
 /// Whether the host of a URL is this IP address. Host names are rejected, because resolving them
 /// would require trust in the answer.
-pub(super) fn is_url_at(base: &BaseUrl, address: Ipv4Addr) -> bool {
+fn is_url_at(base: &BaseUrl, address: Ipv4Addr) -> bool {
     base.host().parse() == Ok(address)
 }
 

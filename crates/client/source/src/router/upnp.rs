@@ -7,7 +7,7 @@
 
 use crate::excerpt;
 use crate::failure::{unavailable, unexpected};
-use crate::router::ssdp::{DescriptionUrl, is_url_at, search};
+use crate::router::ssdp::{DescriptionUrl, search};
 use crate::router::xml::{XmlLeaf, leaves, single_text};
 use crate::router::{RouterClient, RouterEndpoint, RouterError, no_address};
 use dynflare_core::fault::Fault;
@@ -178,10 +178,7 @@ fn services(description: &[u8], base: &BaseUrl, path: &str) -> Result<Vec<UpnpSe
             unexpected("the router's UPnP description contains an invalid control URL")
         })?;
         // The port may differ, but not the host.
-        let is_same_host = |at: &BaseUrl| match base.host().parse() {
-            Ok(address) => is_url_at(at, address),
-            Err(_) => at.host() == base.host(),
-        };
+        let is_same_host = |at: &BaseUrl| at.host() == base.host();
         if !is_same_host(&at) {
             return Err(unexpected(
                 "the router's UPnP description points to another host, which is not allowed",

@@ -5,7 +5,7 @@ use dynflare_net::xml::Element;
 use itertools::Itertools;
 
 /// An element that only contains text.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) struct XmlLeaf {
     /// The name without the prefix.
     pub(super) name: String,

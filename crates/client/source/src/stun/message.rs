@@ -14,12 +14,11 @@ use dynflare_net::stun::{
     MESSAGE_INTEGRITY_SHA256, REQUEST, SUCCESS, XOR_MAPPED_ADDRESS, body_length,
 };
 use dynflare_net::{ByteStream, Endpoint, NetError};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::IpAddr;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// One transaction.
-#[derive(Clone, Debug)]
 pub(super) struct StunRequest {
     octets: [u8; HEADER],
     family: Family,
@@ -62,8 +61,8 @@ impl StunRequest {
             address.iter().zip(&self.octets[4..]).map(|(octet, key)| octet ^ key).collect();
         // The first byte is reserved, the second is the address family.
         match (head[1], value.len()) {
-            (0x01, 8) => Some(Ipv4Addr::from(<[u8; 4]>::try_from(address).ok()?).into()),
-            (0x02, 20) => Some(Ipv6Addr::from(<[u8; 16]>::try_from(address).ok()?).into()),
+            (0x01, 8) => <[u8; 4]>::try_from(address).ok().map(IpAddr::from),
+            (0x02, 20) => <[u8; 16]>::try_from(address).ok().map(IpAddr::from),
             _ => None,
         }
     }
@@ -126,7 +125,7 @@ impl AddressRequest for StunRequest {
 }
 
 /// The relevant attributes. The first one of each type counts (§14).
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct Attributes<'a> {
     mapped: Option<&'a [u8]>,
     error: Option<&'a [u8]>,

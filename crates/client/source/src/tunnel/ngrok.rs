@@ -61,23 +61,20 @@ fn choose(body: &[u8], wanted: Option<u16>) -> Result<NgrokTunnel, Fault> {
             .with_reply(excerpt(&String::from_utf8_lossy(body)))
     })?;
     let found: Vec<NgrokTunnel> = listing.tunnels.iter().filter_map(Entry::usable).collect();
-    let mut matching = found.iter().filter(|tunnel| wanted.is_none_or(|port| tunnel.port == port));
-    match (matching.next(), matching.next(), wanted) {
-        // Several tunnels to the same port reach the same machine, so any of them works.
-        (Some(one), None, _) | (Some(one), Some(_), Some(_)) => Ok(one.clone()),
-        (Some(_), Some(_), None) => {
-            let description =
-                format!("the ngrok agent has {} HTTPS tunnels to this machine", found.len());
-            Err(Fault::new(FaultClass::Invalid, description)
-                .with_hint("select one with `port` of this source"))
-        }
-        (None, ..) => {
-            let place = wanted.map_or(String::new(), |port| format!("port {port} of "));
-            let fault =
-                unavailable(format!("the ngrok agent has no HTTPS tunnel to {place}this machine"));
-            Err(fault.with_hint(format!("start one with `ngrok http {}`", wanted.unwrap_or(8053))))
-        }
+    if wanted.is_none() && found.len() > 1 {
+        let description =
+            format!("the ngrok agent has {} HTTPS tunnels to this machine", found.len());
+        return Err(Fault::new(FaultClass::Invalid, description)
+            .with_hint("select one with `port` of this source"));
     }
+
+    // Several tunnels to the same port reach the same machine, so any of them works.
+    let tunnel = found.into_iter().find(|tunnel| wanted.is_none_or(|port| tunnel.port == port));
+    tunnel.ok_or_else(|| {
+        let place = wanted.map_or(String::new(), |port| format!("port {port} of "));
+        unavailable(format!("the ngrok agent has no HTTPS tunnel to {place}this machine"))
+            .with_hint(format!("start one with `ngrok http {}`", wanted.unwrap_or(8053)))
+    })
 }
 
 impl Entry {

@@ -21,7 +21,7 @@ pub(super) struct TunnelProcess {
 }
 
 /// The program to start.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct TunnelCommand<'a> {
     /// The program and its arguments, with the placeholder `{port}`.
     pub(super) command: &'a [String],
@@ -49,27 +49,21 @@ pub(super) async fn start_and_find_url(
     tunnel_command: &TunnelCommand<'_>,
     url_part: &str,
 ) -> Result<(TunnelProcess, BaseUrl), Fault> {
-    let (mut process, out, err) = spawn(tunnel_command)?;
-    let (mut out, mut err) =
-        (BufReader::new(out.take(MAX_OUTPUT)), BufReader::new(err.take(MAX_OUTPUT)));
-    let (mut line, mut error_line) = (Vec::new(), Vec::new());
-    let (mut out_ended, mut err_ended) = (false, false);
+    let (mut process, mut out, mut err) = spawn(tunnel_command)?;
+    let mut out_lines = BufReader::new((&mut out).take(MAX_OUTPUT)).split(b'\n');
+    let mut err_lines = BufReader::new((&mut err).take(MAX_OUTPUT)).split(b'\n');
+
     let mut last = String::new();
-    while !(out_ended && err_ended) {
-        let (read, bytes, ended) = tokio::select! {
-            read = out.read_until(b'\n', &mut line), if !out_ended => {
-                (read, &mut line, &mut out_ended)
-            }
-            read = err.read_until(b'\n', &mut error_line), if !err_ended => {
-                (read, &mut error_line, &mut err_ended)
-            }
+    loop {
+        let line = tokio::select! {
+            Ok(Some(line)) = out_lines.next_segment() => line,
+            Ok(Some(line)) = err_lines.next_segment() => line,
+            else => break,
         };
-        *ended = !read.is_ok_and(|count| count > 0);
-        let text = String::from_utf8_lossy(bytes).into_owned();
-        bytes.clear();
+        let text = String::from_utf8_lossy(&line).into_owned();
         if let Some(url) = url(&text, url_part) {
-            process.drains.spawn(drain(out.into_inner().into_inner()));
-            process.drains.spawn(drain(err.into_inner().into_inner()));
+            process.drains.spawn(drain(out));
+            process.drains.spawn(drain(err));
             return Ok((process, url));
         }
         if !text.trim().is_empty() {
