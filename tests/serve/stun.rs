@@ -11,7 +11,7 @@ async fn the_classic_stun_client_gets_its_address() {
         return;
     }
     let address = "127.0.0.1:0".parse().expect("an address");
-    let responder = StunResponder::bind(&[address]).expect("loopback has free ports");
+    let responder = StunResponder::bind(address).expect("loopback has free ports");
     let server = responder.addresses()[0].to_string();
     // The client would choose a random port, which another test may have.
     let source = port::free().expect("a free port").to_string();

@@ -8,13 +8,13 @@ use dynflare_testkit::requirements::{installed, ipv6_loopback};
 use std::net::SocketAddr;
 use tokio::process::Command;
 
-fn responder() -> Option<(StunResponder, SocketAddr, SocketAddr)> {
+fn responder() -> Option<([StunResponder; 2], SocketAddr, SocketAddr)> {
     if !ipv6_loopback() {
         return None;
     }
     let any = ["127.0.0.1:0", "[::1]:0"].map(|address| address.parse().expect("an address"));
-    let stun = StunResponder::bind(&any).expect("loopback has free ports");
-    let [v4, v6] = *stun.addresses() else { panic!("both are there") };
+    let stun = any.map(|address| StunResponder::bind(address).expect("loopback has free ports"));
+    let [v4, v6] = stun.each_ref().map(|responder| responder.addresses()[0]);
     Some((stun, v4, v6))
 }
 

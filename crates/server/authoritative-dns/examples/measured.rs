@@ -49,7 +49,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         whoami: Some(DomainName::parse("whoami.dyn.example.org")?),
         secondaries: Vec::new(),
     };
-    let _server = DnsListener::start(server, bind(&[address])?, TcpLimits::default(), settings)?;
+    let _server = DnsListener::start(server, bind(address)?, TcpLimits::default(), settings)?;
     loop {
         std::thread::park();
     }

@@ -110,12 +110,7 @@ impl<'o> AnswerWriter<'o> {
     }
 
     /// Writes the records of a set. `owner` is the offset of their owner name.
-    pub(crate) fn write_rrset_with_pointer(
-        &mut self,
-        section: usize,
-        owner: usize,
-        set: RrSetRef<'_>,
-    ) {
+    fn write_rrset_with_pointer(&mut self, section: usize, owner: usize, set: RrSetRef<'_>) {
         for data in set.records() {
             self.out.extend_from_slice(&Self::pointer(owner));
             self.body(section, set.rtype, set.ttl, data);
@@ -123,7 +118,7 @@ impl<'o> AnswerWriter<'o> {
     }
 
     /// Writes the records of a set whose owner name is in the zone.
-    pub(crate) fn write_rrset(&mut self, section: usize, owner: &[u8], set: RrSetRef<'_>) {
+    fn write_rrset(&mut self, section: usize, owner: &[u8], set: RrSetRef<'_>) {
         for data in set.records() {
             self.record(section, owner, (set.rtype, set.ttl), data);
         }

@@ -1,6 +1,6 @@
 //! Changes made by the program itself: whole sets, with values in presentation form.
 
-use crate::draft::{self, ZoneDraft, ZoneDraftOutcome};
+use crate::draft::{ZoneDraft, ZoneDraftOutcome};
 use crate::name::{self, NameKey};
 use crate::rdata::code;
 use crate::rrsets::{self, RecordLimitError, RrSetRef};
@@ -115,12 +115,8 @@ impl EncodedRrSetChange {
 
     fn apply(&self, draft: &mut ZoneDraft<'_>) -> Result<(), ChangeError> {
         let rtype = self.rrset.key.rtype.code();
-        let current = draft.rrset(&self.key, rtype);
-        if self
-            .expect
-            .as_ref()
-            .is_some_and(|expect| !draft::has_exact_records(current, rtype, expect))
-        {
+        if self.expect.as_ref().is_some_and(|expect| !draft.has_exactly(&self.key, rtype, expect)) {
+            let current = draft.rrset(&self.key, rtype);
             let text = |data| {
                 dynflare_record_data::to_text(self.rrset.key.rtype, data).unwrap_or_default()
             };
@@ -153,7 +149,7 @@ pub(crate) fn apply_to(
     }
     // Checked after all changes: one change may delete the records that conflict with the next.
     for change in changes {
-        let sets = draft.sets(&change.key).unwrap_or_default();
+        let sets = draft.sets(&change.key);
         if rrsets::find(sets, code::CNAME)
             .is_some_and(|alias| rrsets::iter(sets).count() > 1 || alias.records().count() > 1)
         {

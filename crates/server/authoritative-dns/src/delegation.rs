@@ -7,7 +7,7 @@
 //! new delegation, even to the same name servers. So that it stays, the NS records of the inner
 //! zone are deleted from the store at the same time.
 
-use crate::draft::{self, PendingNames, ZoneDraft};
+use crate::draft::{PendingNames, ZoneDraft};
 use crate::name::{self, NameKey};
 use crate::rdata::code;
 use crate::rrsets::RecordLimitError;
@@ -73,7 +73,7 @@ impl ZoneDelegation {
     ) -> Result<(), RecordLimitError> {
         for set in &self.0 {
             let Some(key) = name::relative(&set.key, parent) else { continue };
-            if draft::has_exact_records(draft.rrset(key, set.rtype), set.rtype, &set.data) {
+            if draft.has_exactly(key, set.rtype, &set.data) {
                 draft.replace_rrset(key, set.rtype, 0, &[])?;
             } else if set.rtype == code::NS {
                 return Ok(());

@@ -32,17 +32,29 @@ impl<'z> ZoneDraft<'z> {
         Self { zone, batch, changes: PendingNames::new() }
     }
 
-    /// The sets of a name, including the change; `None` if it has no records.
-    pub(crate) fn sets(&self, key: &[u8]) -> Option<&[u8]> {
+    /// The sets of a name, including the change; empty if it has no records.
+    pub(crate) fn sets(&self, key: &[u8]) -> &[u8] {
         match self.changes.get(key).or_else(|| self.batch.get(key)) {
-            Some(sets) => Some(sets.as_slice()).filter(|sets| !sets.is_empty()),
-            None => self.zone.sets(key),
+            Some(sets) => sets,
+            None => self.zone.sets(key).unwrap_or_default(),
         }
     }
 
     /// The set of a name and type.
     pub(crate) fn rrset(&self, key: &[u8], rtype: u16) -> Option<RrSetRef<'_>> {
-        self.sets(key).and_then(|sets| rrsets::find(sets, rtype))
+        rrsets::find(self.sets(key), rtype)
+    }
+
+    /// Whether the set of a name and type contains exactly these values.
+    pub(crate) fn has_exactly(&self, key: &[u8], rtype: u16, data: &[Vec<u8>]) -> bool {
+        let set = self.rrset(key, rtype);
+        let record_count = set.map_or(0, |set| set.records().count());
+        record_count == data.len()
+            && data.iter().all(|data| set.is_some_and(|set| set.has(data)))
+            && data
+                .iter()
+                .enumerate()
+                .all(|(at, one)| data[..at].iter().all(|other| !rdata::is_equal(rtype, one, other)))
     }
 
     /// Replaces the set of a name and type.
@@ -54,7 +66,7 @@ impl<'z> ZoneDraft<'z> {
         records: &[Vec<u8>],
     ) -> Result<(), RecordLimitError> {
         let records = records.iter().map(Vec::as_slice);
-        let sets = rrsets::replace_set(self.sets(key).unwrap_or_default(), rtype, ttl, records)?;
+        let sets = rrsets::replace_set(self.sets(key), rtype, ttl, records)?;
         self.changes.insert(key.into(), sets);
         Ok(())
     }
@@ -75,7 +87,7 @@ impl<'z> ZoneDraft<'z> {
     /// increased it.
     pub(crate) fn finish(mut self) -> Result<ZoneDraftOutcome, RecordLimitError> {
         let before = Self::new(self.zone, self.batch);
-        self.changes.retain(|key, sets| !is_same(before.sets(key).unwrap_or_default(), sets));
+        self.changes.retain(|key, sets| !is_same(before.sets(key), sets));
         let old = before.serial();
         if !self.changes.is_empty() && self.serial() == old {
             self.set_serial(zone::next_serial(old))?;
@@ -93,15 +105,4 @@ fn is_same(one: &[u8], other: &[u8]) -> bool {
         records.collect::<BTreeSet<_>>()
     };
     one == other || (one.len() == other.len() && sorted(one) == sorted(other))
-}
-
-/// Whether a set contains exactly these values.
-pub(crate) fn has_exact_records(set: Option<RrSetRef<'_>>, rtype: u16, data: &[Vec<u8>]) -> bool {
-    let record_count = set.map_or(0, |set| set.records().count());
-    record_count == data.len()
-        && data.iter().all(|data| set.is_some_and(|set| set.has(data)))
-        && data
-            .iter()
-            .enumerate()
-            .all(|(at, one)| data[..at].iter().all(|other| !rdata::is_equal(rtype, one, other)))
 }

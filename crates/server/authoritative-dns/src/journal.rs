@@ -47,7 +47,6 @@ const NAMES: u8 = 2;
 const DIFFERENCE: u8 = 3;
 
 /// Why a file cannot be opened. The text completes a sentence that begins with the path.
-#[derive(Debug)]
 pub(crate) enum JournalError {
     /// Another attempt may succeed.
     Unavailable(String),
@@ -290,7 +289,7 @@ fn write_new(path: &Path, state: &ZoneTable) -> io::Result<NewFile> {
         out.write_all(&record)
     };
     for zone in state.zones.values() {
-        let mut names = zone.zone.names().map(|entry| (entry.key(), entry.sets())).peekable();
+        let mut names = zone.zone.names().peekable();
         while names.peek().is_some() {
             let mut size = 0;
             let piece = std::iter::from_fn(|| {

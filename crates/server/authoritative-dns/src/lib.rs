@@ -47,7 +47,6 @@ mod zone;
 pub use change::{ChangeError, ZoneRrSetChange};
 pub use commit::PreparedDnsUpdate;
 pub use dynflare_record_data::TsigAlgorithm;
-pub use message::Rcode;
 pub use server::{DnsRequestOutcome, DnsTransport, NameServer, ServedZoneInfo};
 pub use settings::{
     DnsUpdateGrant, KeySettings, NameMatcher, NameServerSettings, NameServerSetupError,
@@ -55,4 +54,4 @@ pub use settings::{
 };
 pub use state::ZoneSerials;
 pub use transfer::Transfer;
-pub use tsig::{FUDGE, TsigHmacKey};
+pub use tsig::TsigHmacKey;

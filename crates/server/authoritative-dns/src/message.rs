@@ -25,9 +25,8 @@ pub(crate) const UPDATE: u8 = 5;
 
 /// Response codes (IANA registry "DNS RCODEs").
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(missing_docs, reason = "the variants are the registered mnemonics")]
 #[repr(u16)]
-pub enum Rcode {
+pub(crate) enum Rcode {
     NoError = 0,
     FormErr = 1,
     ServFail = 2,
@@ -43,7 +42,7 @@ pub enum Rcode {
 }
 
 /// The header of a message.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) struct MessageHeader {
     pub(crate) id: u16,
     /// Opcode and flags: octets 2 and 3 of the header.
@@ -74,7 +73,7 @@ impl MessageHeader {
 }
 
 /// The question, or the zone section of an update.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) struct QuestionSection {
     pub(crate) name: WireName,
     pub(crate) rtype: u16,
@@ -84,7 +83,7 @@ pub(crate) struct QuestionSection {
 }
 
 /// The EDNS parameters of a request (RFC 6891 §6.1.3).
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) struct Edns {
     pub(crate) payload: u16,
     pub(crate) version: u8,
@@ -97,7 +96,7 @@ pub(crate) struct Edns {
 }
 
 /// A record and its position in the message.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) struct DnsMessageRecord {
     pub(crate) name: WireName,
     pub(crate) rtype: u16,
@@ -125,7 +124,7 @@ impl DnsMessageRecord {
 }
 
 /// A request that was parsed completely.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) struct ParsedDnsRequest<'m> {
     pub(crate) octets: &'m [u8],
     pub(crate) header: MessageHeader,

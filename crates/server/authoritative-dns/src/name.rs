@@ -22,7 +22,7 @@ const SEPARATOR: u8 = 0;
 const ESCAPE: u8 = 1;
 
 /// A name in uncompressed wire form. It keeps the upper and lower case of the message.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct WireName {
     length: u8,
     octets: [u8; MAX_LENGTH],
@@ -130,12 +130,6 @@ impl fmt::Display for WireName {
     }
 }
 
-impl fmt::Debug for WireName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?}", self.to_string())
-    }
-}
-
 /// The key of a name; see the module documentation.
 #[derive(Clone, Copy)]
 pub(crate) struct NameKey {
@@ -223,7 +217,7 @@ pub(crate) fn ancestors(key: &[u8]) -> impl Iterator<Item = &[u8]> {
 }
 
 /// Appends the labels of a key in wire form, leftmost first, without the root label.
-pub(crate) fn push_labels(key: &[u8], out: &mut Vec<u8>) {
+fn push_labels(key: &[u8], out: &mut Vec<u8>) {
     let mut rest = key;
     while let Some(above) = parent(rest) {
         let label = if above.is_empty() { rest } else { &rest[above.len() + 1..] };

@@ -40,29 +40,22 @@ pub struct Sockets {
     pub tcp: Vec<TcpListener>,
 }
 
-/// Opens UDP and TCP sockets at these addresses. One that a wildcard address in the list includes
-/// gets none. Each address gets as many UDP sockets as the machine has cores, at most four, if the
-/// system distributes datagrams among them. With port 0, the kernel chooses a port that is free for
-/// both protocols.
-pub fn bind(addresses: &[SocketAddr]) -> io::Result<Sockets> {
+/// Opens UDP and TCP sockets at an address. It gets as many UDP sockets as the machine has cores,
+/// at most four, if the system distributes datagrams among them. With port 0, the kernel chooses a
+/// port that is free for both protocols.
+pub fn bind(address: SocketAddr) -> io::Result<Sockets> {
     let count = std::thread::available_parallelism().map_or(1, usize::from).min(4);
-    let mut sockets = Sockets::default();
-    for address in dynflare_datagram::distinct_addresses(addresses) {
-        let (tcp, udp) = both(address, count).map_err(|error| {
-            io::Error::new(error.kind(), format!("cannot listen on {address}: {error}"))
-        })?;
-        sockets.tcp.push(tcp);
-        sockets.udp.extend(udp);
-    }
-    Ok(sockets)
+    both(address, count).map_err(|error| {
+        io::Error::new(error.kind(), format!("cannot listen on {address}: {error}"))
+    })
 }
 
-fn both(address: SocketAddr, count: usize) -> io::Result<(TcpListener, Vec<UdpSocket>)> {
+fn both(address: SocketAddr, count: usize) -> io::Result<Sockets> {
     let mut attempts_left = 20;
     loop {
         let tcp = listen(address)?;
         match dynflare_datagram::bind(tcp.local_addr()?, count) {
-            Ok(udp) => return Ok((tcp, udp)),
+            Ok(udp) => return Ok(Sockets { udp, tcp: vec![tcp] }),
             // The TCP port that the kernel chose is in use for UDP.
             Err(_) if address.port() == 0 && attempts_left > 0 => attempts_left -= 1,
             Err(error) => return Err(error),

@@ -1,7 +1,7 @@
 //! Zone transfers to secondaries (RFC 5936, RFC 1995). Each message is created when it is needed.
 
 use crate::answer::AnswerWriter;
-use crate::message::{Edns, IN, ParsedDnsRequest, QUERY, Rcode};
+use crate::message::{Edns, IN, ParsedDnsRequest, Rcode};
 use crate::rdata::code;
 use crate::rrsets::{self, RrSetRef};
 use crate::state::AuthoritativeZone;
@@ -115,9 +115,9 @@ fn soa_in(sets: &[u8]) -> Option<TransferRecord> {
 /// piece of memory.
 pub(crate) fn whole(zone: &AuthoritativeZone) -> Option<TransferRecords> {
     let mut copy = Vec::with_capacity(zone.zone.size() + 4 * zone.zone.name_count());
-    for entry in zone.zone.names() {
-        counted::push(&mut copy, entry.key());
-        counted::push(&mut copy, entry.sets());
+    for (key, sets) in zone.zone.names() {
+        counted::push(&mut copy, key);
+        counted::push(&mut copy, sets);
     }
     let (first, last) = (soa(zone)?, soa(zone)?);
     let mut at = 0;
@@ -179,5 +179,5 @@ pub(crate) fn serial_of(request: &ParsedDnsRequest<'_>) -> Option<u32> {
         record.rtype == code::SOA && record.class == IN && record.name == request.question.name;
     let data = crate::rdata::read(request.octets, code::SOA, record.data_start, record.data_end)
         .filter(|_| is_valid)?;
-    (request.header.opcode() == QUERY).then(|| zone::serial_of(&data))
+    Some(zone::serial_of(&data))
 }

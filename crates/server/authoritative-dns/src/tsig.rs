@@ -17,7 +17,7 @@ use ring::hmac;
 use std::time::SystemTime;
 
 /// The permitted difference between the clocks, in seconds (§10).
-pub const FUDGE: u16 = 300;
+const FUDGE: u16 = 300;
 
 /// A shared key. Its debug output does not contain the secret, which the library omits.
 #[derive(Clone, Debug)]

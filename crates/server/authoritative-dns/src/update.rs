@@ -1,7 +1,7 @@
 //! Applies dynamic updates (RFC 2136 §3) to a zone, completely or not at all, and checks that the
 //! key permits them.
 
-use crate::draft::{self, ZoneDraft, ZoneDraftOutcome};
+use crate::draft::{ZoneDraft, ZoneDraftOutcome};
 use crate::message::{ANY, DnsMessageRecord, IN, NONE, ParsedDnsRequest, Rcode};
 use crate::name::{self, NameKey, WireName};
 use crate::rdata::{self, code};
@@ -85,7 +85,7 @@ impl DnsUpdateRequest {
             let Some(key) = &entry.key else { return Err(Rcode::NotZone) };
             let any = entry.rtype == code::ANY;
             let exists = if any {
-                draft.sets(key).is_some()
+                !draft.sets(key).is_empty()
             } else {
                 draft.rrset(key, entry.rtype).is_some()
             };
@@ -113,7 +113,7 @@ impl DnsUpdateRequest {
             }
         }
         for ((key, rtype), data) in expected {
-            if !draft::has_exact_records(draft.rrset(key, rtype), rtype, &data) {
+            if !draft.has_exactly(key, rtype, &data) {
                 return Err(Rcode::NxRrSet);
             }
         }
@@ -130,7 +130,7 @@ impl DnsUpdateRequest {
                     && grants.iter().any(|grant| grant.allows(&entry.name, rtype, entry.class))
             };
             let all = if entry.rtype == code::ANY {
-                let sets = draft.sets(key).unwrap_or_default();
+                let sets = draft.sets(key);
                 let mut changed_types =
                     rrsets::iter(sets).map(|set| set.rtype).filter(|rtype| !stays(key, *rtype));
                 // The name is checked first, so that a key without permission for it cannot find
@@ -196,9 +196,7 @@ impl Entry {
         match self.class {
             IN => self.add(key, draft),
             ANY if rtype == code::ANY => {
-                let types: Vec<u16> = rrsets::iter(draft.sets(key).unwrap_or_default())
-                    .map(|set| set.rtype)
-                    .collect();
+                let types: Vec<u16> = rrsets::iter(draft.sets(key)).map(|set| set.rtype).collect();
                 for rtype in types.into_iter().filter(|rtype| !stays(key, *rtype)) {
                     draft.replace_rrset(key, rtype, 0, &[])?;
                 }
@@ -220,7 +218,7 @@ impl Entry {
 
     /// Adds a record (§3.4.2.2). Conflicting records are silently ignored.
     fn add(&self, key: &[u8], draft: &mut ZoneDraft<'_>) -> Result<(), RecordLimitError> {
-        let sets = draft.sets(key).unwrap_or_default();
+        let sets = draft.sets(key);
         let alias = rrsets::find(sets, code::CNAME).is_some();
         let others = rrsets::iter(sets).any(|set| set.rtype != code::CNAME);
         match self.rtype {

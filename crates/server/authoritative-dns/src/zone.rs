@@ -27,12 +27,12 @@ impl ZoneNode {
     }
 
     /// The key of the name, relative to the zone.
-    pub(crate) fn key(&self) -> &[u8] {
+    fn key(&self) -> &[u8] {
         self.split().0
     }
 
     /// Its sets; never empty.
-    pub(crate) fn sets(&self) -> &[u8] {
+    fn sets(&self) -> &[u8] {
         self.split().1
     }
 }
@@ -111,9 +111,9 @@ impl ZoneContents {
         self.names.get(key).map(ZoneNode::sets)
     }
 
-    /// All names that have records, in canonical order.
-    pub(crate) fn names(&self) -> impl Iterator<Item = &ZoneNode> {
-        self.names.iter()
+    /// The keys and sets of all names that have records, in canonical order.
+    pub(crate) fn names(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
+        self.names.iter().map(ZoneNode::split)
     }
 
     /// How many names have records.
@@ -221,7 +221,7 @@ fn has_wildcard_label(key: &[u8]) -> bool {
 
 /// The serial number in the data of an SOA record.
 pub(crate) fn serial_of(soa: &[u8]) -> u32 {
-    let octets = soa.len().checked_sub(20).and_then(|at| soa[at..].first_chunk::<4>());
+    let octets = soa.last_chunk::<20>().and_then(|numbers| numbers.first_chunk());
     u32::from_be_bytes(*octets.expect("invariant: SOA data is checked before it is stored"))
 }
 

@@ -85,15 +85,11 @@ impl ConnectBackService {
         if accepted.contains(&request) {
             return Err(refuse("this request was already answered"));
         }
-        match self.limiter.lock().check((), self.start.elapsed()) {
-            RateDecision::Accepted => {
-                accepted.push(request.clone());
-                Ok(request)
-            }
-            RateDecision::Rejected(_) | RateDecision::Blocked(_) => {
-                Err(ServerResponse::text(429, "too many requests; try again later"))
-            }
+        if self.limiter.lock().check((), self.start.elapsed()) != RateDecision::Accepted {
+            return Err(ServerResponse::text(429, "too many requests; try again later"));
         }
+        accepted.push(request.clone());
+        Ok(request)
     }
 }
 

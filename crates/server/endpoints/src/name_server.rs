@@ -269,20 +269,17 @@ fn open_sockets(
     inherited: &mut InheritedSockets,
 ) -> Result<Sockets, ServerStartError> {
     let describe = |error: io::Error| listen_error(address, &error);
-    let (udp, tcp) =
-        (inherited.inherit_udp(address).map_err(describe)?, inherited.inherit_tcp(address));
-    if udp.is_empty() && tcp.is_none() {
-        return net::bind(&[address]).map_err(describe);
-    }
-    if udp.is_empty() || tcp.is_none() {
-        return Err(ServerStartError::with_hint(
+    let udp = inherited.inherit_udp(address).map_err(describe)?;
+    match (udp.is_empty(), inherited.inherit_tcp(address)) {
+        (true, None) => net::bind(address).map_err(describe),
+        (false, Some(tcp)) => Ok(Sockets { udp, tcp: vec![tcp.map_err(describe)?] }),
+        (true, Some(_)) | (false, None) => Err(ServerStartError::with_hint(
             format!(
                 "the service manager provides a socket for {address} over only one of UDP and TCP"
             ),
             "the socket unit needs both ListenStream= and ListenDatagram=",
-        ));
+        )),
     }
-    Ok(Sockets { udp, tcp: tcp.transpose().map_err(describe)?.into_iter().collect() })
 }
 
 /// Duplicates the handles of the sockets. The first server that reads from them gets the waiting

@@ -319,9 +319,9 @@ impl Server {
 
 fn open_stun(address: SocketAddr, inherited: &mut InheritedSockets) -> io::Result<StunResponder> {
     if let Some(listener) = inherited.inherit_tcp(address) {
-        StunResponder::start(inherited.inherit_udp(address)?, vec![listener?])
+        StunResponder::start(inherited.inherit_udp(address)?, listener?)
     } else {
-        StunResponder::bind(&[address])
+        StunResponder::bind(address)
     }
 }
 

@@ -73,18 +73,18 @@ impl ServiceRouter {
 /// would work, and the user would not notice that the password is sent unencrypted.
 fn redirect(request: &IncomingRequest<'_>) -> ServerResponse {
     let message = "use https:// instead";
-    if request.headers.contains_key(AUTHORIZATION) || request.query.is_some() {
-        return ServerResponse::text(403, message);
-    }
+    let has_credentials = request.headers.contains_key(AUTHORIZATION) || request.query.is_some();
+
     let host = request.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     let host = host.strip_suffix(":80").unwrap_or(host);
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '[' | ']' | ':');
-    if host.is_empty() || !host.chars().all(plain) {
-        return ServerResponse::text(403, message);
-    }
+    let is_valid_host = !host.is_empty() && host.chars().all(plain);
+
     match HeaderValue::try_from(format!("https://{host}{}", request.path)) {
-        Ok(location) => ServerResponse::text(308, message).with_header(LOCATION, location),
-        Err(_) => ServerResponse::text(403, message),
+        Ok(location) if is_valid_host && !has_credentials => {
+            ServerResponse::text(308, message).with_header(LOCATION, location)
+        }
+        _ => ServerResponse::text(403, message),
     }
 }
 

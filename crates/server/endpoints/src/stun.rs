@@ -52,19 +52,14 @@ pub struct StunResponder {
 }
 
 impl StunResponder {
-    /// Opens a UDP and a TCP socket at each address and serves them. Needs a tokio runtime.
-    pub fn bind(addresses: &[SocketAddr]) -> io::Result<Self> {
-        let (mut udp, mut tcp) = (Vec::new(), Vec::new());
-        for address in addresses {
-            let listener = dynflare_authoritative_dns::net::listen(*address)?;
-            udp.extend(dynflare_datagram::bind(listener.local_addr()?, 1)?);
-            tcp.push(listener);
-        }
-        Self::start(udp, tcp)
+    /// Opens a UDP and a TCP socket at an address and serves them. Needs a tokio runtime.
+    pub fn bind(address: SocketAddr) -> io::Result<Self> {
+        let tcp = dynflare_authoritative_dns::net::listen(address)?;
+        Self::start(dynflare_datagram::bind(tcp.local_addr()?, 1)?, tcp)
     }
 
     /// Serves sockets that are already open. Needs a tokio runtime.
-    pub fn start(udp: Vec<UdpSocket>, tcp: Vec<TcpListener>) -> io::Result<Self> {
+    pub fn start(udp: Vec<UdpSocket>, tcp: TcpListener) -> io::Result<Self> {
         let addresses = udp.iter().map(UdpSocket::local_addr).collect::<io::Result<_>>()?;
         let (rates, started) = (Arc::new(KeyedRateLimiter::new(MAX_SUBNETS)), Instant::now());
         let datagrams = DatagramServer::serve("stun", udp, || {
@@ -81,30 +76,28 @@ impl StunResponder {
                 }
             }
         })?;
+
+        tcp.set_nonblocking(true)?;
+        let listener = tokio::net::TcpListener::from_std(tcp)?;
+        let slots = ConnectionSlots::new(MAX_CONNECTIONS, MAX_PER_CLIENT);
+        // The last connection waits for a free slot.
+        let limits = AcceptLimits { connections: MAX_CONNECTIONS + 1, timeout: TIMEOUT };
         let mut connections = JoinSet::new();
-        for listener in tcp {
-            listener.set_nonblocking(true)?;
-            let listener = tokio::net::TcpListener::from_std(listener)?;
-            let slots = ConnectionSlots::new(MAX_CONNECTIONS, MAX_PER_CLIENT);
-            // The last connection waits for a free slot.
-            let limits = AcceptLimits { connections: MAX_CONNECTIONS + 1, timeout: TIMEOUT };
-            connections.spawn(accept_connections(listener, limits, move |stream, peer| {
-                let slots = slots.clone();
-                async move {
-                    slots.wait_for_free_slot().await;
-                    let Some(slot) =
-                        slots.acquire(Some(peer.ip())).filter(|slot| !slot.is_excess())
-                    else {
-                        return;
-                    };
-                    tokio::select! {
-                        // An error only concerns this client.
-                        _ended = serve(stream, peer, &slot) => {}
-                        () = slot.evicted() => {}
-                    }
+        connections.spawn(accept_connections(listener, limits, move |stream, peer| {
+            let slots = slots.clone();
+            async move {
+                slots.wait_for_free_slot().await;
+                let Some(slot) = slots.acquire(Some(peer.ip())).filter(|slot| !slot.is_excess())
+                else {
+                    return;
+                };
+                tokio::select! {
+                    // An error only concerns this client.
+                    _ended = serve(stream, peer, &slot) => {}
+                    () = slot.evicted() => {}
                 }
-            }));
-        }
+            }
+        }));
         Ok(Self { addresses, _datagrams: datagrams, _connections: connections })
     }
 

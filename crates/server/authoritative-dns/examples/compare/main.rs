@@ -138,7 +138,7 @@ fn start() -> DnsListener {
     };
     let server = NameServer::open(settings).expect("the settings are valid");
     let sockets =
-        bind(&["127.0.0.1:0".parse().expect("an address")]).expect("loopback has free ports");
+        bind("127.0.0.1:0".parse().expect("an address")).expect("loopback has free ports");
     DnsListener::start(server, sockets, TcpLimits::default(), DnsListenerSettings::default())
         .expect("the server starts")
 }

@@ -56,7 +56,6 @@ pub(super) enum RateLimitAction {
 }
 
 /// Counts the answers per network.
-#[derive(Debug)]
 pub(super) struct ResponseRateLimiter {
     limit: ResponseRateLimits,
     rates: KeyedRateLimiter,
@@ -64,7 +63,7 @@ pub(super) struct ResponseRateLimiter {
 }
 
 /// The kinds of answers that have separate limits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, Hash)]
 enum Class {
     /// Records for one question: name and type.
     Question,

@@ -68,28 +68,23 @@ struct DnsNotifyAttempt {
 impl ZoneNotifier {
     async fn run(self, mut serials: watch::Receiver<ZoneSerials>) {
         let began = Instant::now();
-        let serial = |serials: &mut watch::Receiver<ZoneSerials>| {
-            serials.borrow_and_update().get(&self.zone).copied()
-        };
-        let Some(first) = serial(&mut serials) else { return };
-        let mut schedule = DnsNotifySchedule::new(first);
+        let mut schedule = DnsNotifySchedule::default();
         let mut attempt: Option<DnsNotifyAttempt> = None;
         loop {
-            let Some(now) = serial(&mut serials) else { return };
-            schedule.changed(now);
-            match schedule.step(began.elapsed()) {
+            let Some(serial) = serials.borrow_and_update().get(&self.zone).copied() else { return };
+            match schedule.step(serial, began.elapsed()) {
                 DnsNotifyAction::Idle => {
                     attempt = None;
                     if serials.changed().await.is_err() {
                         return;
                     }
-                    if serials.borrow().get(&self.zone) == Some(&now) {
+                    if serials.borrow().get(&self.zone) == Some(&serial) {
                         // Another zone has changed. There may be many, so this task waits before it
                         // checks again.
                         sleep(RECHECK_DELAY).await;
                     }
                 }
-                DnsNotifyAction::Send(serial) => {
+                DnsNotifyAction::Send => {
                     attempt.take_if(|last| {
                         last.serial != serial || last.since.elapsed() >= MESSAGE_LIFETIME
                     });

@@ -66,7 +66,6 @@ const SEND_BUFFER_SIZE: usize = 1 << 17;
 const MAX_WAITING: usize = 256;
 
 /// The connections in use.
-#[derive(Debug)]
 pub(super) struct TcpSlots {
     limits: TcpLimits,
     free: Arc<Semaphore>,
@@ -135,7 +134,7 @@ pub(super) async fn accept_connections(
             (free, listener.accept().await)
         };
         tokio::select! {
-            (free, accepted) = accepted => match (free, accepted) {
+            accepted = accepted => match accepted {
                 (Ok(free), Ok((stream, peer))) => {
                     let Some(slot) = slots.take(free, peer.ip()) else { continue };
                     let connection = TcpConnection::new(stream, peer, slot, Arc::clone(&handler));

@@ -76,11 +76,13 @@ pub(crate) fn name_server() -> NameServer {
 }
 
 pub(crate) fn sockets() -> Sockets {
-    let any = loopback_addresses()
-        .into_iter()
-        .map(|address| SocketAddr::new(address, 0))
-        .collect::<Vec<_>>();
-    bind(&any).expect("loopback has free ports")
+    let mut all = Sockets::default();
+    for address in loopback_addresses() {
+        let sockets = bind(SocketAddr::new(address, 0)).expect("loopback has free ports");
+        all.udp.extend(sockets.udp);
+        all.tcp.extend(sockets.tcp);
+    }
+    all
 }
 
 /// Starts a server with default TCP limits that notifies these secondaries.

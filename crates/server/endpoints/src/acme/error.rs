@@ -1,6 +1,5 @@
 //! Errors of an attempt to get a certificate, and their consequences.
 
-use crate::acme::schedule::RateLimitCost;
 use crate::acme::transport::AcmeTransportError;
 use instant_acme::{Error, Problem};
 
@@ -28,11 +27,9 @@ pub(super) enum AcmeErrorKind {
 }
 
 impl AcmeErrorKind {
-    pub(super) fn cost(self) -> RateLimitCost {
-        match self {
-            Self::Nonce | Self::Unanswered => RateLimitCost::Uncounted,
-            Self::Account | Self::Refused => RateLimitCost::Counted,
-        }
+    /// Whether the authority has processed the request, so that it may count toward its limits.
+    pub(super) fn is_counted(self) -> bool {
+        matches!(self, Self::Account | Self::Refused)
     }
 }
 

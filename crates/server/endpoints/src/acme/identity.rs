@@ -31,7 +31,6 @@ struct TlsIdentityState {
 }
 
 /// The response to a challenge. Dropping it removes the response.
-#[derive(Debug)]
 pub(super) struct ChallengeProof(AcmeTlsIdentity);
 
 impl AcmeTlsIdentity {

@@ -45,15 +45,13 @@ pub(super) async fn account(
 ) -> Result<Account, AcmeError> {
     let builder = || Account::builder_with_http(Box::new(transport.clone()));
     let contact: Vec<&str> = settings.contact.iter().map(String::as_str).collect();
-    if let Some(stored) = store.state.accounts.get(&settings.directory) {
+    if let Some(stored) = store.state.accounts.get_mut(&settings.directory) {
         let credentials =
             serde_json::from_value(stored.credentials.clone()).map_err(Error::from)?;
         let account = builder().from_credentials(credentials).await?;
         if stored.contact != settings.contact {
             account.update_contacts(&contact).await?;
-            if let Some(stored) = store.state.accounts.get_mut(&settings.directory) {
-                stored.contact.clone_from(&settings.contact);
-            }
+            stored.contact.clone_from(&settings.contact);
             store.save().await.map_err(AcmeError::local)?;
         }
         return Ok(account);

@@ -257,7 +257,7 @@ impl CertificateRenewer {
         let now = self.now();
         let requested_wait = self.transport.take_requested_wait();
         let jitter = self.certificate.as_ref().map_or(0, |certificate| certificate.jitter);
-        self.earliest = self.failures.add(now, error.kind.cost(), requested_wait, jitter);
+        self.earliest = self.failures.add(now, error.kind, requested_wait, jitter);
         self.store.state.failures = self.failures.clone();
         if error.kind == AcmeErrorKind::Refused {
             self.store.state.turn = self.store.state.turn.wrapping_add(1);

@@ -5,6 +5,7 @@
 //! suggests (RFC 9773 §4.2). The exact time is derived from the certificate, so it stays the same
 //! after a restart and differs between servers.
 
+use crate::acme::error::AcmeErrorKind;
 use dynflare_net::clock::unix_time;
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, SystemTime};
@@ -40,9 +41,12 @@ pub(super) struct TimeRange {
 }
 
 impl TimeRange {
+    fn length(self) -> Duration {
+        self.end.duration_since(self.start).unwrap_or_default()
+    }
+
     fn at(self, numerator: u32, denominator: u32) -> SystemTime {
-        let length = self.end.duration_since(self.start).unwrap_or_default();
-        self.start + length / denominator * numerator
+        self.start + self.length() / denominator * numerator
     }
 }
 
@@ -53,14 +57,11 @@ pub(super) fn renewal(
     suggested: Option<TimeRange>,
     jitter: u32,
 ) -> SystemTime {
-    let (from, to) = match suggested {
-        Some(window) => (window.start, window.end),
-        // The first time is one fiftieth of the lifetime before two thirds: about two days for a
-        // certificate of ninety days.
-        None => (validity.at(32, 50), validity.at(100, 150)),
-    };
-    let length = to.duration_since(from).unwrap_or_default();
-    let time = from + length.mul_f64(f64::from(jitter) / f64::from(u32::MAX));
+    // The usual window starts one fiftieth of the lifetime before two thirds: about two days for a
+    // certificate of ninety days.
+    let usual = TimeRange { start: validity.at(32, 50), end: validity.at(100, 150) };
+    let window = suggested.unwrap_or(usual);
+    let time = window.start + window.length().mul_f64(f64::from(jitter) / f64::from(u32::MAX));
     // If the suggested window is too late, the certificate would expire first.
     time.min(validity.at(9, 10))
 }
@@ -68,8 +69,7 @@ pub(super) fn renewal(
 /// The earliest renewal of a new certificate, even if the clock or the authority demands an earlier
 /// one. This prevents an endless series of orders if one of them is wrong.
 pub(super) fn earliest_allowed_renewal(validity: TimeRange, now: SystemTime) -> SystemTime {
-    let lifetime = validity.end.duration_since(validity.start).unwrap_or_default();
-    now + (lifetime / 3).min(MAX_RENEWAL_DELAY)
+    now + (validity.length() / 3).min(MAX_RENEWAL_DELAY)
 }
 
 /// The failed attempts since the last success, with times in seconds since 1970. This is also their
@@ -84,35 +84,23 @@ pub(super) struct AcmeFailures {
     pub(super) not_before: Option<u64>,
 }
 
-/// Whether a failure counts toward the authority's limits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RateLimitCost {
-    /// The authority was not reached or did not respond properly, so the failure does not count.
-    Uncounted,
-    /// The authority processed the request and may count the failure.
-    Counted,
-}
-
 impl AcmeFailures {
     /// Adds a failure and returns the earliest time for the next attempt. `jitter` is as for
     /// [`renewal`].
     pub(super) fn add(
         &mut self,
         now: SystemTime,
-        cost: RateLimitCost,
+        kind: AcmeErrorKind,
         requested: Option<Duration>,
         jitter: u32,
     ) -> SystemTime {
-        let longest = match cost {
-            RateLimitCost::Uncounted => MAX_WAIT_UNCOUNTED,
-            RateLimitCost::Counted => MAX_WAIT,
-        };
+        let longest = if kind.is_counted() { MAX_WAIT } else { MAX_WAIT_UNCOUNTED };
         let wait = FIRST_WAIT.saturating_mul(1 << self.count.min(12)).min(longest);
         // Adds up to a quarter, so that clients that failed at the same time do not retry at the
         // same time.
         let wait = wait + (wait / 4).mul_f64(f64::from(jitter) / f64::from(u32::MAX));
         self.count = self.count.saturating_add(1);
-        if cost == RateLimitCost::Counted {
+        if kind.is_counted() {
             self.recent.push(unix_time(now));
             let excess = self.recent.len().saturating_sub(MAX_FAILURES);
             self.recent.drain(..excess);
@@ -192,7 +180,7 @@ mod tests {
         let mut now = at(1_000_000);
         let mut waits = Vec::new();
         for _ in 0..12 {
-            let next = failures.add(now, RateLimitCost::Counted, None, 0);
+            let next = failures.add(now, AcmeErrorKind::Refused, None, 0);
             waits.push(next.duration_since(now).expect("the next attempt is later").as_secs());
             now = next;
         }
@@ -209,7 +197,7 @@ mod tests {
         for _ in 0..20 {
             now = failures.earliest_attempt(now);
             attempts.push(now);
-            failures.add(now, RateLimitCost::Counted, None, 0);
+            failures.add(now, AcmeErrorKind::Refused, None, 0);
             now += Duration::from_secs(1);
         }
         for (index, first) in attempts.iter().enumerate() {
@@ -224,9 +212,9 @@ mod tests {
         let mut failures = AcmeFailures::default();
         let now = at(1_000_000);
         for _ in 0..40 {
-            failures.add(now, RateLimitCost::Uncounted, None, u32::MAX);
+            failures.add(now, AcmeErrorKind::Unanswered, None, u32::MAX);
         }
-        let next = failures.add(now, RateLimitCost::Uncounted, None, 0);
+        let next = failures.add(now, AcmeErrorKind::Unanswered, None, 0);
         assert_eq!(next, now + MAX_WAIT_UNCOUNTED);
         assert_eq!(failures.earliest_attempt(now), now);
     }
@@ -236,10 +224,10 @@ mod tests {
         let mut failures = AcmeFailures::default();
         let now = at(1_000_000);
         let day = Duration::from_secs(DAY);
-        assert_eq!(failures.add(now, RateLimitCost::Counted, Some(day), 0), now + day);
+        assert_eq!(failures.add(now, AcmeErrorKind::Refused, Some(day), 0), now + day);
         assert_eq!(failures.earliest_attempt(now + Duration::from_secs(5)), now + day);
         // An excessive request is limited.
-        let next = failures.add(now, RateLimitCost::Counted, Some(day * 365), 0);
+        let next = failures.add(now, AcmeErrorKind::Refused, Some(day * 365), 0);
         assert_eq!(next, now + MAX_REQUESTED_WAIT);
     }
 

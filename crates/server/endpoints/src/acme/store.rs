@@ -40,10 +40,8 @@ pub(super) struct StoredAcmeState {
     /// The accounts, by the URL of the directory.
     #[serde(default)]
     pub(super) accounts: BTreeMap<String, StoredAcmeAccount>,
-    #[serde(default)]
     pub(super) order: Option<StoredOrder>,
     /// The directory URL of the authority that issued `certificate.pem`.
-    #[serde(default)]
     pub(super) issued_by: Option<String>,
     /// The earliest renewal, in seconds since 1970.
     #[serde(default)]
@@ -78,33 +76,38 @@ impl AcmeStore {
     pub(super) fn open(folder: &Path) -> io::Result<(Self, Option<String>)> {
         atomic_file::make_directory(folder)?;
         let path = folder.join("acme.json");
+        let mut store =
+            Self { folder: folder.to_owned(), state: StoredAcmeState::default(), is_newer: false };
         let bytes = match fs::read(&path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => None,
-            bytes => Some(bytes?),
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok((store, None)),
+            bytes => bytes?,
         };
-        let version =
-            bytes.as_ref().and_then(|bytes| serde_json::from_slice::<StoredVersion>(bytes).ok());
-        let is_newer =
-            version.is_some_and(|StoredVersion { version }| version > u64::from(VERSION));
-        let state = bytes.map(|bytes| serde_json::from_slice::<StoredAcmeState>(&bytes));
-        let (state, warning) = match state {
-            None => (StoredAcmeState::default(), None),
-            // The parts that this version understands show whether the certificate matches the
-            // settings.
-            Some(state) if is_newer => (state.unwrap_or_default(), Some(newer_text(&path))),
-            Some(Ok(state)) => (state, None),
-            Some(Err(_)) => {
+
+        store.is_newer = serde_json::from_slice(&bytes)
+            .is_ok_and(|StoredVersion { version }| version > u64::from(VERSION));
+        let mut warning = store.version_error();
+        match serde_json::from_slice(&bytes) {
+            // Also for a newer file: the parts that this version understands show whether the
+            // certificate matches the settings.
+            Ok(state) => store.state = state,
+            Err(_) if store.is_newer => {}
+            Err(_) => {
                 fs::rename(&path, folder.join("acme.json.bad"))?;
-                let warning = format!("{0} is invalid; it was moved to {0}.bad", path.display());
-                (StoredAcmeState::default(), Some(warning))
+                warning = Some(format!("{0} is invalid; it was moved to {0}.bad", path.display()));
             }
-        };
-        Ok((Self { folder: folder.to_owned(), state, is_newer }, warning))
+        }
+        Ok((store, warning))
     }
 
     /// Why no certificate can be ordered, if the state was written by a newer version.
     pub(super) fn version_error(&self) -> Option<String> {
-        self.is_newer.then(|| newer_text(&self.folder.join("acme.json")))
+        self.is_newer.then(|| {
+            format!(
+                "{} was written by a newer version of Dynflare; to order certificates, install \
+                 that version, or move the file away",
+                self.folder.join("acme.json").display()
+            )
+        })
     }
 
     /// The stored certificate, or the reason why it cannot be used.
@@ -152,14 +155,6 @@ impl AcmeStore {
     fn certificate_path(&self) -> PathBuf {
         self.folder.join("certificate.pem")
     }
-}
-
-fn newer_text(path: &Path) -> String {
-    format!(
-        "{} was written by a newer version of Dynflare; to order certificates, install that \
-         version, or move the file away",
-        path.display()
-    )
 }
 
 /// Writes a file without blocking the runtime, because disks can be slow.

@@ -9,14 +9,11 @@ use crate::event::{ServerEvent, ServerEventSink};
 use dynflare_net::error::os_error_text;
 use dynflare_net::http_server::tls::load_certified_key;
 use dynflare_net::tls::handshake_error;
-use dynflare_net::{BoxFuture, Network, RequestEffect};
+use dynflare_net::{BoxFuture, ByteStream, Network, RequestEffect};
 use dynflare_server_settings::database_url::{DatabaseTlsFiles, DatabaseUrl};
 use std::io;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
@@ -233,7 +230,13 @@ struct TlsHandshake {
     server: String,
 }
 
-struct EncryptedSocket(tokio_rustls::client::TlsStream<Socket>);
+/// A connection with TLS. The library's trait can be implemented for this trait of our own, but not
+/// for the stream of rustls.
+trait EncryptedStream: ByteStream {}
+
+impl EncryptedStream for tokio_rustls::client::TlsStream<Socket> {}
+
+type EncryptedSocket = Box<dyn EncryptedStream>;
 
 impl MakeTlsConnect<Socket> for TlsHandshake {
     type Stream = EncryptedSocket;
@@ -254,11 +257,12 @@ impl TlsConnect<Socket> for TlsHandshake {
         Box::pin(async move {
             let server = ServerName::try_from(self.server.clone()).map_err(io::Error::other)?;
             let connector = tokio_rustls::TlsConnector::from(self.config);
-            connector.connect(server, socket).await.map(EncryptedSocket).map_err(|error| {
+            let stream = connector.connect(server, socket).await.map_err(|error| {
                 let fault = handshake_error(&self.server, &error).into_fault(RequestEffect::Read);
                 let hint = fault.hint.map(|hint| format!("; {hint}")).unwrap_or_default();
                 io::Error::other(fault.what + &hint)
-            })
+            })?;
+            Ok(Box::new(stream) as EncryptedSocket)
         })
     }
 }
@@ -267,33 +271,5 @@ impl TlsStream for EncryptedSocket {
     fn channel_binding(&self) -> ChannelBinding {
         // The verified certificate already prevents an attack between client and server.
         ChannelBinding::none()
-    }
-}
-
-impl AsyncRead for EncryptedSocket {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_read(context, buffer)
-    }
-}
-
-impl AsyncWrite for EncryptedSocket {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(context, bytes)
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(context)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(context)
     }
 }

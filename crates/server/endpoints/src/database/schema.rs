@@ -117,8 +117,10 @@ const TIMELINE: &str = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)";
 /// Creates the tables if they are missing.
 pub(super) async fn prepare(client: &Client) -> Result<(), DatabaseError> {
     let find = "SELECT to_regclass('dynflare.settings') IS NOT NULL";
-    let exists: bool = client.query_typed_one(find, &[]).await?.try_get(0)?;
-    if !exists && let Err(error) = client.batch_execute(CREATE).await {
+    let exists = async || client.query_typed_one(find, &[]).await?.try_get::<_, bool>(0);
+    if !exists().await?
+        && let Err(error) = client.batch_execute(CREATE).await
+    {
         let is_permission = error.code() == Some(&SqlState::INSUFFICIENT_PRIVILEGE);
         let error = DatabaseError::from(error);
         if is_permission {
@@ -127,8 +129,7 @@ pub(super) async fn prepare(client: &Client) -> Result<(), DatabaseError> {
             return Err(DatabaseError::new(format!("{}; {hint}", error.0)));
         }
         // Another instance may have created them in the meantime.
-        let exists: bool = client.query_typed_one(find, &[]).await?.try_get(0)?;
-        if !exists {
+        if !exists().await? {
             return Err(error);
         }
     }

@@ -140,7 +140,7 @@ fn a_response_is_hardly_longer_than_its_request() {
 #[tokio::test]
 async fn idle_tcp_connections_do_not_block_other_clients() {
     let address = "127.0.0.1:0".parse().expect("an address");
-    let responder = StunResponder::bind(&[address]).expect("loopback has free ports");
+    let responder = StunResponder::bind(address).expect("loopback has free ports");
     let mut idle = Vec::new();
     for _ in 0..=MAX_CONNECTIONS {
         idle.push(TcpStream::connect(responder.addresses()[0]).await.expect("the server listens"));

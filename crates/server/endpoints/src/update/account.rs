@@ -142,12 +142,13 @@ impl UpdateAccounts {
     ) -> Result<Self, getrandom::Error> {
         let similar = accounts.iter().find_map(|account| account.password.as_ref());
         let decoy = match (previous, similar) {
-            (Some(previous), None) => previous.decoy.clone(),
-            (Some(previous), Some(similar)) if similar.has_cost_of(&previous.decoy) => {
+            (Some(previous), _)
+                if similar.is_none_or(|similar| similar.has_cost_of(&previous.decoy)) =>
+            {
                 previous.decoy.clone()
             }
             (_, Some(similar)) => similar.decoy()?,
-            (None, None) => HashedPassword::from_password(&generate_secret(SecretKind::Password)?)?,
+            (_, None) => HashedPassword::from_password(&generate_secret(SecretKind::Password)?)?,
         };
         let (mut by_name, mut by_token) = (HashMap::new(), HashMap::new());
         for account in accounts.into_iter().map(Arc::new) {

@@ -1,7 +1,7 @@
 //! Counters of the update endpoint.
 
 use crate::update::return_codes::Dyndns2Code;
-use dynflare_net::http_server::metrics::{MetricFamily, MetricKind, Sample, to_sample_value};
+use dynflare_net::http_server::metrics::{MetricFamily, MetricKind, to_sample_value};
 use std::slice;
 use std::sync::atomic::{AtomicU64, Ordering};
 use strum::{Display, VariantArray};
@@ -56,50 +56,50 @@ impl UpdateCounters {
 
     /// All counters, sorted by name.
     pub fn read(&self) -> Vec<MetricFamily> {
-        let answers = samples(Dyndns2Code::VARIANTS, &self.answers);
-        let lost_lines = samples(&["audit"], slice::from_ref(&self.lost_lines));
-        let checks = samples(&["wrong", "right"], &self.checks);
-        let rejections = samples(RequestRejection::VARIANTS, &self.rejections);
-        let counter = |name, help, labels, samples| MetricFamily {
-            name,
-            kind: MetricKind::Counter,
-            help,
-            labels,
-            samples,
-        };
         vec![
             counter(
                 "dynflare_serve_answers",
                 "Answers to updates by return code, one for each name.",
                 &["answer"],
-                answers,
+                Dyndns2Code::VARIANTS,
+                &self.answers,
             ),
             counter(
                 "dynflare_serve_audit_lines_lost",
                 "Audit log lines that were dropped.",
                 &["file"],
-                lost_lines,
+                &["audit"],
+                slice::from_ref(&self.lost_lines),
             ),
             counter(
                 "dynflare_serve_password_checks",
                 "Password checks by result.",
                 &["result"],
-                checks,
+                &["wrong", "right"],
+                &self.checks,
             ),
             counter(
                 "dynflare_serve_turned_away",
                 "Rejected update requests by reason.",
                 &["why"],
-                rejections,
+                RequestRejection::VARIANTS,
+                &self.rejections,
             ),
         ]
     }
 }
 
-/// The samples of counters, each with the label at the same position.
-fn samples(labels: &[impl ToString], counters: &[AtomicU64]) -> Vec<Sample> {
+/// A metric with one label. Each counter has the value of the label at the same position.
+fn counter(
+    name: &'static str,
+    help: &'static str,
+    labels: &'static [&'static str],
+    label_values: &[impl ToString],
+    counters: &[AtomicU64],
+) -> MetricFamily {
     let values = counters.iter().map(|counter| to_sample_value(counter.load(Ordering::Relaxed)));
-    labels.iter().map(|label| vec![label.to_string()]).zip(values).collect()
+    let samples = label_values.iter().map(|value| vec![value.to_string()]).zip(values).collect();
+    MetricFamily { name, kind: MetricKind::Counter, help, labels, samples }
 }
 
 #[cfg(test)]

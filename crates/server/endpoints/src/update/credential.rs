@@ -5,6 +5,7 @@ use crate::update::request::Dyndns2Request;
 use dynflare_net::secret::Secret;
 use hyper::HeaderMap;
 use hyper::header::AUTHORIZATION;
+use itertools::Itertools;
 
 /// The credentials of a client.
 #[derive(Debug)]
@@ -35,8 +36,7 @@ pub fn read_request_credential(
     headers: &HeaderMap,
     form: &mut Dyndns2Request,
 ) -> Option<(ClientCredential, HttpCredentialLocation)> {
-    let mut lines = headers.get_all(AUTHORIZATION).iter();
-    if let (Some(line), None) = (lines.next(), lines.next()) {
+    if let Ok(line) = headers.get_all(AUTHORIZATION).iter().exactly_one() {
         return line
             .to_str()
             .ok()

@@ -126,7 +126,7 @@ impl UpdateClient<'_> {
     fn check_publishable(&self, address: IpAddr) -> Result<(), Dyndns2Line> {
         match check_publishable(address) {
             Err(special) if !self.is_in_allowed_block(address) => {
-                Err(Dyndns2Line::not_public(address, special))
+                Err(Dyndns2Line::dns_error(format!("{address} is not public: {special}")))
             }
             Ok(()) | Err(_) => Ok(()),
         }
@@ -141,11 +141,11 @@ impl UpdateClient<'_> {
             return Vec::new();
         };
         let address = |host_id| {
-            let prefix = prefix.as_ref().map_err(Dyndns2Line::invalid_request)?;
+            let prefix = prefix.as_ref().map_err(Dyndns2Line::dns_error)?;
             let address = prefix.address_of(host_id).ok_or_else(|| {
                 let details =
                     format!("the host ID {host_id} does not fit into the prefix of the router");
-                Dyndns2Line { code: Dyndns2Code::Dnserr, details }
+                Dyndns2Line::dns_error(details)
             })?;
             self.check_publishable(address.into()).map(|()| address)
         };
@@ -155,14 +155,9 @@ impl UpdateClient<'_> {
     /// The addresses for the names in the request. Families that the account may not update are
     /// left out.
     fn desired_addresses(&self, form: &Dyndns2Request, has_devices: bool) -> DesiredAddresses {
-        let error = |details: &str| {
-            DesiredAddresses::refused(Dyndns2Line {
-                code: Dyndns2Code::Dnserr,
-                details: details.to_owned(),
-            })
-        };
+        let error = |reason: &str| DesiredAddresses::refused(Dyndns2Line::dns_error(reason));
         let desired = match form.requested_addresses() {
-            Err(reason) => return DesiredAddresses::refused(Dyndns2Line::invalid_request(&reason)),
+            Err(reason) => return DesiredAddresses::refused(Dyndns2Line::dns_error(reason)),
             Ok(RequestedAddresses::None) if has_devices => return DesiredAddresses::default(),
             Ok(RequestedAddresses::None) => {
                 return error(
@@ -239,7 +234,7 @@ impl UpdateClient<'_> {
         let Some(sent) = sent.filter(|_| self.is_allowed(family)) else {
             return Ok(DesiredAddress::Keep);
         };
-        let address = sent.map_err(|reason| Dyndns2Line::invalid_request(&reason))?;
+        let address = sent.map_err(Dyndns2Line::dns_error)?;
         self.check_publishable(address.into()).map(|()| DesiredAddress::Address(address))
     }
 }

@@ -6,8 +6,6 @@
 //! of a success, because some clients search the whole text.
 
 use crate::update::handler::{UpdateOutcome, UpdateRefusal};
-use crate::update::request::Dyndns2RequestError;
-use dynflare_core::address::SpecialPurposeBlock;
 use dynflare_net::http_server::ServerResponse;
 use hyper::HeaderMap;
 use hyper::header::{HeaderValue, RETRY_AFTER, USER_AGENT, WWW_AUTHENTICATE};
@@ -101,13 +99,8 @@ impl Dyndns2Line {
         Self { code, details: String::new() }
     }
 
-    /// Reports that an address is not public.
-    pub fn not_public(address: IpAddr, block: SpecialPurposeBlock) -> Self {
-        Self { code: Dyndns2Code::Dnserr, details: format!("{address} is not public: {block}") }
-    }
-
-    /// Reports an invalid request.
-    pub fn invalid_request(reason: &Dyndns2RequestError) -> Self {
+    /// Reports why the requested value cannot be published.
+    pub fn dns_error(reason: impl std::fmt::Display) -> Self {
         Self { code: Dyndns2Code::Dnserr, details: reason.to_string() }
     }
 
@@ -173,6 +166,7 @@ pub fn check_ip(address: IpAddr) -> ServerResponse {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::update::request::Dyndns2RequestError;
     use dynflare_core::address::check_publishable;
 
     #[test]
@@ -180,9 +174,9 @@ mod tests {
         let address = IpAddr::from([10, 0, 0, 1]);
         let special = check_publishable(address).expect_err("private");
         let failures = [
-            Dyndns2Line::not_public(address, special),
-            Dyndns2Line::invalid_request(&Dyndns2RequestError::NoAddress("good".into())),
-            Dyndns2Line::invalid_request(&Dyndns2RequestError::Offline),
+            Dyndns2Line::dns_error(format!("{address} is not public: {special}")),
+            Dyndns2Line::dns_error(Dyndns2RequestError::NoAddress("good".into())),
+            Dyndns2Line::dns_error(Dyndns2RequestError::Offline),
             Dyndns2Line::for_outcome(
                 &UpdateOutcome::Refused(UpdateRefusal::Rejected("good".into())),
                 std::iter::empty(),

@@ -77,31 +77,31 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Result<(), Exit> {
     let account =
         account::generate(&arguments.account, &[plan.host.to_string()], SecretKind::Password)
             .map_err(|reason| fail("cannot create the account", &reason, None))?;
+    let file = |name: &str, text: String, mode| FileToWrite {
+        // A replaced configuration can have accounts that exist nowhere else.
+        needs_backup: mode == FileMode::Private,
+        ..FileToWrite::new(arguments.into.join(name), text, mode)
+    };
     let files = [
-        ("serve.toml", configuration(&plan, arguments, &account.file), FileMode::Private),
-        (
+        file("serve.toml", configuration(&plan, arguments, &account.file), FileMode::Private),
+        file(
             "dynflare-serve.service",
             service(&std::env::current_exe().unwrap_or_default()),
             FileMode::Usual,
         ),
-        ("dynflare-serve.socket", socket(&plan), FileMode::Usual),
-        ("Containerfile", CONTAINER.to_owned(), FileMode::Usual),
+        file("dynflare-serve.socket", socket(&plan), FileMode::Usual),
+        file("Containerfile", CONTAINER.to_owned(), FileMode::Usual),
     ];
     if !arguments.force
-        && let Some((name, ..)) = files.iter().find(|(name, ..)| arguments.into.join(name).exists())
+        && let Some(existing) = files.iter().find(|file| file.path.exists())
     {
-        let cause = format!("{} already exists", arguments.into.join(name).display());
+        let cause = format!("{} already exists", existing.path.display());
         let hint =
             "choose another directory with `--into DIRECTORY`, or overwrite it with `--force`";
         return Err(fail("nothing was written", &cause, Some(hint)));
     }
 
-    // A replaced configuration can have accounts that exist nowhere else.
-    let to_write = files.clone().map(|(name, text, mode)| FileToWrite {
-        needs_backup: mode == FileMode::Private,
-        ..FileToWrite::new(arguments.into.join(name), text, mode)
-    });
-    let saved = output_file::write(&to_write).map_err(|FileError { path, error }| {
+    let saved = output_file::write(&files).map_err(|FileError { path, error }| {
         fail(&format!("cannot write {}", path.display()), &error.to_string(), None)
     })?;
     for (_, backup) in saved.written().backups {
@@ -111,7 +111,7 @@ pub(super) fn run(arguments: &Args, output: &Output) -> Result<(), Exit> {
     let delegation = delegation(&plan);
     match output.format {
         OutputFormat::Json => output.json(&json!({
-            "files": files.iter().map(|(name, ..)| arguments.into.join(name)).collect::<Vec<_>>(),
+            "files": files.iter().map(|file| &file.path).collect_vec(),
             "delegation": delegation,
             "parent": plan.zone.parent().map(|parent| parent.to_string()),
             "account": { "name": arguments.account, "password": account.secret.expose() },

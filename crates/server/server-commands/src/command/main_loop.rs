@@ -24,7 +24,7 @@ use dynflare_messages::problem::Problem;
 use dynflare_report::event::LogEvent;
 use dynflare_round_setup as round_setup;
 use itertools::Itertools;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::sync::Arc;
 use tokio::sync::mpsc;
 
@@ -149,11 +149,7 @@ fn report_addresses(server: &Server, output: &Output) {
     let addresses = server.listen_addresses();
     match output.format {
         OutputFormat::Json => {
-            let addresses: serde_json::Map<_, _> = addresses
-                .into_iter()
-                .map(|(name, sockets)| (name.to_owned(), json!(sockets)))
-                .collect();
-            output.json_line(&json!({ "listening": addresses }));
+            output.json_line(&json!({ "listening": Value::from_iter(addresses) }));
         }
         OutputFormat::Text => {
             for (name, sockets) in addresses.into_iter().filter(|(_, sockets)| !sockets.is_empty())

@@ -35,8 +35,7 @@ impl DemoNameServer {
     /// In addition to `initial`, the zone contains its SOA and NS records and the address of the
     /// name server.
     pub fn start(zone: &DomainName, key: &TsigKey, initial: &[RrSet]) -> io::Result<Self> {
-        let primary =
-            DomainName::parse("ns").and_then(|label| label.with_suffix(zone)).map_err(invalid)?;
+        let primary = DomainName::parse_in("ns", zone).map_err(invalid)?;
         let set_key = RrSetKey { name: primary.clone(), rtype: RecordType::A };
         let address =
             RrSet { key: set_key, ttl: Some(TTL), values: vec![Ipv4Addr::LOCALHOST.to_string()] };
@@ -58,7 +57,7 @@ impl DemoNameServer {
         let settings =
             nameserver::NameServerSettings { zones, keys, store: StorageLocation::Memory };
         let engine = nameserver::NameServer::open(settings).map_err(invalid)?;
-        let sockets = bind(&[SocketAddr::from((Ipv4Addr::LOCALHOST, 0))])?;
+        let sockets = bind((Ipv4Addr::LOCALHOST, 0).into())?;
         DnsListener::start(engine, sockets, TcpLimits::default(), DnsListenerSettings::default())
             .map(Self)
     }

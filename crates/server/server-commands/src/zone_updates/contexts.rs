@@ -39,7 +39,7 @@ impl UpdateDispatcher {
             })
             .collect();
         let reader = inputs.name_server.map(|server| {
-            let local = LocalProvider::new(server);
+            let local = LocalProvider(server);
             accounts.insert(LOCAL_ACCOUNT.to_owned(), Adapter::RrSets(Arc::new(local.clone())));
             local
         });

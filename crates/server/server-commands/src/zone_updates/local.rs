@@ -17,14 +17,9 @@ use std::net::IpAddr;
 
 /// The built-in name server.
 #[derive(Clone)]
-pub struct LocalProvider(CurrentNameServer);
+pub struct LocalProvider(pub CurrentNameServer);
 
 impl LocalProvider {
-    /// Creates a provider for this name server.
-    pub fn new(server: CurrentNameServer) -> Self {
-        Self(server)
-    }
-
     /// The addresses of a record.
     pub(super) fn addresses(&self, key: &RrSetKey) -> Vec<IpAddr> {
         let set = self.0.load().rrset(&key.name, key.rtype);

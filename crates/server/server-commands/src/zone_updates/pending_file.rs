@@ -29,7 +29,6 @@ const VERSION: u32 = 1;
 const MAX_SIZE: u64 = 16 * 1024 * 1024;
 
 /// The file with the saved updates.
-#[derive(Debug)]
 pub(super) struct PendingUpdatesFile {
     path: PathBuf,
     written: Vec<OpenUpdate>,
@@ -58,11 +57,11 @@ struct StoredUpdate {
     #[serde(rename = "type")]
     rtype: String,
     /// `None` if the record is to be deleted.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     address: Option<IpAddr>,
     account: Arc<str>,
     credentials: u64,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     unsettled: Option<UnsettledWrites>,
 }
 

@@ -23,7 +23,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 struct SavedRecordState {
     provider: String,
     state: SavedRrSetState,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     unsettled: Option<UnsettledWrites>,
 }
 

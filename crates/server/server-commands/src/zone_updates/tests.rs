@@ -516,7 +516,7 @@ async fn a_full_wildcard_still_allows_existing_and_explicitly_listed_names() {
     let settings =
         NameServerSettings { zones: vec![zone], keys: Vec::new(), store: StorageLocation::Memory };
     let server = NameServer::open(settings).expect("a zone");
-    let local = local::LocalProvider::new(Arc::new(arc_swap::ArcSwap::from_pointee(server)));
+    let local = local::LocalProvider(Arc::new(arc_swap::ArcSwap::from_pointee(server)));
     let adapter = Adapter::RrSets(Arc::new(local.clone()));
     let context = ZoneContext {
         accounts: Arc::new(BTreeMap::from([("fake".to_owned(), adapter)])),

@@ -73,7 +73,6 @@ pub(super) struct QueuedUpdate {
 }
 
 /// An update that is not written yet, as far as is known, or whose record must be checked again.
-#[derive(Debug)]
 struct PendingUpdate {
     update: OpenUpdate,
     /// Whether it only waits for the next check.

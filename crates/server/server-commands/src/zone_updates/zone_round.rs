@@ -192,13 +192,14 @@ impl ZoneRound<'_> {
 
         let observation =
             request.address.map_or(DetectedAddress::NoAddress, DetectedAddress::Address);
-        let unknown = || DetectedAddress::Unknown("no address was sent".to_owned());
-        let agreed = match key.rtype.family() {
-            Some(Family::V4) => AgreedAddresses::new(observation, unknown()),
-            Some(Family::V6) => AgreedAddresses::new(unknown(), observation),
-            None => AgreedAddresses::new(unknown(), unknown()),
+        let address_of = |family| {
+            if key.rtype.family() == Some(family) {
+                observation.clone()
+            } else {
+                DetectedAddress::Unknown("no address was sent".to_owned())
+            }
         };
-
+        let agreed = AgreedAddresses::new(address_of(Family::V4), address_of(Family::V6));
         let needs_refresh =
             unsettled.as_ref().is_some_and(|writes| writes.may_replace(request.address));
         ManagedRecord {

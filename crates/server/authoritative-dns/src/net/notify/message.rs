@@ -15,7 +15,6 @@ const RESPONSE: u8 = 0x80;
 const AUTHORITATIVE: u8 = 0x04;
 
 /// A NOTIFY message.
-#[derive(Debug)]
 pub(super) struct DnsNotifyMessage {
     octets: Vec<u8>,
     /// Its signature, which is needed to verify the response.

@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 /// The minimum time between two notifications for one zone that were both answered.
-pub(super) const MIN_INTERVAL: Duration = Duration::from_millis(250);
+const MIN_INTERVAL: Duration = Duration::from_millis(250);
 /// The first wait for an answer. Each further wait is twice as long, up to the longest.
 const FIRST_WAIT: Duration = Duration::from_millis(500);
 const MAX_WAIT: Duration = Duration::from_secs(60);
@@ -18,9 +18,8 @@ const MAX_CHANGE_WAIT: Duration = Duration::from_secs(1);
 const MAX_ATTEMPTS: u32 = 14;
 
 /// The state of the notifications for one zone and one secondary.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct DnsNotifySchedule {
-    serial: u32,
     /// The serial number that the secondary has acknowledged.
     confirmed: Option<u32>,
     /// The last notification: its serial number and time.
@@ -34,36 +33,26 @@ pub(super) struct DnsNotifySchedule {
 pub(super) enum DnsNotifyAction {
     /// Nothing to do until the zone changes.
     Idle,
-    /// Send a notification with this serial number now.
-    Send(u32),
+    /// Send a notification now.
+    Send,
     /// Wait until this time or until an answer arrives.
     Wait(Duration),
 }
 
 impl DnsNotifySchedule {
-    /// Starts with a secondary that has not been notified.
-    pub(super) fn new(serial: u32) -> Self {
-        Self { serial, confirmed: None, notified: None, tries: 0 }
-    }
-
-    /// Notes the current serial number of the zone.
-    pub(super) fn changed(&mut self, serial: u32) {
-        self.serial = serial;
-    }
-
-    /// The next step at `now`.
-    pub(super) fn step(&self, now: Duration) -> DnsNotifyAction {
-        if self.confirmed == Some(self.serial) {
+    /// The next step at `now`, if the zone has this serial number.
+    pub(super) fn step(&self, serial: u32, now: Duration) -> DnsNotifyAction {
+        if self.confirmed == Some(serial) {
             return DnsNotifyAction::Idle;
         }
         let Some((notified_serial, at)) = self.notified else {
-            return DnsNotifyAction::Send(self.serial);
+            return DnsNotifyAction::Send;
         };
         let wait = match self.tries {
             0 => MIN_INTERVAL,
             tries => {
                 let wait = FIRST_WAIT.saturating_mul(1 << (tries - 1).min(16)).min(MAX_WAIT);
-                if notified_serial != self.serial {
+                if notified_serial != serial {
                     wait.min(MAX_CHANGE_WAIT)
                 } else if tries >= MAX_ATTEMPTS {
                     return DnsNotifyAction::Idle;
@@ -72,11 +61,7 @@ impl DnsNotifySchedule {
                 }
             }
         };
-        if now >= at + wait {
-            DnsNotifyAction::Send(self.serial)
-        } else {
-            DnsNotifyAction::Wait(at + wait)
-        }
+        if now >= at + wait { DnsNotifyAction::Send } else { DnsNotifyAction::Wait(at + wait) }
     }
 
     /// Notes that a notification was sent at `now`.
@@ -101,12 +86,17 @@ mod tests {
     }
 
     /// The times of all notifications until `end`. The clock jumps from step to step.
-    fn run(schedule: &mut DnsNotifySchedule, mut now: Duration, end: Duration) -> Vec<u64> {
+    fn run(
+        schedule: &mut DnsNotifySchedule,
+        serial: u32,
+        mut now: Duration,
+        end: Duration,
+    ) -> Vec<u64> {
         let mut times = Vec::new();
         while now < end {
-            match schedule.step(now) {
+            match schedule.step(serial, now) {
                 DnsNotifyAction::Idle => break,
-                DnsNotifyAction::Send(serial) => {
+                DnsNotifyAction::Send => {
                     times.push(u64::try_from(now.as_millis()).expect("the length fits"));
                     schedule.note_sent(serial, now);
                 }
@@ -118,27 +108,26 @@ mod tests {
 
     #[test]
     fn notifies_at_once_and_stops_after_an_answer() {
-        let mut schedule = DnsNotifySchedule::new(7);
-        assert_eq!(schedule.step(ms(0)), DnsNotifyAction::Send(7));
+        let mut schedule = DnsNotifySchedule::default();
+        assert_eq!(schedule.step(7, ms(0)), DnsNotifyAction::Send);
         schedule.note_sent(7, ms(0));
-        assert_eq!(schedule.step(ms(10)), DnsNotifyAction::Wait(ms(500)));
+        assert_eq!(schedule.step(7, ms(10)), DnsNotifyAction::Wait(ms(500)));
         schedule.answered();
-        assert_eq!(schedule.step(ms(20)), DnsNotifyAction::Idle);
-        schedule.changed(8);
+        assert_eq!(schedule.step(7, ms(20)), DnsNotifyAction::Idle);
         assert_eq!(
-            schedule.step(ms(9000)),
-            DnsNotifyAction::Send(8),
+            schedule.step(8, ms(9000)),
+            DnsNotifyAction::Send,
             "a change after a long pause is sent at once"
         );
     }
 
     #[test]
     fn combines_changes_in_quick_succession() {
-        let mut schedule = DnsNotifySchedule::new(0);
+        let mut schedule = DnsNotifySchedule::default();
         let mut notified = Vec::new();
         for now in 0..2000 {
-            schedule.changed(u32::try_from(now).expect("the number fits"));
-            if let DnsNotifyAction::Send(serial) = schedule.step(ms(now)) {
+            let serial = u32::try_from(now).expect("the number fits");
+            if schedule.step(serial, ms(now)) == DnsNotifyAction::Send {
                 schedule.note_sent(serial, ms(now));
                 schedule.answered();
                 notified.push(serial);
@@ -146,20 +135,19 @@ mod tests {
         }
         assert_eq!(notified, [0, 250, 500, 750, 1000, 1250, 1500, 1750]);
         assert_eq!(
-            schedule.step(ms(2000)),
-            DnsNotifyAction::Send(1999),
+            schedule.step(1999, ms(2000)),
+            DnsNotifyAction::Send,
             "the last change is sent as well"
         );
     }
 
     #[test]
     fn a_late_answer_counts_for_the_last_notification() {
-        let mut schedule = DnsNotifySchedule::new(1);
+        let mut schedule = DnsNotifySchedule::default();
         schedule.note_sent(1, ms(0));
-        schedule.changed(2);
         schedule.answered();
         assert_eq!(
-            schedule.step(ms(100)),
+            schedule.step(2, ms(100)),
             DnsNotifyAction::Wait(ms(250)),
             "the later change is still to be sent"
         );
@@ -167,24 +155,23 @@ mod tests {
 
     #[test]
     fn repeats_unanswered_notifications_with_increasing_delays() {
-        let mut schedule = DnsNotifySchedule::new(7);
-        let times = run(&mut schedule, ms(0), ms(10_000_000));
+        let mut schedule = DnsNotifySchedule::default();
+        let times = run(&mut schedule, 7, ms(0), ms(10_000_000));
         assert_eq!(times[..8], [0, 500, 1500, 3500, 7500, 15_500, 31_500, 63_500]);
         assert_eq!(times.len(), 14);
         assert!(times[13] > 420_000 && times[13] < 540_000, "{times:?}");
-        assert_eq!(schedule.step(ms(10_000_000)), DnsNotifyAction::Idle);
-        schedule.changed(8);
-        assert_eq!(schedule.step(ms(10_000_000)), DnsNotifyAction::Send(8));
+        assert_eq!(schedule.step(7, ms(10_000_000)), DnsNotifyAction::Idle);
+        assert_eq!(schedule.step(8, ms(10_000_000)), DnsNotifyAction::Send);
     }
 
     #[test]
     fn notifies_an_unresponsive_secondary_of_changes_once_a_second() {
-        let mut schedule = DnsNotifySchedule::new(0);
-        run(&mut schedule, ms(0), ms(31_500));
+        let mut schedule = DnsNotifySchedule::default();
+        run(&mut schedule, 0, ms(0), ms(31_500));
         let mut notified = Vec::new();
         for now in 31_600..35_000 {
-            schedule.changed(u32::try_from(now).expect("the number fits"));
-            if let DnsNotifyAction::Send(serial) = schedule.step(ms(now)) {
+            let serial = u32::try_from(now).expect("the number fits");
+            if schedule.step(serial, ms(now)) == DnsNotifyAction::Send {
                 schedule.note_sent(serial, ms(now));
                 notified.push(now);
             }
