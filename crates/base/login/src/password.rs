@@ -5,7 +5,7 @@
 //! hash takes about 20 ms and much memory, so checks run in separate threads, few at the same time,
 //! with a limited queue.
 
-use argon2::password_hash::CustomizedPasswordHasher;
+use argon2::password_hash::PasswordHasher;
 use argon2::password_hash::phc::{Output, PasswordHash};
 use argon2::{Algorithm, Argon2, Block, Params, Version};
 use dynflare_net::encoding::{from_hex, hex};
@@ -115,8 +115,8 @@ impl HashedPassword {
 
     /// Whether both take the same time to check.
     pub fn has_cost_of(&self, other: &Self) -> bool {
-        let parameters = |hash: &Self| hash.0.split('$').nth(3).map(str::to_owned);
-        parameters(self) == parameters(other)
+        // The parameters are the fourth part of a PHC string.
+        self.0.split('$').nth(3) == other.0.split('$').nth(3)
     }
 
     /// Hashes with this memory in KiB, number of passes, and number of lanes.
@@ -128,14 +128,8 @@ impl HashedPassword {
         getrandom::fill(&mut salt)?;
         let cost = Params::new(cost.0, cost.1, cost.2, Some(32))
             .expect("invariant: within argon2's bounds");
-        let hash = Argon2::from(cost.clone())
-            .hash_password_customized(
-                password.expose().as_bytes(),
-                &salt,
-                Some(Algorithm::Argon2id.as_str()),
-                Some(Version::V0x13.into()),
-                cost,
-            )
+        let hash = Argon2::new(Algorithm::Argon2id, Version::V0x13, cost)
+            .hash_password_with_salt(password.expose().as_bytes(), &salt)
             .expect("invariant: a salt of 16 octets and a password below 4 GiB are always hashed");
         Ok(Self(hash.to_string().into()))
     }

@@ -2,9 +2,9 @@
 //! button.
 
 use crate::clean::Cleaner;
+use derive_more::{Deref, Display};
 use serde::Serialize;
 use std::fmt;
-use std::ops::Deref;
 
 /// A task that both a command and the page can do.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,12 +41,11 @@ impl HintAction {
 
 /// Advice that starts with the one thing to do. As a string, it is the complete sentence, with the
 /// details last.
-#[derive(
-    Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, derive_more::Display, Serialize,
-)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deref, Display, Serialize)]
 #[display("{sentence}")]
 #[serde(into = "String")]
 pub struct Hint {
+    #[deref(forward)]
     sentence: String,
     /// The clauses that say what to do.
     steps: String,
@@ -157,14 +156,6 @@ impl From<&str> for Hint {
 impl From<Hint> for String {
     fn from(hint: Hint) -> Self {
         hint.sentence
-    }
-}
-
-impl Deref for Hint {
-    type Target = str;
-
-    fn deref(&self) -> &str {
-        &self.sentence
     }
 }
 

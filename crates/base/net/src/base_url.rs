@@ -1,5 +1,6 @@
 //! The part of a URL that is the same for several requests: scheme, host, port and path prefix.
 
+use crate::encoding::is_decimal;
 use crate::error::host_and_port;
 use hyper::Uri;
 use std::str::FromStr;
@@ -18,7 +19,7 @@ pub struct BaseUrl {
     prefix: String,
 }
 
-/// The supported schemes.
+/// The supported schemes. Their debug output is part of the saved digests of accounts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum UrlScheme {
     /// `http`
@@ -154,8 +155,7 @@ fn is_odd_address(host: &str) -> bool {
     let last = name.rsplit('.').next().unwrap_or_default();
     let hexadecimal =
         last.strip_prefix("0x").is_some_and(|rest| rest.bytes().all(|b| b.is_ascii_hexdigit()));
-    let number = !last.is_empty() && last.bytes().all(|b| b.is_ascii_digit());
-    (hexadecimal || number) && name.parse::<std::net::IpAddr>().is_err()
+    (hexadecimal || is_decimal(last)) && name.parse::<std::net::IpAddr>().is_err()
 }
 
 /// Whether brackets only occur around an IPv6 address at the beginning, with or without its zone

@@ -3,6 +3,7 @@
 
 use std::io;
 use std::os::fd::OwnedFd;
+use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
 
 /// A non-blocking file descriptor.
@@ -22,12 +23,7 @@ impl Descriptor {
 
     /// Waits until `read` succeeds. `read` must return `WouldBlock` if there is no data. The future
     /// may be dropped at any time.
-    pub async fn read<T>(&self, mut read: impl FnMut(&OwnedFd) -> io::Result<T>) -> io::Result<T> {
-        loop {
-            let mut ready = self.0.readable().await?;
-            if let Ok(done) = ready.try_io(|descriptor| read(descriptor.get_ref())) {
-                return done;
-            }
-        }
+    pub async fn read<T>(&self, read: impl FnMut(&OwnedFd) -> io::Result<T>) -> io::Result<T> {
+        self.0.async_io(Interest::READABLE, read).await
     }
 }

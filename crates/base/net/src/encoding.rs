@@ -29,6 +29,11 @@ pub fn json(text: &str) -> String {
     quoted[1..quoted.len() - 1].to_owned()
 }
 
+/// Whether a text consists of one or more decimal digits. Unlike a parsed number, it has no sign.
+pub fn is_decimal(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
 /// Encodes bytes as lower-case hexadecimal digits.
 pub fn hex(octets: &[u8]) -> String {
     base16::encode_string(octets).to_ascii_lowercase()

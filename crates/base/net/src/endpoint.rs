@@ -1,6 +1,7 @@
 //! Parses server addresses of protocols without URLs (`HOST[:PORT][#NAME]`), and connects to them
 //! over TCP, with or without TLS.
 
+use crate::encoding::is_decimal;
 use crate::error::host_and_port;
 use crate::{ByteStream, ConnectionRoute, NetError, Network, RequestPhase};
 use std::net::{IpAddr, Ipv6Addr};
@@ -58,7 +59,7 @@ impl Endpoint {
         };
         let port = match port_text {
             None => port,
-            Some(digits) if digits.bytes().all(|byte| byte.is_ascii_digit()) => {
+            Some(digits) if is_decimal(digits) => {
                 digits.parse().ok().filter(|port| *port != 0).ok_or(EndpointError)?
             }
             Some(_) => return Err(EndpointError),

@@ -5,7 +5,7 @@
 //! entry. An entry is therefore identified by its position from the right, and anything ambiguous
 //! becomes [`None`].
 
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 
 /// The addresses from all `X-Forwarded-For` headers, the client's first. An invalid entry is
 /// `None`.
@@ -25,14 +25,14 @@ pub fn forwarded<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Option<IpAddr>
 /// Parses an address with or without a port: `192.0.2.1`, `192.0.2.1:80`, `2001:db8::1`,
 /// `[2001:db8::1]`, `[2001:db8::1]:80`.
 fn node(text: &str) -> Option<IpAddr> {
-    if let Ok(address) = text.parse::<IpAddr>() {
-        return Some(address.to_canonical());
-    }
-    if let Ok(address) = text.parse::<SocketAddr>() {
-        return Some(address.ip().to_canonical());
-    }
-    let inner = text.strip_prefix('[')?.strip_suffix(']')?;
-    inner.parse::<Ipv6Addr>().ok().map(|address| IpAddr::V6(address).to_canonical())
+    let address = if let Ok(with_port) = text.parse::<SocketAddr>() {
+        with_port.ip()
+    } else if let Some(inner) = text.strip_prefix('[') {
+        IpAddr::V6(inner.strip_suffix(']')?.parse().ok()?)
+    } else {
+        text.parse().ok()?
+    };
+    Some(address.to_canonical())
 }
 
 /// The `for` values of all elements of a header. `None` if it has a syntax error.

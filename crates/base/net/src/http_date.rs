@@ -1,5 +1,7 @@
 //! Parses HTTP dates (RFC 9110 §5.6.7) and `Retry-After` (§10.2.3).
 
+use crate::clock::unix_time;
+use crate::encoding::is_decimal;
 use httpdate::parse_http_date;
 use hyper::HeaderMap;
 use hyper::header::RETRY_AFTER;
@@ -15,7 +17,7 @@ pub fn retry_after(headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
         return None;
     }
     let text = value.to_str().ok()?.trim();
-    if !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit()) {
+    if is_decimal(text) {
         // A number that is too large means a very long time (RFC 9111 §1.2.2 defines the same for
         // its seconds).
         return Some(Duration::from_secs(text.parse().unwrap_or(u64::from(u32::MAX))));
@@ -25,8 +27,8 @@ pub fn retry_after(headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
 
 /// The server's time in seconds since 1970, from the `Date` header.
 pub fn of_server(headers: &HeaderMap) -> Option<u64> {
-    let date = parse_http_date(headers.get(hyper::header::DATE)?.to_str().ok()?).ok()?;
-    Some(date.duration_since(std::time::UNIX_EPOCH).ok()?.as_secs())
+    let date = headers.get(hyper::header::DATE)?.to_str().ok()?;
+    parse_http_date(date).ok().map(unix_time)
 }
 
 /// Formats seconds since 1970 as `2026-11-23 05:49 UTC`. Times after the year 9999 are shown as its

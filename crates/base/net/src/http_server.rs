@@ -68,18 +68,14 @@ impl ServerResponse {
 }
 
 /// A response that is ready, or a future one.
+#[derive(derive_more::From)]
 pub enum EventualResponse<'a> {
     /// The response is ready.
+    #[from]
     Now(ServerResponse),
     /// The response follows later. The future is dropped if the client disconnects or the time
     /// limit is exceeded.
     Later(BoxFuture<'a, ServerResponse>),
-}
-
-impl From<ServerResponse> for EventualResponse<'_> {
-    fn from(response: ServerResponse) -> Self {
-        Self::Now(response)
-    }
 }
 
 /// Responds to the requests of a server. It cannot fail: errors are responses, too.

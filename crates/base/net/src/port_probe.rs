@@ -1,11 +1,12 @@
 //! Finds out whether a program accepts connections or datagrams at an address, without sending it
 //! any data.
 
+use crate::{ConnectionRoute, udp};
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::io::Interest;
-use tokio::net::{TcpStream, UdpSocket};
+use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// How long a probe waits. This includes one retransmission, which follows after a second (RFC 6298
@@ -70,10 +71,7 @@ pub async fn probe(address: SocketAddr, protocol: PortProtocol) -> PortState {
 }
 
 async fn exchange_datagram(address: SocketAddr) -> io::Result<()> {
-    let any: IpAddr =
-        if address.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
-    let socket = UdpSocket::bind((any, 0)).await?;
-    socket.connect(address).await?;
+    let socket = udp::connected(address, ConnectionRoute::default())?;
     socket.send(&[]).await?;
     // A refusal does not make the socket readable.
     socket.ready(Interest::READABLE | Interest::ERROR).await?;
@@ -86,6 +84,7 @@ async fn exchange_datagram(address: SocketAddr) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tokio::net::UdpSocket;
 
     #[tokio::test]
     async fn a_udp_port_is_only_open_if_it_answers() {

@@ -9,7 +9,6 @@ use crate::secret::Secret;
 use crate::{BaseUrl, ByteStream, ConnectionRoute, NetError, Network, dial, encoding};
 use hyper::header::HeaderValue;
 use std::collections::VecDeque;
-use std::fmt;
 use std::net::SocketAddr;
 use std::str::FromStr;
 use std::time::Duration;
@@ -24,7 +23,8 @@ pub use rules::ProxyRules;
 const ADDRESS_LIMIT: Duration = Duration::from_secs(3);
 
 /// A proxy server. `Display` omits the user name and the password.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, derive_more::Display)]
+#[display("{}{}", self.url(), variable.map_or(String::new(), |name| format!(" from ${name}")))]
 pub struct Proxy {
     protocol: ProxyProtocol,
     /// Host and port. The scheme has no meaning.
@@ -110,16 +110,6 @@ impl ProxyLogin {
             HeaderValue::from_str(&text).expect("invariant: base64 is valid in headers");
         header.set_sensitive(true);
         header
-    }
-}
-
-impl fmt::Display for Proxy {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.url())?;
-        match self.variable {
-            Some(variable) => write!(f, " from ${variable}"),
-            None => Ok(()),
-        }
     }
 }
 

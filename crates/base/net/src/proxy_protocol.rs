@@ -8,6 +8,7 @@
 //! Dynflare has its own parser, because the maintained crates reject a `LOCAL` header if they do
 //! not understand its address block. A receiver must skip that block (§2.2).
 
+use crate::encoding::is_decimal;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
@@ -95,9 +96,7 @@ fn source<A: FromStr + Into<IpAddr>>(from: &str, to: &str) -> Option<ProxyHeader
 }
 
 fn ports(texts: [&str; 2]) -> bool {
-    let digits =
-        |text: &str| text.bytes().all(|byte| byte.is_ascii_digit()) && text.parse::<u16>().is_ok();
-    texts.into_iter().all(digits)
+    texts.into_iter().all(|text| is_decimal(text) && text.parse::<u16>().is_ok())
 }
 
 fn version_2(bytes: &[u8]) -> ProxyHeaderParse {

@@ -82,11 +82,7 @@ impl SocketBinding {
 
     /// The supported address family, if there is only one.
     pub fn only_family(&self) -> Option<Family> {
-        match (self.supports_family(Family::V4), self.supports_family(Family::V6)) {
-            (true, false) => Some(Family::V4),
-            (false, true) => Some(Family::V6),
-            (true, true) | (false, false) => None,
-        }
+        Family::BOTH.into_iter().filter(|family| self.supports_family(*family)).exactly_one().ok()
     }
 
     /// Binds a socket of this family. It must not be connected yet.

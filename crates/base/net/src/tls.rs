@@ -10,8 +10,6 @@ use rustls::client::{Resumption, WebPkiServerVerifier};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{CertificateError, CipherSuite, ClientConfig, InvalidMessage, RootCertStore};
-#[cfg(all(unix, not(target_os = "macos")))]
-use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use tokio::sync::watch;
@@ -22,6 +20,20 @@ mod server_verifier;
 use server_verifier::ServerVerifier;
 #[cfg(all(unix, not(target_os = "macos")))]
 mod system_certificate;
+#[cfg(not(all(unix, not(target_os = "macos"))))]
+mod system_certificate {
+    /// This system does not keep its certificates in files.
+    pub fn system_certificate_paths() -> Vec<std::path::PathBuf> {
+        Vec::new()
+    }
+
+    /// Adds the system's certificates, if there are any.
+    pub(super) fn add_system(roots: &mut rustls::RootCertStore) {
+        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    }
+}
+use system_certificate::add_system;
+pub use system_certificate::system_certificate_paths;
 
 /// Application protocols to offer (RFC 7301), the preferred one first.
 pub(crate) type Alpn = &'static [&'static [u8]];
@@ -32,24 +44,6 @@ pub const HTTP: Alpn = &[b"h2", b"http/1.1"];
 /// The number of TLS sessions that are stored for resumption. Each needs about a kilobyte in
 /// advance, and only a few servers are used.
 const MAX_SESSIONS: usize = 16;
-
-/// Files in which systems store all CA certificates (the same paths as in OpenSSL and Go). Reading
-/// one file is five times faster than reading the directory with the same certificates.
-#[cfg(all(unix, not(target_os = "macos")))]
-const BUNDLES: [&str; 8] = [
-    "/etc/ssl/certs/ca-certificates.crt",
-    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
-    "/etc/pki/tls/certs/ca-bundle.crt",
-    "/etc/ssl/ca-bundle.pem",
-    "/etc/pki/tls/cacert.pem",
-    "/etc/ssl/cert.pem",
-    "/opt/etc/ssl/certs/ca-certificates.crt",
-    "/usr/local/etc/ssl/cert.pem",
-];
-
-/// Directories with one file for each certificate.
-#[cfg(all(unix, not(target_os = "macos")))]
-const DIRECTORIES: [&str; 3] = ["/etc/ssl/certs", "/etc/pki/tls/certs", "/usr/local/share/certs"];
 
 /// The key exchanges that a client offers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -180,27 +174,6 @@ pub fn count_system_authorities() -> usize {
     roots.len()
 }
 
-/// The files and directories from which the system's certificates may be read. Each can be a link.
-#[cfg(all(unix, not(target_os = "macos")))]
-pub fn system_certificate_paths() -> Vec<PathBuf> {
-    let mut paths: Vec<PathBuf> =
-        BUNDLES.into_iter().chain(DIRECTORIES).map(PathBuf::from).collect();
-    if !BUNDLES
-        .iter()
-        .any(|bundle| std::fs::metadata(bundle).is_ok_and(|metadata| metadata.len() > 0))
-    {
-        let entries = DIRECTORIES.iter().flat_map(std::fs::read_dir).flatten().flatten();
-        paths.extend(entries.map(|entry| entry.path()));
-    }
-    paths
-}
-
-/// This system does not keep its certificates in files.
-#[cfg(not(all(unix, not(target_os = "macos"))))]
-pub fn system_certificate_paths() -> Vec<PathBuf> {
-    Vec::new()
-}
-
 /// Reads the certificates of a PEM file. The error is the end of a sentence.
 pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
     let text = std::fs::read(path).map_err(|error| os_error_text(&error))?;
@@ -213,76 +186,23 @@ pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, St
     }
 }
 
-/// Adds the system's certificates, if there are any.
-#[cfg(all(unix, not(target_os = "macos")))]
-fn add_system(roots: &mut RootCertStore) {
-    let before = roots.len();
-    for bundle in BUNDLES {
-        let Ok(file) = std::fs::File::open(bundle) else { continue };
-        if add_bundle(roots, BufReader::new(file)).is_ok() && roots.len() > before {
-            return;
-        }
-    }
-    for directory in DIRECTORIES {
-        // With an explicit path, the library does not let SSL_CERT_FILE replace the system's
-        // certificates.
-        let loaded = rustls_native_certs::load_certs_from_paths(None, Some(Path::new(directory)));
-        roots.add_parsable_certificates(loaded.certs);
-        if roots.len() > before {
-            return;
-        }
-    }
-}
-
-/// Adds the certificates of a PEM file, and skips invalid entries.
-#[cfg(all(unix, not(target_os = "macos")))]
-fn add_bundle(roots: &mut RootCertStore, mut bundle: impl BufRead) -> io::Result<()> {
-    let mut text = Vec::new();
-    loop {
-        let length = text.len();
-        let is_end = bundle.read_until(b'\n', &mut text)? == 0;
-        // Decodes each entry separately: the library would merge an entry without an end line with
-        // the next one.
-        if is_end || text[length..].starts_with(b"-----BEGIN ") {
-            if let Some(certificate) = system_certificate::decode(&text[..length]) {
-                // A certificate that the library rejects could not verify any server.
-                let _ = roots.add(certificate);
-            }
-            text.drain(..length);
-        }
-        if is_end {
-            return Ok(());
-        }
-    }
-}
-
-/// Adds the system's certificates, if there are any.
-#[cfg(not(all(unix, not(target_os = "macos"))))]
-fn add_system(roots: &mut RootCertStore) {
-    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-}
-
 /// Converts the error of a TLS handshake with the server `name`.
 pub fn handshake_error(name: &str, error: &std::io::Error) -> NetError {
     let to = name.to_owned();
-    let Some(inner) = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>())
-    else {
-        let reason = if error.kind() == std::io::ErrorKind::UnexpectedEof {
+    let reason = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(rustls::Error::InvalidCertificate(flaw)) => {
+            return NetError::Certificate { name: to, reason: certificate_error(flaw) };
+        }
+        Some(rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType)) => {
+            "it does not speak TLS on this port".to_owned()
+        }
+        Some(other) => other.to_string(),
+        None if error.kind() == std::io::ErrorKind::UnexpectedEof => {
             "it closed the connection during the handshake".to_owned()
-        } else {
-            error.to_string()
-        };
-        return NetError::Tls { to, reason };
+        }
+        None => error.to_string(),
     };
-    match inner {
-        rustls::Error::InvalidCertificate(flaw) => {
-            NetError::Certificate { name: to, reason: certificate_error(flaw) }
-        }
-        rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType) => {
-            NetError::Tls { to, reason: "it does not speak TLS on this port".to_owned() }
-        }
-        other => NetError::Tls { to, reason: other.to_string() },
-    }
+    NetError::Tls { to, reason }
 }
 
 fn certificate_error(error: &CertificateError) -> ServerCertificateError {

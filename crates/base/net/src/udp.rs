@@ -30,7 +30,7 @@ pub async fn connect_udp(to: SocketAddr, route: ConnectionRoute) -> Result<UdpSo
     connected(to, route).map_err(|error| udp_error(to, route, &error))
 }
 
-fn connected(to: SocketAddr, route: ConnectionRoute) -> io::Result<UdpSocket> {
+pub(crate) fn connected(to: SocketAddr, route: ConnectionRoute) -> io::Result<UdpSocket> {
     match (connected_from(to, route), route.source_address) {
         // As for TCP: there may be no route for the selected source address, or the machine no
         // longer has it.

@@ -25,7 +25,7 @@ use domain::base::name::{Name, ParsedName};
 use domain::base::rdata::{ParseRecordData, RecordData};
 use domain::base::wire::ParseError;
 use domain::dep::octseq::{Octets, Parser};
-use domain::rdata::{A, Aaaa, Caa, Cname, Https, Mx, Srv, Svcb, Txt};
+use domain::rdata::{A, Aaaa, Caa, Cname, Mx, Srv, Svcb, Txt};
 use dynflare_core::record::RecordType;
 use std::fmt::Display;
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -46,8 +46,7 @@ impl PresentationError {
 /// 4034 §6.2).
 pub fn canonical_rdata(rtype: RecordType, text: &str) -> Result<String, PresentationError> {
     let octets = to_wire(rtype, text)?;
-    let mut parser = Parser::from_ref(octets.as_slice());
-    let text = from_wire(rtype, &mut parser)
+    let text = to_text(rtype, &octets)
         .map_err(|_| PresentationError::new("the value cannot be encoded"))?;
     Ok(match rtype {
         RecordType::Cname | RecordType::Mx | RecordType::Srv => text.to_ascii_lowercase(),
@@ -161,9 +160,12 @@ where
         RecordType::Aaaa => Aaaa::parse(parser)?.to_string(),
         RecordType::Caa => Caa::parse(parser)?.to_string(),
         RecordType::Cname => bare(Cname::<ParsedName<_>>::parse(parser)?.cname()),
-        RecordType::Https => {
-            let https = Https::<_, ParsedName<_>>::parse(parser)?;
-            service(https.priority(), https.target(), https.params().as_slice())?
+        // Both types have the same format (RFC 9460 §9).
+        RecordType::Https | RecordType::Svcb => {
+            let svcb = Svcb::<_, ParsedName<_>>::parse(parser)?;
+            let mut fields = vec![svcb.priority().to_string(), bare(svcb.target())];
+            fields.extend(service_params::from_wire(svcb.params().as_slice())?);
+            fields.join(" ")
         }
         RecordType::Mx => {
             let mx = Mx::<ParsedName<_>>::parse(parser)?;
@@ -173,22 +175,12 @@ where
             let srv = Srv::<ParsedName<_>>::parse(parser)?;
             format!("{} {} {} {}", srv.priority(), srv.weight(), srv.port(), bare(srv.target()))
         }
-        RecordType::Svcb => {
-            let svcb = Svcb::<_, ParsedName<_>>::parse(parser)?;
-            service(svcb.priority(), svcb.target(), svcb.params().as_slice())?
-        }
         RecordType::Txt => {
             let txt = Txt::parse(parser)?;
             let strings: Vec<String> = txt.iter().map(quoted).collect();
             strings.join(" ")
         }
     })
-}
-
-fn service(priority: u16, target: &impl Display, parameters: &[u8]) -> Result<String, ParseError> {
-    let parameters = service_params::from_wire(parameters)?;
-    let fields = [vec![priority.to_string(), bare(target)], parameters].concat();
-    Ok(fields.join(" "))
 }
 
 /// A name without the trailing dot. The root is a single dot.

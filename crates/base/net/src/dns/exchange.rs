@@ -6,6 +6,7 @@ use crate::udp::{self, RetransmitTiming, connect_udp, udp_error};
 use crate::{ConnectionRoute, NetError, RequestPhase, dial};
 use domain::base::Message;
 use domain::base::iana::Rcode;
+use domain::dep::octseq::OctetsInto;
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -96,7 +97,7 @@ async fn over_udp(
     let read_response = |octets: &[u8]| match query.match_response(octets) {
         DnsResponseMatch::Foreign => None,
         DnsResponseMatch::Truncated => Some(None),
-        DnsResponseMatch::Answer(message) => Some(Some(owned(message))),
+        DnsResponseMatch::Answer(message) => Some(Some(message.octets_into())),
     };
     let socket = connect_udp(to, route).await?;
     let answer = udp::exchange(&socket, query.octets(), timing, read_response).await;
@@ -114,13 +115,8 @@ async fn over_tcp(
     loop {
         let octets = read_message(&mut stream, MAX_MESSAGE_SIZE).await.map_err(to_cut_error)?;
         match query.match_response(&octets) {
-            DnsResponseMatch::Answer(message) => return Ok(owned(message)),
+            DnsResponseMatch::Answer(message) => return Ok(message.octets_into()),
             DnsResponseMatch::Foreign | DnsResponseMatch::Truncated => {}
         }
     }
-}
-
-fn owned(message: Message<&[u8]>) -> Message<Vec<u8>> {
-    Message::from_octets(message.as_octets().to_vec())
-        .expect("invariant: the bytes are a valid message")
 }

@@ -1,6 +1,7 @@
 //! Selects the proxy for a connection.
 
 use crate::base_url::UrlScheme;
+use crate::encoding::is_decimal;
 use crate::local_address::is_in_local_network;
 use crate::proxy::Proxy;
 use dynflare_core::address::{Family, Prefix};
@@ -110,10 +111,10 @@ impl Exception {
         if item == "*" {
             return Self::Everything;
         }
-        let is_port =
-            |digits: &str| !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
         let without_port = match item.rsplit_once(':') {
-            Some((host, port)) if is_port(port) && (!host.contains(':') || host.ends_with(']')) => {
+            Some((host, port))
+                if is_decimal(port) && (!host.contains(':') || host.ends_with(']')) =>
+            {
                 host
             }
             _ => item,

@@ -16,23 +16,17 @@ pub struct SecretMasker(Vec<Secret>);
 impl SecretMasker {
     /// `secrets` are the plain credentials, and other texts that contain them, such as user and
     /// password in one text.
-    pub fn new(secrets: &[&str]) -> Self {
+    pub fn new(secrets: &[impl AsRef<str>]) -> Self {
         let mut forms: Vec<String> = Vec::new();
-        for secret in secrets.iter().filter(|secret| secret.len() >= MIN_LENGTH) {
+        for secret in secrets.iter().map(AsRef::as_ref).filter(|secret| secret.len() >= MIN_LENGTH)
+        {
             let percent = encoding::percent(secret);
             // Forms encode a space as `+`, and some servers write `%2F` as `%2f`.
             let lowercase = lower_escapes(&percent);
             let plus_encoded = percent.replace("%20", "+");
             let base64 = base64::encode_string(secret);
             let unpadded = base64.trim_end_matches('=').to_owned();
-            forms.extend([
-                (*secret).to_owned(),
-                percent,
-                lowercase,
-                plus_encoded,
-                base64,
-                unpadded,
-            ]);
+            forms.extend([secret.to_owned(), percent, lowercase, plus_encoded, base64, unpadded]);
         }
         forms.sort_by_key(|form| std::cmp::Reverse(form.len()));
         forms.dedup();

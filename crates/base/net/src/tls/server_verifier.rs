@@ -4,6 +4,7 @@
 //! name. But `openssl req -x509` creates such certificates by default, and many home servers use
 //! them. If exactly this certificate is in a configured CA file, it is accepted, as OpenSSL does.
 
+use itertools::Itertools;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{WebPkiServerVerifier, verify_server_name};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -115,9 +116,7 @@ fn wrong_name(
 
 /// The common names of the issuer and the subject, which are the same in a self-signed certificate.
 fn common_names<'c>(certificate: &'c CertificateDer<'_>) -> impl Iterator<Item = &'c str> {
-    let positions = certificate.windows(COMMON_NAME.len()).enumerate();
-    let positions =
-        positions.filter(|(_, window)| *window == COMMON_NAME).map(|(position, _)| position);
+    let positions = certificate.windows(COMMON_NAME.len()).positions(|part| part == COMMON_NAME);
     positions.filter_map(|position| {
         // The value is a string with its tag and, in one byte, its length.
         let value = certificate.get(position + COMMON_NAME.len()..)?;

@@ -16,6 +16,7 @@ fn clients_prefer_post_quantum_key_exchange() {
 #[cfg(all(unix, not(target_os = "macos")))]
 mod bundles {
     use super::*;
+    use crate::tls::system_certificate::{BUNDLES, add_bundle};
     use dynflare_testkit::tls::CertificateAuthority;
 
     /// The number of trusted certificates in a CA file.
