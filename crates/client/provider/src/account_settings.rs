@@ -128,7 +128,7 @@ impl AccountSettings {
             }
             Self::Rfc2136(settings) => {
                 let server = settings.server.parse::<Rfc2136Server>();
-                return server.into_iter().map(|server| server.host).collect();
+                return server.into_iter().map(|server| server.0.host).collect();
             }
             Self::CustomUpdateUrl(custom) => {
                 let (definition, account) = &**custom;

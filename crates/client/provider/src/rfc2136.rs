@@ -36,7 +36,7 @@ use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_net::BoxFuture;
 use dynflare_net::dns::answer_values;
 use dynflare_net::dns::{EncodedName, PAYLOAD, delegated_zone, encode_name};
-use dynflare_net::{ConnectionRoute, Network, RequestEffect};
+use dynflare_net::{ConnectionRoute, Endpoint, Network, RequestEffect};
 use itertools::Itertools;
 use message::encoded;
 use std::sync::Arc;
@@ -61,7 +61,7 @@ pub const INFO: ProviderInfo = ProviderInfo {
 
 /// Adapter for one primary server.
 pub struct Rfc2136 {
-    server: Rfc2136Server,
+    server: Endpoint,
     signer: Option<Arc<Key>>,
     transport: Rfc2136Transport,
     route: ConnectionRoute,
@@ -76,7 +76,7 @@ impl Rfc2136 {
         let Rfc2136Settings { server, key, transport } = settings;
         let signer = key.map(|key| key.signer()).transpose()?;
         Ok(Self {
-            server: Rfc2136Server::parse(&server, transport.default_port())?,
+            server: Rfc2136Server::parse(&server, transport.default_port())?.0,
             signer,
             transport,
             route: ConnectionRoute {
@@ -87,16 +87,6 @@ impl Rfc2136 {
             connections: IdleConnections::default(),
             permits: Semaphore::new(MAX_PARALLEL),
         })
-    }
-
-    async fn send(
-        &self,
-        request: &Rfc2136Request,
-        effect: RequestEffect,
-    ) -> Result<Rfc2136Response, Fault> {
-        let _permit =
-            self.permits.acquire().await.expect("invariant: the semaphore is never closed");
-        self.exchange(request, effect).await
     }
 
     async fn update(

@@ -1,9 +1,8 @@
 //! The errors of a single attempt to send a request.
 
 use crate::rfc2136::message::TsigVerifyError;
-use crate::rfc2136::settings::Rfc2136Server;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::{NetError, RequestEffect};
+use dynflare_net::{Endpoint, NetError, RequestEffect};
 
 /// Why there is no valid response.
 #[derive(Debug, derive_more::From)]
@@ -22,7 +21,7 @@ impl AttemptError {
         }
     }
 
-    pub(super) fn fault(self, server: &Rfc2136Server, effect: RequestEffect) -> Fault {
+    pub(super) fn fault(self, server: &Endpoint, effect: RequestEffect) -> Fault {
         let class = effect.unclear_class();
         match self {
             Self::Net(error) => error.into_fault(effect),

@@ -4,9 +4,9 @@
 use crate::rfc2136::Rfc2136;
 use crate::rfc2136::attempt_error::AttemptError;
 use crate::rfc2136::message::{Rfc2136Request, Rfc2136Response, Rfc2136ResponseMatch};
-use crate::rfc2136::settings::{Rfc2136Server, Rfc2136Transport};
+use crate::rfc2136::settings::Rfc2136Transport;
 use dynflare_net::dns::exchange::{read_message, write_message};
-use dynflare_net::{ByteStream, Endpoint, NetError, Network, RequestPhase, TransportSecurity};
+use dynflare_net::{ByteStream, NetError, Network, RequestPhase, TransportSecurity};
 use parking_lot::Mutex;
 use std::io;
 use std::time::Duration;
@@ -82,8 +82,6 @@ impl Rfc2136 {
 
     async fn connect(&self) -> Result<Box<dyn ByteStream>, NetError> {
         let Self { server, transport, network, route, .. } = self;
-        let Rfc2136Server { host, port, certificate_name } = server.clone();
-        let endpoint = Endpoint { host, port, certificate_name };
         let security = if *transport == Rfc2136Transport::Tls {
             TransportSecurity::Tls
         } else {
@@ -92,9 +90,9 @@ impl Rfc2136 {
 
         let mut phase = RequestPhase::Connect;
         let connected = network
-            .timeout(CONNECT_TIMEOUT, endpoint.connect(network, *route, security, &mut phase))
+            .timeout(CONNECT_TIMEOUT, server.connect(network, *route, security, &mut phase))
             .await;
-        connected.unwrap_or_else(|after| Err(endpoint.timeout_error(network, phase, after)))
+        connected.unwrap_or_else(|after| Err(server.timeout_error(network, phase, after)))
     }
 }
 

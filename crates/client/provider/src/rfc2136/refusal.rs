@@ -45,16 +45,16 @@ impl Rfc2136Refusal {
 
     /// The codes as text, such as `NOTAUTH (BADSIG)`.
     fn status(self) -> String {
-        let name = |mnemonic: &[u8]| String::from_utf8_lossy(mnemonic).into_owned();
-        let rcode = self.rcode.to_mnemonic().map_or(format!("RCODE {}", self.rcode.to_int()), name);
+        let number = format!("RCODE {}", self.rcode.to_int());
+        let rcode = self.rcode.to_mnemonic_str().map_or(number, str::to_owned);
 
         let Some(error) = self.tsig.filter(|error| *error != TsigRcode::NOERROR) else {
             return rcode;
         };
-        format!(
-            "{rcode} ({})",
-            error.to_mnemonic().map_or(format!("TSIG error {}", error.to_int()), name)
-        )
+        match error.to_mnemonic_str() {
+            Some(name) => format!("{rcode} ({name})"),
+            None => format!("{rcode} (TSIG error {})", error.to_int()),
+        }
     }
 }
 

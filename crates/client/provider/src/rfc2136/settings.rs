@@ -5,9 +5,10 @@ use domain::base::name::Name;
 use domain::tsig;
 use domain::utils::base64;
 use dynflare_core::name::DomainName;
+use dynflare_net::Endpoint;
+use dynflare_net::encoding::is_decimal;
 use dynflare_net::secret::Secret;
 use dynflare_record_data::TsigAlgorithm;
-use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::str::FromStr;
 use std::sync::Arc;
@@ -135,15 +136,8 @@ impl TsigKey {
 }
 
 /// The address of a server.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rfc2136Server {
-    /// A name or an address, without brackets.
-    pub host: String,
-    /// UDP or TCP port.
-    pub port: u16,
-    /// The name in the server's certificate, if it differs from the host.
-    pub certificate_name: Option<String>,
-}
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::Deref, derive_more::Display)]
+pub struct Rfc2136Server(pub Endpoint);
 
 impl Rfc2136Settings {
     /// The server's address for DNS queries without TLS. `None` if the setting contains a name, or
@@ -152,7 +146,7 @@ impl Rfc2136Settings {
         if self.transport == Rfc2136Transport::Tls {
             return None;
         }
-        let Rfc2136Server { host, port, .. } = self.server.parse().ok()?;
+        let Rfc2136Server(Endpoint { host, port, .. }) = self.server.parse().ok()?;
         Some(SocketAddr::new(host.parse().ok()?, port))
     }
 }
@@ -178,44 +172,33 @@ impl Rfc2136Server {
             None => (text, None),
         };
 
-        if let Ok(address) = text.parse::<SocketAddr>() {
-            return Ok(Self {
-                host: address.ip().to_string(),
-                port: address.port(),
-                certificate_name,
-            });
-        }
-
-        let without_brackets =
-            text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
-        if let Ok(address) = without_brackets.parse::<IpAddr>() {
-            return Ok(Self { host: address.to_string(), port: default_port, certificate_name });
-        }
-
-        let (host, port) = match text.split_once(':') {
-            Some((host, port)) => (host, port.parse().map_err(|_| invalid())?),
-            None => (text, default_port),
-        };
-
-        // Text that looks like an IP address but is invalid is an error, not a name.
-        let last_label = host.trim_end_matches('.').rsplit('.').next().unwrap_or_default();
-        let is_numeric = !last_label.is_empty() && last_label.bytes().all(|b| b.is_ascii_digit());
-        if is_numeric || port == 0 {
-            return Err(invalid());
-        }
-        let name = DomainName::parse(host).map_err(|_| invalid())?;
-        Ok(Self { host: name.to_string(), port, certificate_name })
+        let (host, port) = parse_host_and_port(text, default_port).ok_or_else(invalid)?;
+        Ok(Self(Endpoint { host, port, certificate_name }))
     }
 }
 
-impl fmt::Display for Rfc2136Server {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.host.contains(':') {
-            write!(f, "[{}]:{}", self.host, self.port)
-        } else {
-            write!(f, "{}:{}", self.host, self.port)
-        }
+fn parse_host_and_port(text: &str, default_port: u16) -> Option<(String, u16)> {
+    if let Ok(address) = text.parse::<SocketAddr>() {
+        return Some((address.ip().to_string(), address.port()));
     }
+
+    let without_brackets =
+        text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
+    if let Ok(address) = without_brackets.parse::<IpAddr>() {
+        return Some((address.to_string(), default_port));
+    }
+
+    let (host, port) = match text.split_once(':') {
+        Some((host, port)) => (host, port.parse().ok()?),
+        None => (text, default_port),
+    };
+
+    // Text that looks like an IP address but is invalid is an error, not a name.
+    let last_label = host.trim_end_matches('.').rsplit('.').next()?;
+    if is_decimal(last_label) || port == 0 {
+        return None;
+    }
+    Some((DomainName::parse(host).ok()?.to_string(), port))
 }
 
 #[cfg(test)]

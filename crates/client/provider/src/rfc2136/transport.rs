@@ -31,11 +31,13 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Rfc2136 {
     /// Sends a request and returns the server's answer.
-    pub(super) async fn exchange(
+    pub(super) async fn send(
         &self,
         request: &Rfc2136Request,
         effect: RequestEffect,
     ) -> Result<Rfc2136Response, Fault> {
+        let _permit = self.permits.acquire().await;
+
         let server = &self.server;
         let proxy = self.network.proxies().for_other(&server.host);
         match (self.transport, proxy) {
