@@ -84,7 +84,7 @@ impl ProviderInfo {
 
     /// When the provider was shut down, as text; `None` if it exists.
     pub fn closed(&self) -> Option<String> {
-        update_url::builtin(self.id)?.closed.clone()
+        update_url::builtin(self.id)?.stored.closed.clone()
     }
 
     /// What to do if a record is for the zone's own name, but the provider does not support that.
@@ -107,7 +107,7 @@ impl ProviderInfo {
     pub fn may_need_zone(&self) -> bool {
         !self.ignores_zones()
             || update_url::builtin(self.id)
-                .is_some_and(|definition| definition.label_parameter.is_some())
+                .is_some_and(|definition| definition.stored.label_parameter.is_some())
     }
 
     /// Its name with the other words that users search for.

@@ -67,12 +67,12 @@ fn definition_of_server(server: &str) -> Option<&'static UpdateUrlDefinition> {
     let index = ROWS.iter().position(|(_, text)| text.contains(&url))?;
 
     let definition = definition_at(index);
-    if definition.closed.is_some() { None } else { Some(definition) }
+    if definition.stored.closed.is_some() { None } else { Some(definition) }
 }
 
 /// What one set of credentials of this provider can update.
 pub fn credential_reach(id: &str) -> CredentialReach {
-    builtin(id).map(|definition| definition.reach).unwrap_or_default()
+    builtin(id).map(|definition| definition.stored.scope).unwrap_or_default()
 }
 
 /// Why one account cannot update all of these records, each with its zone if that is known. `None`
@@ -104,7 +104,7 @@ pub fn excess_records(
 
 /// What to do about a second name at this provider, if it needs no account of its own.
 pub fn one_name_hint(id: &str) -> Option<&'static str> {
-    builtin(id)?.one_name_hint.as_deref()
+    builtin(id)?.stored.one_name_hint.as_deref()
 }
 
 /// Whether a call needs the zone of a name, so that the record must contain it.
@@ -124,7 +124,7 @@ pub fn subdomain_fault(id: &str, name: &DomainName) -> Option<Fault> {
 
 /// What goes wrong if a name at this provider only gets an IPv6 address, and how to avoid that.
 pub fn ipv6_only_warning(id: &str) -> Option<&'static str> {
-    builtin(id)?.ipv6_only_warning.as_deref()
+    builtin(id)?.stored.ipv6_only_warning.as_deref()
 }
 
 /// Opens an account. Nothing is sent until the first update. `None` if the provider does not belong

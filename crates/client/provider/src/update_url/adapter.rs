@@ -161,7 +161,7 @@ impl UpdateUrlAdapter {
     fn can_send_by_label(&self, call: &UpdateUrlCall) -> bool {
         let [(name, _)] = call.names.as_slice() else { return false };
         let is_below_zone = call.zone.as_ref().is_some_and(|zone| name != zone);
-        is_below_zone && self.definition.label_parameter.is_some()
+        is_below_zone && self.definition.stored.label_parameter.is_some()
     }
 
     async fn send_request(&self, call: &UpdateUrlCall) -> CallOutcome {
@@ -193,7 +193,7 @@ impl UpdateUrlAdapter {
 
         let mut error = PushUpdateError::unanswered(error, RequestEffect::Write);
         if may_need_http {
-            error.fault = Box::new((*error.fault).with_hint(HTTP_SERVER_HINT));
+            error.fault.hint = Some(HTTP_SERVER_HINT.to_owned());
         }
         error
     }
@@ -203,14 +203,14 @@ impl UpdateUrlAdapter {
         let retry_after = http_date::retry_after(&response.headers, SystemTime::now());
         let reply = ProviderReply { status: response.status, body: &body, retry_after };
 
-        let rules = &self.definition.replies;
+        let definition = &self.definition;
         let addresses = call.addresses();
         let sent_names = self.sent_names(call);
-        let replies = rules.read(&reply, sent_names.len(), &addresses);
+        let replies = definition.read_reply(&reply, sent_names.len(), &addresses);
 
         let mut sent_results = Vec::new();
         for (parsed, name) in replies.into_iter().zip(&sent_names) {
-            let checked = rules.check_name(rules.with_usual_cause(parsed), name);
+            let checked = definition.check_name(definition.with_usual_cause(parsed), name);
             sent_results.push(checked.into_result(response.status));
         }
 
@@ -222,7 +222,7 @@ impl UpdateUrlAdapter {
             results.push(result.map_err(|error| self.mask_and_explain(error, addresses.len())));
         }
 
-        CallOutcome { results, ignored: rules.ignored_addresses(&body, &addresses) }
+        CallOutcome { results, ignored: definition.ignored_addresses(&body, &addresses) }
     }
 
     /// A call for each name, if a call with several names was refused without a reason, or perhaps
@@ -235,7 +235,7 @@ impl UpdateUrlAdapter {
         let error = outcome.first_name_error()?;
         let is_unexplained = error.suspension.is_some()
             && self.refusal_kind(&error.fault) == RefusalKind::Unexplained;
-        let may_have_other_zone = self.definition.one_zone
+        let may_have_other_zone = self.definition.stored.limits.one_zone
             && matches!(
                 error.fault.class,
                 FaultClass::Invalid | FaultClass::NoSuchName | FaultClass::Unexpected
@@ -259,7 +259,7 @@ impl UpdateUrlAdapter {
         let may_be_the_cause =
             matches!(error.fault.class, FaultClass::Invalid | FaultClass::Unexpected);
         if is_unknown_server && addresses > 1 && may_be_the_cause && error.fault.hint.is_none() {
-            error.fault = Box::new((*error.fault).with_hint(ONE_ADDRESS_HINT));
+            error.fault.hint = Some(ONE_ADDRESS_HINT.to_owned());
         }
         error
     }
@@ -339,14 +339,14 @@ impl UpdateUrlAdapter {
 
     /// The value of `{host}`.
     fn relative_names(&self, names: &[&str], zone: &str) -> String {
-        let apex = &self.definition.apex;
+        let apex = self.definition.stored.apex.as_deref().unwrap_or("@");
         names.iter().map(|name| relative_name(name, zone).unwrap_or(apex)).join(",")
     }
 
     /// The parameter for the label, if the call sends it separately from the zone.
     fn label_parameter(&self, call: &UpdateUrlCall) -> Option<&str> {
         match call.kind {
-            UpdateUrlCallKind::UpdateByLabel => self.definition.label_parameter.as_deref(),
+            UpdateUrlCallKind::UpdateByLabel => self.definition.stored.label_parameter.as_deref(),
             UpdateUrlCallKind::Update | UpdateUrlCallKind::Offline => None,
         }
     }
@@ -412,7 +412,7 @@ impl PushAdapter for UpdateUrlAdapter {
 
     fn settings_digest(&self, salt: u64) -> ShortDigest {
         // A changed definition of the user must change the digest, too.
-        let variant = if self.definition.digest_without_wildcard {
+        let variant = if self.definition.stored.digest_without_wildcard {
             settings_text::text_for_digest(&RequestVariant {
                 wildcard: WildcardHandling::None,
                 ..self.variant.clone()
@@ -420,7 +420,7 @@ impl PushAdapter for UpdateUrlAdapter {
         } else {
             settings_text::text_for_digest(&self.variant)
         };
-        let label = self.definition.label_parameter.as_deref().unwrap_or_default();
+        let label = self.definition.stored.label_parameter.as_deref().unwrap_or_default();
 
         let salted = [&salt.to_le_bytes(), variant.as_bytes(), label.as_bytes()].concat();
         let [a, b, c, ..] = self.account.digest(&salted);
@@ -436,11 +436,11 @@ impl PushAdapter for UpdateUrlAdapter {
     }
 
     fn refusal_kind(&self, refusal: &Fault) -> RefusalKind {
-        self.definition.replies.refusal_kind(refusal)
+        self.definition.refusal_kind(refusal)
     }
 
     fn redirected_update(&self, refusal: &Fault) -> Option<RedirectedUpdate> {
-        self.definition.replies.redirected_update(refusal)
+        self.definition.redirected_update(refusal)
     }
 
     async fn push(&self, steps: &[PushUpdate]) -> Vec<Result<PushOutcome, PushUpdateError>> {
@@ -508,7 +508,7 @@ fn secret_masker(
         secrets.extend(variant.literal_texts());
     }
 
-    SecretMasker::new(&secrets.iter().map(String::as_str).collect_vec())
+    SecretMasker::new(&secrets)
 }
 
 /// The configured granularity, if the account has one.

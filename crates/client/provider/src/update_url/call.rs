@@ -63,7 +63,7 @@ pub(super) fn plan(
 
     let indices: Vec<usize> =
         names.iter().flat_map(|updates| updates.indices(&Family::BOTH)).collect();
-    if definition.reach == CredentialReach::Record && indices.len() > 1 {
+    if definition.stored.scope == CredentialReach::Record && indices.len() > 1 {
         let reason = "these credentials are for one record only: configure a separate account for \
                       each record";
         planner.refuse(&indices, reason);
@@ -248,9 +248,10 @@ impl Planner<'_> {
         kind: UpdateUrlCallKind,
     ) -> UpdateUrlCall {
         let first = updates.first();
-        let zone = if self.definition.one_zone {
+        let zone = if self.definition.stored.limits.one_zone {
             common_zone(self.definition, first)
-        } else if self.variant.contains_zones() || self.definition.label_parameter.is_some() {
+        } else if self.variant.contains_zones() || self.definition.stored.label_parameter.is_some()
+        {
             zone(self.definition, first).cloned()
         } else {
             None
@@ -287,7 +288,7 @@ impl Planner<'_> {
         }
 
         let has_room = earlier.names.len() < self.definition.names_per_call;
-        let lacks_zone = self.definition.one_zone && earlier.zone.is_none();
+        let lacks_zone = self.definition.stored.limits.one_zone && earlier.zone.is_none();
         has_room && !lacks_zone
     }
 
@@ -315,7 +316,7 @@ fn check_support(
     step: &PushUpdate,
 ) -> Result<Family, String> {
     let name = &definition.name;
-    if let Some(date) = &definition.closed {
+    if let Some(date) = &definition.stored.closed {
         return Err(format!("{name} was shut down on {date}"));
     }
 
@@ -366,7 +367,7 @@ fn common_zone(definition: &UpdateUrlDefinition, step: &PushUpdate) -> Option<Do
     }
 
     // Every subdomain of a public zone is a zone of its own.
-    let below = step.key.name.as_str().strip_suffix(zone.as_str())?.strip_suffix('.')?;
+    let below = step.key.name.relative_to(&zone)?;
     DomainName::parse(&format!("{}.{zone}", below.rsplit('.').next()?)).ok()
 }
 

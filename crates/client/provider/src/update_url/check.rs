@@ -29,17 +29,17 @@ pub(super) fn check_definition(definition: &UpdateUrlDefinition, errors: &mut De
         check_variant(definition, variant, &key, errors);
     }
 
-    for (at, rule) in definition.replies.rules.iter().enumerate() {
+    for (at, rule) in definition.stored.reply.iter().enumerate() {
         if rule.is_catch_all() {
             errors.add(format!("reply[{at}]"), "set `status`, `equals`, `prefix` or `contains`");
         }
     }
-    for (at, example) in definition.reply_examples.iter().enumerate() {
+    for (at, example) in definition.stored.expect.iter().enumerate() {
         if let Some(problem) = misinterpretation(definition, example) {
             errors.add(format!("expect[{at}]"), problem);
         }
     }
-    if definition.replies.rules.is_empty() && !definition.replies.is_dyndns2 {
+    if definition.stored.reply.is_empty() && !definition.stored.is_dyndns2() {
         errors.add("reply", "add rules for the provider's responses, or set `like`");
     }
 }
@@ -50,7 +50,7 @@ fn misinterpretation(definition: &UpdateUrlDefinition, example: &ReplyExample) -
     let reply =
         ProviderReply { status: example.status.unwrap_or(200), body: &body, retry_after: None };
     let sent = [EXAMPLE_ADDRESS.parse().expect("invariant: an address")];
-    let parsed = definition.replies.read(&reply, 1, &sent).remove(0);
+    let parsed = definition.read_reply(&reply, 1, &sent).remove(0);
 
     if parsed.meaning != Some(example.means) {
         let found = parsed
@@ -79,11 +79,11 @@ fn check_identity(definition: &UpdateUrlDefinition, errors: &mut DefinitionError
     if definition.name.trim().is_empty() {
         errors.add("name", "must not be empty");
     }
-    if crate::update_url::info::parse_evidence(&definition.test_evidence).is_none() {
+    if crate::update_url::info::parse_evidence(&definition.stored.verified).is_none() {
         let expected = r#"expected "documentation", "hearsay", "recorded YEARS" or "server WHICH""#;
         errors.add("verified", expected);
     }
-    if !definition.docs.starts_with("https://") {
+    if !definition.stored.docs.starts_with("https://") {
         errors.add("docs", "expected the https URL of the provider's own page");
     }
     if definition.families.is_empty() {
@@ -169,7 +169,7 @@ fn check_variant(
     for url in variant.urls.values() {
         let is_plain_http =
             matches!(&url.base, UrlBase::Fixed(base) if base.scheme() == UrlScheme::Http);
-        if is_plain_http && definition.insecure.is_none() {
+        if is_plain_http && definition.stored.insecure.is_none() {
             errors.add(
                 &url_key,
                 "use https; if the provider does not support it, set `insecure` to the reason",
@@ -210,7 +210,7 @@ fn check_variant(
         errors.add(&query_key, "`apex` and `below` require a request with one name and its zone");
     }
 
-    if definition.reach == CredentialReach::Record
+    if definition.stored.scope == CredentialReach::Record
         && definition.per_call != PushFamilyScope::OneFamily
     {
         errors

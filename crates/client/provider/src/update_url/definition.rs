@@ -4,13 +4,11 @@
 //! `docs/reference/own-provider.md` explains it. `call` turns updates into calls, and `reply`
 //! interprets the replies.
 
-use crate::info::ProviderFeature;
 use crate::push::PushFamilyScope;
 use crate::update_url::dyndns2;
-use crate::update_url::reply::{ReplyExample, ReplyRules};
 use crate::update_url::stored_definition::{
-    self, BaseProtocol, OfflineRequestFamilies, RequestMethod, StoredDefinition,
-    StoredDefinitionFamily, StoredField, StoredRequestVariant,
+    self, OfflineRequestFamilies, RequestMethod, StoredDefinition, StoredDefinitionFamily,
+    StoredField, StoredRequestVariant,
 };
 pub use crate::update_url::stored_definition::{CredentialReach, ReplyMeaning};
 use crate::update_url::template::{UpdateUrlPlaceholder, UpdateUrlTemplate};
@@ -23,54 +21,24 @@ use dynflare_net::http::header::HeaderName;
 use dynflare_net::secret::{Secret, collect_query_values};
 use itertools::Itertools;
 use serde::Deserialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// A provider that needs one request per update.
 #[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent facts, not states")]
 pub struct UpdateUrlDefinition {
     /// The ID, which is the first part of a record string.
     pub id: String,
     /// The name in the provider's own spelling.
     pub name: String,
-    /// See [`ProviderInfo::source_operator`](crate::registry::ProviderInfo::source_operator).
-    pub(super) source_operator: Option<String>,
-    /// The documentation page of its API.
-    pub docs: String,
-    /// The web page where users create credentials.
-    pub(super) credential_page: Option<String>,
-    /// Zone and name in the example record, if the usual ones do not fit.
-    pub(super) example_target: Option<(String, String)>,
-    /// What the definition was tested against.
-    pub test_evidence: String,
-    /// Why it uses HTTP without TLS, if it does.
-    pub insecure: Option<String>,
-    /// When the provider was shut down, as text. Nothing is sent to a provider that was shut down,
-    /// because its address may have a new owner.
-    pub closed: Option<String>,
-    /// See [`ProviderInfo::warning`](crate::registry::ProviderInfo::warning).
-    pub(super) warning: Option<String>,
-    /// See [`ProviderInfo::note`](crate::registry::ProviderInfo::note).
-    pub(super) note: Option<String>,
-    /// See [`ProviderInfo::usual_mistakes`](crate::registry::ProviderInfo::usual_mistakes).
-    pub(super) usual_mistakes: Option<String>,
-    /// What goes wrong if a name only gets an IPv6 address, and how to avoid that.
-    pub(super) ipv6_only_warning: Option<String>,
+    /// The keys as they are written. Those that need a conversion are read from the other fields.
+    pub(crate) stored: StoredDefinition,
     /// How long the name servers may need for an update, if that is unusually long.
     pub(super) publication_time: Option<Duration>,
-    /// What one set of credentials can update.
-    pub reach: CredentialReach,
     /// The credentials, sorted.
     pub fields: Vec<UpdateUrlField>,
     /// The supported address families, IPv4 first.
     pub families: Vec<Family>,
-    /// Whether only records that name the type AAAA get it.
-    pub(super) is_ipv6_on_request: bool,
-    /// The features that the provider is known to lack.
-    pub(super) unsupported: Vec<ProviderFeature>,
-    /// What to do about a second name, if it needs no account of its own.
-    pub(super) one_name_hint: Option<String>,
     /// How one call affects the two address families of a name.
     pub per_call: PushFamilyScope,
     /// The minimum time between two calls for one name.
@@ -81,31 +49,13 @@ pub struct UpdateUrlDefinition {
     pub names_per_call: usize,
     /// The limit for the calls of an account.
     pub(super) rate: Option<RequestRate>,
-    /// Whether all names of a call must be in the same zone.
-    pub(super) one_zone: bool,
     /// Zones in which every subdomain is a zone of its own.
     pub(super) public_zones: Vec<DomainName>,
     /// The provider's own zones, if it has any. It only supports names in them, and a record need
     /// not contain the zone.
     pub zones: Vec<DomainName>,
-    /// Whether only names directly below these zones can be updated, and all deeper ones have their
-    /// addresses.
-    pub(super) subdomains_follow: bool,
-    /// Whether the digest of the settings leaves out `wildcard`, because a release without it has
-    /// saved digests.
-    pub(super) digest_without_wildcard: bool,
-    /// The value of `{host}` for the zone apex.
-    pub(super) apex: String,
-    /// If the provider refuses a full name, the call is repeated with the zone instead, and with
-    /// the rest of the name in this parameter. Only the provider knows which of the two forms a
-    /// name needs.
-    pub(crate) label_parameter: Option<String>,
     /// The ways to send updates. The first one whose credentials are all set is used.
     pub(super) variants: Vec<RequestVariant>,
-    /// The rules that interpret its replies.
-    pub(super) replies: ReplyRules,
-    /// Example replies with their meanings. Checking the definition verifies them.
-    pub(super) reply_examples: Vec<ReplyExample>,
 }
 
 /// A credential or another setting of the account.
@@ -151,7 +101,8 @@ impl UpdateUrlField {
     }
 }
 
-/// One way to send updates to the provider.
+/// One way to send updates to the provider. The debug output of its fields is part of
+/// [`crate::settings_text`].
 #[derive(Clone, Debug)]
 pub(super) struct RequestVariant {
     pub(super) urls: PerFamily<UrlTemplate>,
@@ -175,7 +126,8 @@ pub(super) enum PerFamily<T> {
     Each { ipv4: Option<T>, ipv6: Option<T> },
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("Url {{ base: {base:?}, path: {path:?} }}")]
 pub(super) struct UrlTemplate {
     /// Scheme, host and port.
     pub(super) base: UrlBase,
@@ -183,15 +135,17 @@ pub(super) struct UrlTemplate {
 }
 
 /// The server of a URL.
-#[derive(Clone, Debug)]
+#[derive(Clone, derive_more::Debug)]
 pub(super) enum UrlBase {
     /// This server.
+    #[debug("Fixed({})", crate::settings_text::base_url(_0))]
     Fixed(BaseUrl),
     /// The server that this field of the account contains.
     Field(String),
 }
 
-#[derive(Clone, Debug, Deserialize, derive_more::From)]
+#[derive(Clone, derive_more::Debug, Deserialize, derive_more::From)]
+#[debug("Entry {{ key: {key:?}, value: {value:?} }}")]
 #[serde(from = "(String, QueryParameterValue)")]
 pub(super) struct QueryParameter {
     /// The name of the parameter, or an account field in braces that contains it.
@@ -199,7 +153,7 @@ pub(super) struct QueryParameter {
     pub(super) value: QueryParameterValue,
 }
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, derive_more::Debug, Deserialize)]
 #[serde(
     untagged,
     deny_unknown_fields,
@@ -207,16 +161,13 @@ pub(super) struct QueryParameter {
                  \"…\" } or { apex = \"…\", below = \"…\" }"
 )]
 pub(super) enum QueryParameterValue {
+    #[debug("Of({_0:?})")]
     PerFamily(PerFamily<UpdateUrlTemplate>),
-    WithFallback {
-        with: UpdateUrlTemplate,
-        without: UpdateUrlTemplate,
-    },
+    #[debug("Or {{ with: {with:?}, without: {without:?} }}")]
+    WithFallback { with: UpdateUrlTemplate, without: UpdateUrlTemplate },
     /// Depends on whether the name is the zone apex or below it.
-    ByApex {
-        apex: UpdateUrlTemplate,
-        below: UpdateUrlTemplate,
-    },
+    #[debug("Place {{ apex: {apex:?}, below: {below:?} }}")]
+    ByApex { apex: UpdateUrlTemplate, below: UpdateUrlTemplate },
 }
 
 /// How names that begin with `*` are sent.
@@ -234,7 +185,8 @@ pub(super) enum WildcardHandling {
 }
 
 /// How the addresses of a name are removed.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, derive_more::Debug, Deserialize)]
+#[debug("Offline {{ query: {query:?}, families: {families:?} }}")]
 #[serde(deny_unknown_fields, expecting = "a table with `query` and `families`")]
 pub(super) struct OfflineRequest {
     pub(super) query: Vec<QueryParameter>,
@@ -405,26 +357,26 @@ impl UpdateUrlDefinition {
         if errors.0.is_empty() { Ok(definition) } else { Err(errors.0) }
     }
 
-    fn from_stored(stored: StoredDefinition, errors: &mut DefinitionErrors) -> Self {
-        let is_dyndns2 = stored.like == Some(BaseProtocol::Dyndns2);
-        let fields = account_fields(stored.credentials.as_ref(), is_dyndns2);
+    fn from_stored(mut stored: StoredDefinition, errors: &mut DefinitionErrors) -> Self {
+        let is_dyndns2 = stored.is_dyndns2();
         let families = supported_families(stored.families.as_deref());
         let zones = parse_domain_names("zones", &stored.zones, errors);
 
         let mut main = StoredRequestVariant {
-            url: Some(stored.url),
-            query: stored.query,
-            wildcard: stored.wildcard,
-            offline: stored.offline,
-            basic: stored.basic,
-            headers: stored.headers,
+            url: Some(stored.url.clone()),
+            query: stored.query.clone(),
+            wildcard: stored.wildcard.clone(),
+            offline: stored.offline.clone(),
+            basic: stored.basic.clone(),
+            headers: stored.headers.clone(),
         };
         if is_dyndns2 {
             main.query.get_or_insert_with(dyndns2::query);
             main.basic.get_or_insert_with(|| dyndns2::BASIC.to_owned());
+            stored.expect.extend(dyndns2::examples());
         }
         let method = stored.method.unwrap_or_default();
-        let variants = parse_variants(main, stored.alternatives, method, errors);
+        let variants = parse_variants(main, stored.alternatives.clone(), method, errors);
 
         // The waits stay texts, so they are only checked here.
         for (at, rule) in stored.reply.iter().enumerate() {
@@ -434,27 +386,11 @@ impl UpdateUrlDefinition {
             errors.parse_duration(&format!("expect[{at}].wait"), example.wait.as_deref());
         }
 
-        let replies = ReplyRules {
-            provider: name_in_messages(&stored.name, &fields),
-            rules: stored.reply,
-            is_dyndns2,
-            echo: stored.echo,
-            has_unexplained_refusals: stored.unexplained_refusals,
-            is_abuse_temporary: stored.temporary_abuse,
-            has_names: stored.names_in_reply,
-            reason_element: stored.reason_element,
-            usual_causes: stored.usual_causes,
-        };
-        let mut reply_examples = stored.expect;
-        if is_dyndns2 {
-            reply_examples.extend(dyndns2::examples());
-        }
-
-        let limits = stored.limits;
+        let limits = &stored.limits;
         let public_zones = parse_domain_names("limits.public_zones", &limits.public_zones, errors);
         let cooldown = errors.parse_duration("limits.cooldown", limits.cooldown.as_deref());
         let refresh = errors.parse_duration("limits.refresh", limits.refresh.as_deref());
-        let rate = limits.rate.and_then(|rate| {
+        let rate = limits.rate.as_ref().and_then(|rate| {
             let period = errors.ok_or_add("limits.rate.per", duration(&rate.per))?;
             Some(RequestRate::requests(rate.requests.get(), period.as_secs()))
         });
@@ -463,42 +399,21 @@ impl UpdateUrlDefinition {
             .per_call
             .unwrap_or_else(|| cautious_granularity(&families, &variants, is_dyndns2));
         Self {
-            id: stored.id,
-            name: stored.name,
-            source_operator: stored.source_operator,
-            docs: stored.docs,
-            credential_page: stored.credential_page,
-            example_target: stored.example.map(|example| (example.zone, example.name)),
-            test_evidence: stored.verified,
-            insecure: stored.insecure,
-            closed: stored.closed,
-            warning: stored.warning,
-            note: stored.note,
-            usual_mistakes: stored.usual_mistakes,
-            ipv6_only_warning: stored.ipv6_only_warning,
+            id: stored.id.clone(),
+            name: stored.name.clone(),
             publication_time: errors
                 .parse_duration("publication_time", stored.publication_time.as_deref()),
-            reach: stored.scope,
-            fields,
+            fields: account_fields(&stored),
             families,
-            is_ipv6_on_request: stored.ipv6_on_request,
-            unsupported: stored.unsupported,
-            one_name_hint: stored.one_name_hint,
             per_call,
             cooldown: cooldown.unwrap_or_default(),
             refresh,
             names_per_call: limits.hosts.unwrap_or(1),
             rate,
-            label_parameter: stored.label_parameter,
-            one_zone: limits.one_zone,
             public_zones,
             zones,
-            subdomains_follow: stored.subdomains_follow,
-            digest_without_wildcard: stored.digest_without_wildcard,
-            apex: stored.apex.unwrap_or_else(|| "@".to_owned()),
             variants,
-            replies,
-            reply_examples,
+            stored,
         }
     }
 
@@ -536,7 +451,7 @@ impl UpdateUrlDefinition {
 
     /// Why a name gets no update of its own, if it always has the addresses of a name above it.
     pub(super) fn subdomain_fault(&self, name: &DomainName) -> Option<Fault> {
-        if !self.subdomains_follow {
+        if !self.stored.subdomains_follow {
             return None;
         }
         let zone = name.longest_zone(&self.zones)?;
@@ -580,24 +495,13 @@ fn parse_domain_names(
 
 /// The listed families, IPv4 first. Without a list, the provider supports both.
 fn supported_families(listed: Option<&[StoredDefinitionFamily]>) -> Vec<Family> {
-    let Some(listed) = listed else { return vec![Family::V4, Family::V6] };
+    let Some(listed) = listed else { return Family::BOTH.to_vec() };
 
-    let mut families = Vec::new();
-    if listed.contains(&StoredDefinitionFamily::Ipv4) {
-        families.push(Family::V4);
-    }
-    if listed.contains(&StoredDefinitionFamily::Ipv6) {
-        families.push(Family::V6);
-    }
-    families
-}
-
-/// The name without its remark in brackets. A server of the user's choice has none.
-fn name_in_messages(name: &str, fields: &[UpdateUrlField]) -> String {
-    if fields.iter().any(|field| field.key == "server") {
-        return "the server".to_owned();
-    }
-    crate::info::without_remark(name).to_owned()
+    let families = listed.iter().map(|family| match family {
+        StoredDefinitionFamily::Ipv4 => Family::V4,
+        StoredDefinitionFamily::Ipv6 => Family::V6,
+    });
+    families.sorted().dedup().collect()
 }
 
 /// The granularity of a provider whose definition does not specify it. If a request can contain
@@ -621,12 +525,9 @@ fn cautious_granularity(
     }
 }
 
-fn account_fields(
-    written: Option<&BTreeMap<String, StoredField>>,
-    is_dyndns2: bool,
-) -> Vec<UpdateUrlField> {
-    let Some(written) = written else {
-        return if is_dyndns2 { dyndns2::fields() } else { Vec::new() };
+fn account_fields(stored: &StoredDefinition) -> Vec<UpdateUrlField> {
+    let Some(written) = &stored.credentials else {
+        return if stored.is_dyndns2() { dyndns2::fields() } else { Vec::new() };
     };
     let field = |(key, credential): (&String, &StoredField)| match credential {
         StoredField::About(description) => UpdateUrlField::required_secret(key, description),

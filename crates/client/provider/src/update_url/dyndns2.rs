@@ -13,6 +13,8 @@ use crate::update_url::definition::{
 use crate::update_url::reply::{ParsedReply, ReplyExample};
 use crate::update_url::stored_definition::ReplyMeaning;
 use dynflare_core::address::Family;
+use dynflare_core::quantity::pluralize;
+use dynflare_net::encoding::is_decimal;
 use itertools::Itertools;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -153,8 +155,7 @@ pub(super) fn read(body: &str, names: usize, sent: &[IpAddr]) -> Option<Vec<Pars
     }
 
     // It is unclear which names the lines are about, so the result of every name is unknown.
-    let count =
-        if lines.len() == 1 { "1 line".to_owned() } else { format!("{} lines", lines.len()) };
+    let count = pluralize(lines.len(), "line");
     let description = format!("{{provider}} answered with {count} for {names} names");
     Some(vec![ParsedReply::new(None, ReplyScope::Name, &description, body); names])
 }
@@ -226,7 +227,7 @@ fn wrong_address(named: &[IpAddr], sent: &[IpAddr]) -> Option<IpAddr> {
 fn parse_wait(code: &str) -> Option<Duration> {
     let rest = code.strip_prefix('w')?;
     let digits = rest.strip_suffix(['h', 'm', 's'])?;
-    if digits.is_empty() || !digits.bytes().all(|b| b.is_ascii_digit()) {
+    if !is_decimal(digits) {
         return None;
     }
     let wait = crate::update_url::definition::duration(rest).ok()?;

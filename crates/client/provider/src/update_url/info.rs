@@ -101,7 +101,7 @@ fn provider_info(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
         .all(|variant| !matches!(variant.wildcard, WildcardHandling::None));
 
     // Some providers update something other than a name, such as a tunnel.
-    let has_dns_records = definition.example_target.is_none()
+    let has_dns_records = definition.stored.example.is_none()
         || definition.variants.iter().any(RequestVariant::contains_names);
 
     let mut unknown_features = Vec::new();
@@ -109,7 +109,7 @@ fn provider_info(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
         (ProviderFeature::Ipv6, types.contains(&RecordType::Aaaa)),
         (ProviderFeature::Wildcards, wildcard),
     ] {
-        if !is_supported && !definition.unsupported.contains(&feature) {
+        if !is_supported && !definition.stored.unsupported.contains(&feature) {
             unknown_features.push(feature);
         }
     }
@@ -117,7 +117,7 @@ fn provider_info(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
     ProviderInfo {
         id: &definition.id,
         name: &definition.name,
-        source_operator: definition.source_operator.as_deref(),
+        source_operator: definition.stored.source_operator.as_deref(),
         types,
         // Users cannot have the apex of a provider's own zone.
         capabilities: ProviderCapabilities {
@@ -125,7 +125,7 @@ fn provider_info(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
             apex: definition.zones.is_empty(),
             ..OWN.capabilities
         },
-        is_ipv6_on_request: definition.is_ipv6_on_request,
+        is_ipv6_on_request: definition.stored.ipv6_on_request,
         unknown_features: unknown_features.leak(),
         publication: if has_dns_records {
             PublicationKind::PublicZone
@@ -133,17 +133,18 @@ fn provider_info(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
             PublicationKind::NoDns
         },
         rates: definition.rate.as_slice(),
-        warning: definition.warning.as_deref(),
-        note: definition.note.as_deref(),
-        usual_mistakes: definition.usual_mistakes.as_deref(),
-        docs: &definition.docs,
-        credential_page: definition.credential_page.as_deref(),
+        warning: definition.stored.warning.as_deref(),
+        note: definition.stored.note.as_deref(),
+        usual_mistakes: definition.stored.usual_mistakes.as_deref(),
+        docs: &definition.stored.docs,
+        credential_page: definition.stored.credential_page.as_deref(),
         fields: fields.leak(),
         example_target: definition
-            .example_target
+            .stored
+            .example
             .as_ref()
-            .map(|(zone, name)| (zone.as_str(), name.as_str())),
-        evidence: parse_evidence(&definition.test_evidence)
+            .map(|example| (example.zone.as_str(), example.name.as_str())),
+        evidence: parse_evidence(&definition.stored.verified)
             .expect("invariant: the definition is checked"),
         example_account: None,
         ..OWN

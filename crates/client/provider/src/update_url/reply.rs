@@ -1,8 +1,9 @@
 //! Interprets replies: by the definition's own rules in order, then by the dyndns2 protocol if the
 //! definition is like it, and finally by the HTTP status.
 
+use crate::info::without_remark;
 use crate::push::{PushOutcome, PushUpdateError, RedirectedUpdate, RefusalKind, ReplyScope};
-use crate::update_url::definition::duration;
+use crate::update_url::definition::{UpdateUrlDefinition, duration};
 use crate::update_url::dyndns2;
 use crate::update_url::stored_definition::ReplyMeaning;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -10,33 +11,11 @@ use dynflare_core::name::DomainName;
 use dynflare_core::suspension::SuspensionPeriod;
 use itertools::Itertools;
 use serde::Deserialize;
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
 /// Rules only examine this many octets of a reply.
 const MAX_EXAMINED: usize = 64 * 1024;
-
-/// The reply rules of a definition.
-#[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts about a provider")]
-pub(super) struct ReplyRules {
-    /// What messages call the provider.
-    pub(super) provider: String,
-    pub(super) rules: Vec<ReplyRule>,
-    pub(super) is_dyndns2: bool,
-    pub(super) echo: Option<EchoRule>,
-    /// Whether the reply that means `denied` is also sent for every other problem.
-    pub(super) has_unexplained_refusals: bool,
-    /// Whether a block for abuse ends by itself.
-    pub(super) is_abuse_temporary: bool,
-    /// Whether a successful reply contains the names that were updated.
-    pub(super) has_names: bool,
-    /// The XML element with the reason of a refusal. Messages quote it instead of the whole reply.
-    pub(super) reason_element: Option<String>,
-    /// What usually leads to a refusal with this meaning, as a sentence in lower case.
-    pub(super) usual_causes: BTreeMap<ReplyMeaning, String>,
-}
 
 /// Whether a successful reply must repeat the addresses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -111,21 +90,21 @@ pub(super) struct ReplyExample {
     pub(super) wait: Option<String>,
 }
 
-impl ReplyRules {
+impl UpdateUrlDefinition {
     /// What a refusal says about retries. The dyndns2 protocol forbids them after each of its
     /// errors except `911` and `dnserr`. Providers with other protocols also use its code
     /// `badauth`.
     pub(super) fn refusal_kind(&self, refusal: &Fault) -> RefusalKind {
         let reply = refusal.said.as_deref().unwrap_or_default().to_ascii_lowercase();
-        let is_dyndns2 = self.is_dyndns2 && dyndns2::read(&reply, 1, &[]).is_some();
+        let is_dyndns2 = self.stored.is_dyndns2() && dyndns2::read(&reply, 1, &[]).is_some();
         // Each retry would overwrite the other name again.
         let has_updated_other_name = self.redirected_update(refusal).is_some();
 
         if refusal.class == FaultClass::Barred {
-            if self.is_abuse_temporary { RefusalKind::Unexplained } else { RefusalKind::Final }
+            if self.stored.temporary_abuse { RefusalKind::Unexplained } else { RefusalKind::Final }
         } else if is_dyndns2 || has_updated_other_name || reply.contains("badauth") {
             RefusalKind::Final
-        } else if refusal.class == FaultClass::Denied && self.has_unexplained_refusals {
+        } else if refusal.class == FaultClass::Denied && self.stored.unexplained_refusals {
             RefusalKind::Unexplained
         } else {
             RefusalKind::Explained
@@ -134,28 +113,35 @@ impl ReplyRules {
 
     /// The success behind a refusal from [`Self::check_name`].
     pub(super) fn redirected_update(&self, refusal: &Fault) -> Option<RedirectedUpdate> {
-        if !self.has_names || refusal.class != FaultClass::Denied {
+        if !self.stored.names_in_reply || refusal.class != FaultClass::Denied {
             return None;
         }
 
         let reply = refusal.said.as_deref()?;
-        let rule =
-            self.rules.iter().find(|rule| is_success(rule.means) && rule.matches(200, reply))?;
+        let rule = self
+            .stored
+            .reply
+            .iter()
+            .find(|rule| is_success(rule.means) && rule.matches(200, reply))?;
         let is_changed = rule.means == ReplyMeaning::Updated;
         let outcome = if is_changed { PushOutcome::Updated } else { PushOutcome::Unchanged };
         Some(RedirectedUpdate { names: domain_names(reply), outcome })
     }
 
     /// The meaning of a reply for each name of a call that sent these addresses.
-    pub(super) fn read(
+    pub(super) fn read_reply(
         &self,
         reply: &ProviderReply<'_>,
         names: usize,
         sent: &[IpAddr],
     ) -> Vec<ParsedReply> {
+        // A server of the user's choice has no name.
+        let provider =
+            if self.has_field("server") { "the server" } else { without_remark(&self.name) };
+
         let mut replies = self.interpret(reply, names, sent);
         for parsed in &mut replies {
-            parsed.description = parsed.description.replace("{provider}", &self.provider);
+            parsed.description = parsed.description.replace("{provider}", provider);
         }
         replies
     }
@@ -174,11 +160,11 @@ impl ReplyRules {
             let has_status = !rule.statuses().is_empty();
             (has_status || !is_error_page) && rule.matches(reply.status, body)
         };
-        if let Some(rule) = self.rules.iter().find(applies) {
+        if let Some(rule) = self.stored.reply.iter().find(applies) {
             return vec![self.by_rule(rule, reply, sent); names];
         }
 
-        if self.is_dyndns2
+        if self.stored.is_dyndns2()
             && !is_error_page
             && let Some(replies) = dyndns2::read(body, names, sent)
         {
@@ -190,7 +176,12 @@ impl ReplyRules {
 
     /// The meaning of a reply that matches this rule.
     fn by_rule(&self, rule: &ReplyRule, reply: &ProviderReply<'_>, sent: &[IpAddr]) -> ParsedReply {
-        let scope = rule.about.unwrap_or(default_scope(rule.means));
+        let mut scope = rule.about.unwrap_or(default_scope(rule.means));
+        // A refusal without a reason may be about one name, so it does not stop the others.
+        if rule.means == ReplyMeaning::Denied && self.stored.unexplained_refusals {
+            scope = ReplyScope::Name;
+        }
+
         let description = describe(rule.means, scope);
         let message = self.reason(reply.body).unwrap_or(reply.body).trim();
         let mut parsed = ParsedReply::new(Some(rule.means), scope, description, message);
@@ -200,21 +191,20 @@ impl ReplyRules {
             parsed.wait = reply.retry_after;
         }
 
-        if rule.means == ReplyMeaning::Denied && self.has_unexplained_refusals {
-            return parsed.unexplained();
-        }
         self.check_echo(parsed, sent)
     }
 
     fn reason<'a>(&self, body: &'a str) -> Option<&'a str> {
-        let (_, rest) = body.split_once(&format!("<{}>", self.reason_element.as_ref()?))?;
+        let (_, rest) = body.split_once(&format!("<{}>", self.stored.reason_element.as_ref()?))?;
         rest.split('<').next()
     }
 
     /// Adds the usual cause to a refusal. It is part of the description, because a suspension saves
     /// no hint.
     pub(super) fn with_usual_cause(&self, mut parsed: ParsedReply) -> ParsedReply {
-        if let Some(cause) = parsed.meaning.and_then(|meaning| self.usual_causes.get(&meaning)) {
+        if let Some(cause) =
+            parsed.meaning.and_then(|meaning| self.stored.usual_causes.get(&meaning))
+        {
             parsed.description = format!("{}; {cause}", parsed.description);
         }
         parsed
@@ -222,7 +212,7 @@ impl ReplyRules {
 
     /// Makes a success a refusal if the reply only contains other names than `name`.
     pub(super) fn check_name(&self, parsed: ParsedReply, name: &str) -> ParsedReply {
-        if !self.has_names || !parsed.meaning.is_some_and(is_success) {
+        if !self.stored.names_in_reply || !parsed.meaning.is_some_and(is_success) {
             return parsed;
         }
 
@@ -247,7 +237,7 @@ impl ReplyRules {
     /// The sent addresses that a successful reply leaves out although it repeats others. An unknown
     /// server that only reads the first of two addresses is detected by that.
     pub(super) fn ignored_addresses(&self, body: &str, sent: &[IpAddr]) -> Vec<IpAddr> {
-        if self.echo != Some(EchoRule::IfAny) {
+        if self.stored.echo != Some(EchoRule::IfAny) {
             return Vec::new();
         }
 
@@ -261,7 +251,9 @@ impl ReplyRules {
     /// If the definition requires it, a success only counts if the reply repeats every sent
     /// address.
     fn check_echo(&self, parsed: ParsedReply, sent: &[IpAddr]) -> ParsedReply {
-        if self.echo != Some(EchoRule::Always(true)) || !parsed.meaning.is_some_and(is_success) {
+        if self.stored.echo != Some(EchoRule::Always(true))
+            || !parsed.meaning.is_some_and(is_success)
+        {
             return parsed;
         }
         let echoed = addresses(&parsed.message);
@@ -408,36 +400,26 @@ impl ParsedReply {
         Self { meaning: None, description, ..self }
     }
 
-    /// Makes this a refusal without a reason. It may be about one name, so it does not stop the
-    /// others.
-    fn unexplained(self) -> Self {
-        let description = describe(ReplyMeaning::Denied, ReplyScope::Name).to_owned();
-        Self { scope: ReplyScope::Name, description, ..self }
-    }
-
     /// Converts the reply into the result of the update. The caller masks secrets in the text.
     pub(super) fn into_result(self, status: u16) -> Result<PushOutcome, PushUpdateError> {
-        let (class, suspension) = match self.meaning {
+        let class = match self.meaning {
             Some(ReplyMeaning::Updated) => return Ok(PushOutcome::Updated),
             Some(ReplyMeaning::Unchanged) => return Ok(PushOutcome::Unchanged),
-            Some(ReplyMeaning::Denied) => {
-                (FaultClass::Denied, Some(SuspensionPeriod::UntilChanged))
-            }
-            Some(ReplyMeaning::NoSuchName) => {
-                (FaultClass::NoSuchName, Some(SuspensionPeriod::UntilChanged))
-            }
-            Some(ReplyMeaning::Abuse) => (FaultClass::Barred, Some(SuspensionPeriod::UntilChanged)),
-            Some(ReplyMeaning::Rejected) => {
-                (FaultClass::Invalid, Some(SuspensionPeriod::UntilChanged))
-            }
+            Some(ReplyMeaning::Denied) => FaultClass::Denied,
+            Some(ReplyMeaning::NoSuchName) => FaultClass::NoSuchName,
+            Some(ReplyMeaning::Abuse) => FaultClass::Barred,
+            Some(ReplyMeaning::Rejected) => FaultClass::Invalid,
             Some(ReplyMeaning::RetryLater) if (500..600).contains(&status) => {
-                (FaultClass::Unavailable, self.wait.map(SuspensionPeriod::For))
+                FaultClass::Unavailable
             }
-            Some(ReplyMeaning::RetryLater) => {
-                (FaultClass::RateLimited, self.wait.map(SuspensionPeriod::For))
-            }
-            None if status == 403 => (FaultClass::Denied, None),
-            None => (FaultClass::Unexpected, None),
+            Some(ReplyMeaning::RetryLater) => FaultClass::RateLimited,
+            None if status == 403 => FaultClass::Denied,
+            None => FaultClass::Unexpected,
+        };
+        let suspension = match self.meaning {
+            Some(ReplyMeaning::RetryLater) => self.wait.map(SuspensionPeriod::For),
+            Some(_) => Some(SuspensionPeriod::UntilChanged),
+            None => None,
         };
 
         let mut fault = Fault::new(class, self.description)

@@ -58,7 +58,7 @@ fn every_definition_is_valid_and_has_the_id_of_its_file() {
 fn every_definition_has_examples_of_success_and_rejected_credentials() {
     for definition in all() {
         let has = |wanted: &[ReplyMeaning]| {
-            definition.reply_examples.iter().any(|one| wanted.contains(&one.means))
+            definition.stored.expect.iter().any(|one| wanted.contains(&one.means))
         };
         assert!(
             has(&[ReplyMeaning::Updated, ReplyMeaning::Unchanged]),
@@ -77,7 +77,7 @@ fn empty_and_html_replies_never_count_as_success() {
         {
             let reply = ProviderReply { status, body, retry_after: None };
             let response =
-                definition.replies.read(&reply, 1, &[V4.parse().expect("an address")]).remove(0);
+                definition.read_reply(&reply, 1, &[V4.parse().expect("an address")]).remove(0);
             assert!(
                 !matches!(response.meaning, Some(ReplyMeaning::Updated | ReplyMeaning::Unchanged)),
                 "{}: {status} {body:?} counts as success",
@@ -95,7 +95,7 @@ fn error_pages_and_rate_limits_are_temporary_at_every_provider() {
         let mut replies = vec![(429, String::new()), (429, "Too Many Requests".to_owned())];
         // A page may contain any word that has a meaning at the provider.
         let examples =
-            definition.reply_examples.iter().map(|example| example.body.replace("{ip}", V4));
+            definition.stored.expect.iter().map(|example| example.body.replace("{ip}", V4));
         for page in
             examples.map(|text| format!("<html>\n{text}\n</html>")).chain([usual.to_owned()])
         {
@@ -105,7 +105,7 @@ fn error_pages_and_rate_limits_are_temporary_at_every_provider() {
         for (status, body) in replies {
             let reply = ProviderReply { status, body: &body, retry_after: None };
             let parsed =
-                definition.replies.read(&reply, 1, &[V4.parse().expect("an address")]).remove(0);
+                definition.read_reply(&reply, 1, &[V4.parse().expect("an address")]).remove(0);
             let result = parsed.into_result(status);
             let is_temporary = result.as_ref().is_err_and(|error| {
                 error.fault.class.policy().is_temporary()
@@ -125,8 +125,8 @@ fn adapter(definition: &UpdateUrlDefinition) -> UpdateUrlAdapter {
 fn added_wildcards_do_not_change_the_saved_digests() {
     for id in ["desec-dyndns", "dondominio", "dyn", "gigahostno", "njalla-dyndns"] {
         let definition = super::find(id).expect("a definition");
-        let mut released =
-            UpdateUrlDefinition { digest_without_wildcard: false, ..definition.clone() };
+        let mut released = definition.clone();
+        released.stored.digest_without_wildcard = false;
         released.variants[0].wildcard = WildcardHandling::None;
 
         let digest = |definition| adapter(definition).settings_digest(7);
@@ -176,7 +176,7 @@ fn step(name: &str, zone: &DomainName, family: Family) -> PushUpdate {
 fn every_definition_builds_valid_requests_with_name_and_address() {
     let settings = NetworkSettings { ca_files: Vec::new(), user_agent: "dynflare".to_owned() };
     let network = Network::new(settings);
-    for definition in all().into_iter().filter(|definition| definition.closed.is_none()) {
+    for definition in all().into_iter().filter(|definition| definition.stored.closed.is_none()) {
         let zone = definition.zones.first().cloned();
         let zone = zone.unwrap_or_else(|| DomainName::parse("example.org").expect("a name"));
         for variant in &definition.variants {
@@ -215,7 +215,7 @@ fn every_definition_builds_valid_requests_with_name_and_address() {
 fn requests_contain_the_name_of_the_example_record() {
     let settings = NetworkSettings { ca_files: Vec::new(), user_agent: "dynflare".to_owned() };
     let network = Network::new(settings);
-    for definition in all().into_iter().filter(|definition| definition.closed.is_none()) {
+    for definition in all().into_iter().filter(|definition| definition.stored.closed.is_none()) {
         let example = super::info(&definition.id).expect("a row").example_record();
         let [_, zone, _, label] = example.split(':').collect::<Vec<_>>()[..] else {
             panic!("{example}")
@@ -271,7 +271,8 @@ fn requests_for_both(definition: &UpdateUrlDefinition, account: &ProviderAccount
 
 #[test]
 fn a_provider_that_replaces_both_addresses_gets_both_in_one_request() {
-    for definition in all().into_iter().filter(|one| one.families.len() > 1 && one.closed.is_none())
+    for definition in
+        all().into_iter().filter(|one| one.families.len() > 1 && one.stored.closed.is_none())
     {
         for variant in &definition.variants {
             let requests = requests_for_both(&definition, &account(variant));
@@ -285,7 +286,9 @@ fn a_provider_that_replaces_both_addresses_gets_both_in_one_request() {
                         definition.id
                     );
                 }
-                PushFamilyScope::OneFamily if definition.reach == CredentialReach::Record => {
+                PushFamilyScope::OneFamily
+                    if definition.stored.scope == CredentialReach::Record =>
+                {
                     assert!(requests.is_empty(), "{}: {requests:?}", definition.id);
                 }
                 PushFamilyScope::OneFamily => {
@@ -311,7 +314,7 @@ fn every_definition_says_what_its_credentials_and_requests_affect() {
         );
         let anonymous = definition.variants.iter().any(|variant| !variant.contains_names());
         let is_limited =
-            matches!(definition.reach, CredentialReach::Name | CredentialReach::Record);
+            matches!(definition.stored.scope, CredentialReach::Name | CredentialReach::Record);
         assert!(!anonymous || is_limited, "{id}: requests without a name can only update one");
     }
 }
@@ -324,7 +327,7 @@ fn credentials_for_one_record_cannot_have_both_address_families() {
     });
     let both: Vec<_> = keys.iter().map(|key| (key, None)).collect();
     for definition in all() {
-        let is_record = definition.reach == CredentialReach::Record;
+        let is_record = definition.stored.scope == CredentialReach::Record;
         let reach = super::credential_reach(&definition.id);
         assert_eq!(super::excess_records(reach, &both).is_some(), is_record, "{}", definition.id);
         assert!(super::excess_records(reach, &both[..1]).is_none(), "{}", definition.id);
@@ -492,7 +495,7 @@ fn one_desec_request_contains_all_names_of_a_domain() {
     let names = "a.example.org,b.example.org,c.example.org";
     assert_eq!(get.requests(&steps), [format!("/?hostname={names}&myipv4={V4}&myipv6=preserve")]);
     let reply = ProviderReply { status: 200, body: "good", retry_after: None };
-    let parsed = definition.replies.read(&reply, 3, &[V4.parse().expect("an address")]);
+    let parsed = definition.read_reply(&reply, 3, &[V4.parse().expect("an address")]);
     assert!(
         parsed.len() == 3 && parsed.iter().all(|one| one.meaning == Some(ReplyMeaning::Updated))
     );
