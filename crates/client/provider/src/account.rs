@@ -23,7 +23,7 @@ pub struct ProviderAccount {
 impl ProviderAccount {
     /// The value of a field; empty if it is not set.
     pub fn value(&self, key: &str) -> &str {
-        self.fields.get(key).map(Secret::expose).unwrap_or_default()
+        self.find_value(key).unwrap_or_default()
     }
 
     /// The value of a field, if it is set.

@@ -15,7 +15,6 @@ use dynflare_core::pacing::{MonotonicTime, RequestBudget};
 use dynflare_net::{RequestCounter, RequestEffect};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -39,7 +38,8 @@ const RATE_LIMIT_PAUSE: Duration = Duration::from_secs(60);
 const OUTAGE_PAUSE: Duration = Duration::from_secs(10);
 
 /// A limit that a provider documents: a number of requests in any period of a certain length.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{requests} {} in {seconds} s", if *is_for_writes { "changes" } else { "requests" })]
 pub struct RequestRate {
     requests: usize,
     seconds: u64,
@@ -60,13 +60,6 @@ impl RequestRate {
     fn budget(self) -> RequestBudget {
         let period = Duration::from_secs(self.seconds).saturating_add(TRANSIT_MARGIN);
         RequestBudget::new(self.requests, period).with_reserve(RATE_RESERVE)
-    }
-}
-
-impl fmt::Display for RequestRate {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let noun = if self.is_for_writes { "changes" } else { "requests" };
-        write!(f, "{} {noun} in {} s", self.requests, self.seconds)
     }
 }
 

@@ -16,6 +16,7 @@ use dynflare_net::RequestEffect;
 use dynflare_net::program::{ProgramCommand, ProgramCommandError, ProgramOutput};
 use itertools::Itertools;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::sync::{Mutex, Semaphore};
@@ -95,8 +96,7 @@ impl ExecAdapter {
     }
 
     async fn run(&self, request: &Value, effect: RequestEffect) -> Result<Value, Fault> {
-        let permit = self.permits.acquire().await;
-        let _permit = permit.expect("invariant: the semaphore is never closed");
+        let _permit = self.permits.acquire().await;
 
         let command = ProgramCommand {
             argv: &self.settings.command,
@@ -123,8 +123,7 @@ impl ExecAdapter {
             "name": key.name.as_str(),
             "type": key.rtype.as_str(),
         });
-        let response = self.run(&request, RequestEffect::Read).await?;
-        let GetResponse { values: original, ttl } = self.parse_response(response, "values")?;
+        let GetResponse { values: original, ttl } = self.read(&request, "values").await?;
 
         let values = original.iter().map(|value| presentation_form(key.rtype, value));
         let values = values.sorted().dedup().collect_vec();
@@ -136,11 +135,9 @@ impl ExecAdapter {
         self.settings.command.first().map_or("the program", String::as_str)
     }
 
-    fn parse_response<T: for<'a> Deserialize<'a>>(
-        &self,
-        response: Value,
-        key: &str,
-    ) -> Result<T, Fault> {
+    /// Runs a request that changes nothing. `key` is the member that its response needs.
+    async fn read<T: DeserializeOwned>(&self, request: &Value, key: &str) -> Result<T, Fault> {
+        let response = self.run(request, RequestEffect::Read).await?;
         let output = response.to_string();
         serde_json::from_value(response).map_err(|_| {
             let description = format!("the response from {} has no valid `{key}`", self.name());
@@ -234,10 +231,8 @@ impl RrSetAdapter for ExecAdapter {
             return Ok(ProviderZone::named(zone));
         }
 
-        let response = self
-            .run(&json!({ "version": 1, "operation": "list-zones" }), RequestEffect::Read)
-            .await?;
-        let ZoneListResponse { zones } = self.parse_response(response, "zones")?;
+        let request = json!({ "version": 1, "operation": "list-zones" });
+        let ZoneListResponse { zones } = self.read(&request, "zones").await?;
         let zones: Vec<DomainName> =
             zones.iter().filter_map(|zone| DomainName::parse(zone).ok()).collect();
 

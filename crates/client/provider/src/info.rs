@@ -5,6 +5,7 @@ use crate::budgets::RequestRate;
 use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
+use itertools::Itertools;
 
 /// One built-in provider.
 #[derive(Clone, Copy, Debug)]
@@ -307,10 +308,9 @@ impl ProviderInfo {
 
     /// The record types that it supports, as text.
     pub fn types_text(&self) -> String {
-        let types: Vec<&str> = self.types.iter().map(|rtype| rtype.as_str()).collect();
         let remark =
             if self.is_ipv6_on_request { " (a name without a type only gets A)" } else { "" };
-        format!("{}{remark}", types.join(", "))
+        format!("{}{remark}", self.types.iter().join(", "))
     }
 
     /// The features that it does not support, as text.
@@ -383,10 +383,8 @@ impl ProviderInfo {
             fields.extend(self.setup_fields());
         }
 
-        let clauses: Vec<String> = fields
-            .iter()
-            .map(|field| format!("`{}` is {}", field.key, field.description))
-            .collect();
+        let mut clauses =
+            fields.iter().map(|field| format!("`{}` is {}", field.key, field.description));
         format!("check the credentials: {}", clauses.join("; "))
     }
 
@@ -524,13 +522,9 @@ impl AccountField {
             |key: &str| format!("{prefix}{}", key.to_ascii_uppercase().replace('-', "_"));
 
         let mut names = vec![variable_of(self.key)];
-        let of_aliases = self.aliases.iter().map(|alias| variable_of(alias));
-        for name in of_aliases.chain(self.variables.iter().map(|name| (*name).to_owned())) {
-            if !names.contains(&name) {
-                names.push(name);
-            }
-        }
-        names
+        names.extend(self.aliases.iter().map(|alias| variable_of(alias)));
+        names.extend(self.variables.iter().map(ToString::to_string));
+        names.into_iter().unique().collect()
     }
 }
 

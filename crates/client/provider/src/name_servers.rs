@@ -99,8 +99,8 @@ pub fn operator(server: &str) -> Option<&'static ProviderInfo> {
     }
 
     // The first label only numbers the server, as in `ns1`.
-    let labels: Vec<&str> = server.split('.').skip(1).collect();
-    labels.into_iter().rev().find_map(provider_of_label)
+    let (_, domain) = server.split_once('.')?;
+    domain.rsplit('.').find_map(provider_of_label)
 }
 
 /// The provider that a label in the name of a server stands for. Usually, the label is its ID.

@@ -53,6 +53,7 @@ pub(super) enum ThrottleDecision {
     GiveUp,
 }
 
+#[derive(Default)]
 struct Slowdown {
     gap: Duration,
     /// When a request was last sent or answered.
@@ -126,7 +127,7 @@ impl Throttle {
         let is_counted = sent == self.epoch;
         if is_counted {
             self.epoch.0 += 1;
-            self.slowdown.get_or_insert_with(|| Slowdown::new(now)).grow();
+            self.slowdown.get_or_insert_default().grow();
         }
 
         let Some(slowdown) = &mut self.slowdown else { return ThrottleDecision::Continue };
@@ -145,16 +146,6 @@ impl Throttle {
 }
 
 impl Slowdown {
-    fn new(now: MonotonicTime) -> Self {
-        Self {
-            gap: Duration::ZERO,
-            last_activity: now,
-            successes: 0,
-            refusals_in_a_row: 0,
-            refused_writes: 0,
-        }
-    }
-
     fn grow(&mut self) {
         self.gap = (self.gap * 2).clamp(FIRST_GAP, MAX_GAP);
         self.successes = 0;

@@ -6,7 +6,7 @@
 //! listed.
 
 use crate::ProviderZone;
-use crate::cloudflare::client::CloudflareRequest;
+use crate::cloudflare::client::{CloudflareClient, CloudflareRequest};
 use crate::cloudflare::errors::{CloudflareError, CloudflareErrorKind};
 use crate::cloudflare::json::{self, PatchScope};
 use crate::cloudflare::records::{conflicting_record, path, record_path};
@@ -38,8 +38,8 @@ pub(super) async fn apply(
     zone: &ProviderZone,
     changes: &[RecordChange],
 ) -> Vec<Outcome> {
-    let writer = Writer { cloudflare, zone, fatal_fault: OnceLock::new() };
-    let mut outcomes = Vec::new();
+    let writer = Writer { api: &cloudflare.api, zone, fatal_fault: OnceLock::new() };
+    let mut outcomes = BTreeMap::new();
     let mut steps: IndexedChanges<'_> = Vec::new();
     let mut rejected: BTreeMap<&RrSetKey, Fault> = BTreeMap::new();
     for (index, change) in changes.iter().enumerate() {
@@ -51,9 +51,10 @@ pub(super) async fn apply(
         if let Some(Err(fault)) = &outcome {
             rejected.entry(rrset_key(change)).or_insert_with(|| fault.clone());
         }
-        match outcome {
-            Some(outcome) => outcomes.push((index, outcome)),
-            None => steps.push((index, change)),
+        if let Some(outcome) = outcome {
+            outcomes.insert(index, outcome);
+        } else {
+            steps.push((index, change));
         }
     }
 
@@ -65,7 +66,6 @@ pub(super) async fn apply(
         outcomes.extend(join_all(batches).await.concat());
     }
 
-    let mut outcomes = BTreeMap::from_iter(outcomes);
     let unanswered =
         || Err(Fault::new(FaultClass::Unconfirmed, "the result of this change is unknown"));
     (0..changes.len()).map(|index| outcomes.remove(&index).unwrap_or_else(unanswered)).collect()
@@ -137,7 +137,7 @@ fn batches(groups: Vec<IndexedChanges<'_>>) -> Vec<Vec<IndexedChanges<'_>>> {
 
 /// Writes the changes of one zone.
 struct Writer<'a> {
-    cloudflare: &'a Cloudflare,
+    api: &'a CloudflareClient,
     zone: &'a ProviderZone,
     /// The fault after which nothing more is sent: rejected credentials, a reached limit, or no
     /// response.
@@ -169,7 +169,7 @@ impl Writer<'_> {
         let path = format!("{}/batch", path(self.zone));
         let body = Some(json::batch_body(changes.iter().copied(), scope));
         let request = CloudflareRequest::new(Method::POST, path, Some(self.zone.name.as_str()));
-        let answer = self.cloudflare.api.write(CloudflareRequest { body, ..request }).await?;
+        let answer = self.api.write(CloudflareRequest { body, ..request }).await?;
 
         let created: &[Value] = answer["posts"].as_array().map_or(&[], Vec::as_slice);
         self.check_created(created, changes).await
@@ -238,8 +238,7 @@ impl Writer<'_> {
 
         let zone = Some(self.zone.name.as_str());
         let key = Some(rrset_key(change));
-        let answer =
-            self.cloudflare.api.write(CloudflareRequest { method, path, body, zone, key }).await?;
+        let answer = self.api.write(CloudflareRequest { method, path, body, zone, key }).await?;
         self.check_created(&[answer], &[change]).await
     }
 
@@ -255,14 +254,13 @@ impl Writer<'_> {
                 requested.push(&key.name);
             }
         }
-        Ok(misplaced::delete_misplaced(&self.cloudflare.api, self.zone, created, &requested)
-            .await?)
+        Ok(misplaced::delete_misplaced(self.api, self.zone, created, &requested).await?)
     }
 
     /// Adds the conflicting record to the fault. This needs another request, so it is only done
     /// after a conflict.
     async fn explain_clash(&self, fault: Fault, key: &RrSetKey) -> Fault {
-        let Some(other) = conflicting_record(&self.cloudflare.api, self.zone, key).await else {
+        let Some(other) = conflicting_record(self.api, self.zone, key).await else {
             return fault;
         };
 

@@ -12,6 +12,7 @@ use dynflare_core::record::RrSetKey;
 use dynflare_net::RequestEffect;
 use dynflare_net::http::{HttpResponse, header};
 use itertools::Itertools;
+use std::iter::successors;
 use std::time::Duration;
 
 /// How long all requests are rejected after more than 1,200 requests in five minutes, if the
@@ -437,13 +438,8 @@ fn without_tags(text: &str) -> String {
 
 /// The codes from the most general to the most specific, and all of their messages.
 fn error_chain(errors: &[EnvelopeError]) -> (Vec<i64>, String) {
-    let (mut codes, mut messages) = (Vec::new(), Vec::new());
-    let mut level = errors;
-    while let Some(error) = level.first() {
-        codes.push(error.code);
-        messages.push(error.message.as_str());
-        level = &error.error_chain;
-    }
+    let chain = successors(errors.first(), |error| error.error_chain.first());
+    let (codes, messages): (_, Vec<_>) = chain.map(|error| (error.code, &*error.message)).unzip();
     (codes, messages.join(": "))
 }
 

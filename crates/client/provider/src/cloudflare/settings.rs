@@ -1,6 +1,6 @@
 //! Settings of a Cloudflare account: base URL and credential.
 
-use crate::account::mask;
+use crate::account::{credential_header, mask};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::http::BaseUrl;
 use dynflare_net::http::header::{AUTHORIZATION, HeaderName, HeaderValue};
@@ -91,14 +91,12 @@ impl CloudflareCredential {
     }
 
     fn header_value(&self, text: &str) -> Result<HeaderValue, Fault> {
-        let mut value = HeaderValue::from_str(text).map_err(|_| {
+        credential_header(text).map_err(|_| {
             let description =
                 format!("the {} contains a character that cannot be sent", self.noun());
             Fault::new(FaultClass::Denied, description)
                 .with_hint("copy it again: it contains a line break or another invisible character")
-        })?;
-        value.set_sensitive(true);
-        Ok(value)
+        })
     }
 
     /// Masks the credential in `text`.

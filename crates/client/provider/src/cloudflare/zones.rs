@@ -12,6 +12,7 @@ use crate::cloudflare::single_flight::SingleFlight;
 use crate::rest::parse_name;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
+use dynflare_net::suggest;
 use itertools::Itertools;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,23 +29,20 @@ const MAX_NAMED_ZONES: usize = 5;
 const MAX_FREE_COMMENT_LENGTH: usize = 100;
 const MAX_PAID_COMMENT_LENGTH: usize = 500;
 
-/// A zone with its status and plan.
+/// The statuses of zones. The preferred one is last, and any of them is better than another one.
+const STATUSES: [&str; 4] = ["moved", "initializing", "pending", "active"];
+
+/// A zone with its status and plan, as the API has listed it.
 #[derive(Clone, Debug)]
 struct CachedZone {
     zone: ProviderZone,
-    status: Status,
-    is_free: bool,
     listed: CloudflareZone,
 }
 
-/// The status of a zone. The preferred one is last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Status {
-    Other,
-    Moved,
-    Initializing,
-    Pending,
-    Active,
+impl CachedZone {
+    fn is_free(&self) -> bool {
+        self.listed.plan.as_ref().and_then(|plan| plan.legacy_id.as_deref()) == Some("free")
+    }
 }
 
 /// The zones that the credential can access, for messages.
@@ -128,11 +126,8 @@ impl CloudflareZoneCache {
 
         let all = self.all.refetch(fetch_all(api)).await?;
         longest_zone(&all, name).ok_or_else(|| {
-            let names: Vec<String> = all
-                .iter()
-                .take(MAX_NAMED_ZONES)
-                .map(|cached| cached.zone.name.to_string())
-                .collect();
+            let names: Vec<String> =
+                all.iter().map(|cached| cached.zone.name.to_string()).collect();
             missing_zone_fault(api, name, &names, all.len() as u64)
         })
     }
@@ -168,7 +163,7 @@ impl CloudflareZoneCache {
         let all = self.all.peek().unwrap_or_default();
 
         let mut cached = by_name.iter().chain(all.iter());
-        let is_free = cached.any(|cached| cached.zone.id == zone.id && cached.is_free);
+        let is_free = cached.any(|cached| cached.zone.id == zone.id && cached.is_free());
         if is_free { MAX_FREE_COMMENT_LENGTH } else { MAX_PAID_COMMENT_LENGTH }
     }
 
@@ -212,26 +207,14 @@ async fn fetch_all(api: &CloudflareClient) -> Result<Arc<Vec<CachedZone>>, Fault
 
 fn to_cached(zone: CloudflareZone) -> Option<CachedZone> {
     let name = parse_name(&zone.name)?;
-    let status = match zone.status.as_str() {
-        "active" => Status::Active,
-        "pending" => Status::Pending,
-        "initializing" => Status::Initializing,
-        "moved" => Status::Moved,
-        _ => Status::Other,
-    };
-    let is_free = zone.plan.as_ref().and_then(|plan| plan.legacy_id.as_deref()) == Some("free");
-    Some(CachedZone {
-        zone: ProviderZone { name, id: zone.id.clone() },
-        status,
-        is_free,
-        listed: zone,
-    })
+    Some(CachedZone { zone: ProviderZone { name, id: zone.id.clone() }, listed: zone })
 }
 
 /// The preferred zone with this name.
 fn preferred_zone(cached: &[CachedZone], name: &DomainName) -> Option<ProviderZone> {
     let of_name = cached.iter().filter(|cached| cached.zone.name == *name);
-    of_name.max_by_key(|cached| cached.status).map(|cached| cached.zone.clone())
+    let rank = |cached: &&CachedZone| STATUSES.iter().position(|one| *one == cached.listed.status);
+    of_name.max_by_key(rank).map(|cached| cached.zone.clone())
 }
 
 fn longest_zone(cached: &[CachedZone], name: &DomainName) -> Option<ProviderZone> {
@@ -267,13 +250,12 @@ fn missing_zone_fault(
 
 /// Lists names, for example `a`, `a and b`, or `a, b and 3 more`.
 fn list_names(names: &[String], total: u64) -> String {
-    let shown = &names[..names.len().min(MAX_NAMED_ZONES)];
+    let mut shown = names[..names.len().min(MAX_NAMED_ZONES)].to_vec();
     let more = total.saturating_sub(shown.len() as u64);
-    match (shown, more) {
-        (_, 1..) => format!("{} and {more} more", shown.join(", ")),
-        ([most @ .., last], 0) if !most.is_empty() => format!("{} and {last}", most.join(", ")),
-        (_, 0) => shown.join(", "),
+    if more > 0 {
+        shown.push(format!("{more} more"));
     }
+    suggest::list(&shown, "and")
 }
 
 #[cfg(test)]

@@ -1,9 +1,11 @@
 //! Sends the requests that the user defined, and interprets the replies.
 
+use crate::account::credential_header;
 use crate::budgets::{CredentialRequestBudget, short_rate_limit_wait};
 use crate::custom_api::settings::{CustomApiRequest, CustomApiSettings, SuccessCondition};
 use crate::custom_api::settings_text;
 use crate::custom_api::template::{CustomApiTemplate, ValueEncoding};
+use crate::fingerprint::fingerprint;
 use crate::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError, ReplyScope,
     ShortDigest,
@@ -20,7 +22,6 @@ use dynflare_net::http::{Client, HttpRequest, HttpResponse};
 use dynflare_net::http_date::retry_after;
 use dynflare_net::secret::{Secret, SecretMasker, collect_query_values};
 use dynflare_net::{ConnectionRoute, Network, RequestEffect};
-use ring::digest::{SHA256, digest};
 use serde_json::Value;
 use std::time::{Duration, SystemTime};
 use tokio::sync::Semaphore;
@@ -268,17 +269,14 @@ fn secret_masker(settings: &CustomApiSettings) -> SecretMasker {
         secrets.extend(collect_query_values(&literal_text(&request.path)));
     }
 
-    let secrets: Vec<&str> = secrets.iter().map(String::as_str).collect();
     SecretMasker::new(&secrets)
 }
 
 fn sensitive_header(text: &str) -> Result<HeaderValue, Fault> {
-    let mut value = HeaderValue::from_str(text).map_err(|_| {
+    credential_header(text).map_err(|_| {
         Fault::new(FaultClass::Invalid, "a header contains a character that cannot be sent")
             .with_hint("remove line breaks from `headers` and `secrets`")
-    })?;
-    value.set_sensitive(true);
-    Ok(value)
+    })
 }
 
 /// The value of `Content-Type` in lower case.
@@ -387,8 +385,7 @@ impl PushAdapter for CustomApiAdapter {
             text.push_str(secret.expose());
         }
 
-        let digest = digest(&SHA256, text.as_bytes());
-        let [a, b, c, ..] = *digest.as_ref() else { return ShortDigest::default() };
+        let [a, b, c, ..] = fingerprint([], text.as_bytes());
         [a, b, c]
     }
 
