@@ -1,8 +1,10 @@
 //! Tables that map the providers and credentials of each program to those of Dynflare.
 //!
-//! A value is a template with the names of the program's own keys. If a program supports several
-//! sets of credentials for a provider, each has a row. The first row whose keys are all given is
-//! used.
+//! A value is a template with the names of the program's own keys. The readers for inadyn and
+//! `OpenWrt` rename `username` to ddclient's `login`, so that all three share their templates.
+//!
+//! If a program supports several sets of credentials for a provider, each has a row. The first row
+//! whose keys are all given is used.
 
 mod ddclient;
 mod inadyn;
@@ -24,15 +26,15 @@ pub(crate) use ddclient::find_server_row;
 type Templates = &'static [(&'static str, &'static str)];
 
 /// One set of credentials for a provider of the other program.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(crate) struct MappingRow {
     /// The name of the provider in the other program, in lower case.
-    pub(crate) foreign_name: &'static str,
+    foreign_name: &'static str,
     /// The identifier in Dynflare. Empty if Dynflare does not support the provider.
-    pub(crate) provider: &'static str,
-    pub(crate) credentials: Templates,
+    provider: &'static str,
+    credentials: Templates,
     /// A note for the user. If Dynflare does not support the provider, the reason.
-    pub(crate) note: &'static str,
+    note: &'static str,
     /// Whether the other program logs in with the account's password, whereas Dynflare needs a key.
     replaces_login: bool,
 }
@@ -94,17 +96,22 @@ const PASSWORD_AS_KEY: Templates = &[("key", "{password}")];
 const PASSWORD_AS_SECRET: Templates = &[("secret", "{password}")];
 const PASSWORD_AS_TOKEN: Templates = &[("token", "{password}")];
 
-// The other program has `username` and `password`.
-const LOGIN: Templates = &[("username", "{username}"), ("password", "{password}")];
+// The other program has `login` and `password`.
+const LOGIN: Templates = &[("username", "{login}"), ("password", "{password}")];
 const LOGIN_AND_NETWORK: Templates =
-    &[("username", "{username}"), ("password", "{password}"), ("network", "{host}")];
+    &[("username", "{login}"), ("password", "{password}"), ("network", "{host}")];
+/// `record` is the host if that is a number.
 const LOGIN_AND_RECORD: Templates =
-    &[("username", "{username}"), ("password", "{password}"), ("record", "{record}")];
-const LOGIN_WITH_ACCOUNT: Templates = &[("account", "{username}"), ("key", "{password}")];
-const LOGIN_WITH_CLIENT_KEY: Templates =
-    &[("username", "{username}"), ("client_key", "{password}")];
-const LOGIN_WITH_MASTER_ID: Templates = &[("master_id", "{username}"), ("password", "{password}")];
-const LOGIN_WITH_TOKEN: Templates = &[("username", "{username}"), ("token", "{password}")];
+    &[("username", "{login}"), ("password", "{password}"), ("record", "{record}")];
+const LOGIN_AS_API_KEY_AND_SECRET: Templates =
+    &[("api_key", "{login}"), ("api_secret", "{password}")];
+const LOGIN_AS_TOKEN_AND_SECRET: Templates = &[("token", "{login}"), ("secret", "{password}")];
+const LOGIN_WITH_ACCOUNT: Templates = &[("account", "{login}"), ("key", "{password}")];
+const LOGIN_WITH_API_KEY_AND_RECORD: Templates =
+    &[("username", "{login}"), ("api_key", "{password}"), ("record", "{record}")];
+const LOGIN_WITH_CLIENT_KEY: Templates = &[("username", "{login}"), ("client_key", "{password}")];
+const LOGIN_WITH_MASTER_ID: Templates = &[("master_id", "{login}"), ("password", "{password}")];
+const LOGIN_WITH_TOKEN: Templates = &[("username", "{login}"), ("token", "{password}")];
 
 const FREEDNS: &str =
     "FreeDNS needs the token from the name's update URL instead of a user name and password";

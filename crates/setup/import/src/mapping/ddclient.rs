@@ -5,17 +5,12 @@
 //! distributions, and configurations that users have published.
 
 use crate::mapping::{
-    FREEDNS, HETZNER, MappingRow, NO_API, PASSWORD, PASSWORD_AS_API_KEY, PASSWORD_AS_KEY,
-    PASSWORD_AS_SECRET, PASSWORD_AS_TOKEN, SHUT_DOWN, SITELUTIONS, TOKEN, TWODNS, Templates,
+    FREEDNS, HETZNER, LOGIN, LOGIN_AND_NETWORK, LOGIN_AND_RECORD, LOGIN_AS_API_KEY_AND_SECRET,
+    LOGIN_AS_TOKEN_AND_SECRET, LOGIN_WITH_ACCOUNT, LOGIN_WITH_API_KEY_AND_RECORD,
+    LOGIN_WITH_CLIENT_KEY, LOGIN_WITH_TOKEN, MappingRow, NO_API, PASSWORD, PASSWORD_AS_API_KEY,
+    PASSWORD_AS_KEY, PASSWORD_AS_SECRET, PASSWORD_AS_TOKEN, SHUT_DOWN, SITELUTIONS, TOKEN, TWODNS,
     key_for_login, none, noted, row,
 };
-
-// The user name is in `login` here.
-const LOGIN: Templates = &[("username", "{login}"), ("password", "{password}")];
-/// `record` is the host if that is a number.
-const LOGIN_AND_RECORD: Templates =
-    &[("username", "{login}"), ("password", "{password}"), ("record", "{record}")];
-const LOGIN_WITH_ACCOUNT: Templates = &[("account", "{login}"), ("key", "{password}")];
 
 pub(super) const ROWS: &[MappingRow] = &[
     row("1984", "hosting-1984", PASSWORD_AS_KEY),
@@ -30,14 +25,14 @@ pub(super) const ROWS: &[MappingRow] = &[
     none("directnic", NO_API),
     row("dnsexit2", "dnsexit", PASSWORD_AS_KEY),
     row("dnsmadeeasy", "dnsmadeeasy-dynamic", LOGIN_AND_RECORD),
-    row("domeneshop", "domeneshop-dyndns", &[("token", "{login}"), ("secret", "{password}")]),
+    row("domeneshop", "domeneshop-dyndns", LOGIN_AS_TOKEN_AND_SECRET),
     row("dondominio", "dondominio", &[("username", "{login}"), ("key", "{password}")]),
     none("dslreports1", NO_API),
     row("duckdns", "duckdns", PASSWORD_AS_TOKEN),
     row("dynadot", "dynadot", PASSWORD),
     none("dyndns1", "the first DynDNS protocol is no longer in use"),
     row("dynu", "dynu-dyndns", LOGIN),
-    row("easydns", "easydns-dyndns", &[("username", "{login}"), ("token", "{password}")]),
+    row("easydns", "easydns-dyndns", LOGIN_WITH_TOKEN),
     none(
         "emailonly",
         "this protocol only sends mail; to get mail about changes, add a `[notify.NAME]` table \
@@ -47,7 +42,7 @@ pub(super) const ROWS: &[MappingRow] = &[
     noted(row("freedns", "freedns", TOKEN), FREEDNS),
     row("freemyip", "freemyip", PASSWORD_AS_TOKEN),
     row("gandi", "gandi", PASSWORD_AS_TOKEN),
-    row("godaddy", "godaddy", &[("api_key", "{login}"), ("api_secret", "{password}")]),
+    row("godaddy", "godaddy", LOGIN_AS_API_KEY_AND_SECRET),
     none("googledomains", SHUT_DOWN),
     row("henet", "he", PASSWORD_AS_KEY),
     row("he.net", "he", PASSWORD_AS_KEY),
@@ -74,29 +69,18 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("porkbun", "porkbun", &[("api_key", "{apikey}"), ("secret_api_key", "{secretapikey}")]),
     row("regfishde", "regfish-dyndns", PASSWORD_AS_TOKEN),
     row("simply.com", "simply-dyndns", LOGIN_WITH_ACCOUNT),
-    noted(
-        row(
-            "sitelutions",
-            "sitelutions",
-            &[("username", "{login}"), ("api_key", "{password}"), ("record", "{record}")],
-        ),
-        SITELUTIONS,
-    ),
+    noted(row("sitelutions", "sitelutions", LOGIN_WITH_API_KEY_AND_RECORD), SITELUTIONS),
     row("spaceship", "spaceship", &[("api_key", "{apikey}"), ("api_secret", "{secretapikey}")]),
-    row("spaceship", "spaceship", &[("api_key", "{login}"), ("api_secret", "{password}")]),
+    row("spaceship", "spaceship", LOGIN_AS_API_KEY_AND_SECRET),
     none("woima", SHUT_DOWN),
     none("yandex", SHUT_DOWN),
-    row("zoneedit1", "zoneedit", &[("username", "{login}"), ("token", "{password}")]),
+    row("zoneedit1", "zoneedit", LOGIN_WITH_TOKEN),
 ];
 
 /// Servers of the dyndns2 protocol, and of similar ones, by host name.
 pub(super) const SERVERS: &[MappingRow] = &[
     row("api.dynu.com", "dynu-dyndns", LOGIN),
-    row(
-        "api.domeneshop.no",
-        "domeneshop-dyndns",
-        &[("token", "{login}"), ("secret", "{password}")],
-    ),
+    row("api.domeneshop.no", "domeneshop-dyndns", LOGIN_AS_TOKEN_AND_SECRET),
     row("api.nic.ru", "nicru", LOGIN),
     row("app.luadns.com", "luadns-dyndns", LOGIN),
     row("carol.selfhost.de", "selfhost", LOGIN),
@@ -129,8 +113,8 @@ pub(super) const SERVERS: &[MappingRow] = &[
     row("ipv64.net", "ipv64", PASSWORD_AS_TOKEN),
     row("members.3322.net", "pubyun", LOGIN),
     row("members.3322.org", "pubyun", LOGIN),
-    row("members.dyndns.com", "dyn", &[("username", "{login}"), ("client_key", "{password}")]),
-    row("members.dyndns.org", "dyn", &[("username", "{login}"), ("client_key", "{password}")]),
+    row("members.dyndns.com", "dyn", LOGIN_WITH_CLIENT_KEY),
+    row("members.dyndns.org", "dyn", LOGIN_WITH_CLIENT_KEY),
     row("nic.changeip.com", "changeip", LOGIN),
     row("now-dns.com", "nowdns", LOGIN),
     row("svc.joker.com", "joker", LOGIN),
@@ -141,11 +125,7 @@ pub(super) const SERVERS: &[MappingRow] = &[
     row("update.spdyn.de", "spdyn", LOGIN),
     none("update.twodns.de", TWODNS),
     row("updates.dnsomatic.com", "dnsomatic", LOGIN),
-    row(
-        "updates.opendns.com",
-        "opendns",
-        &[("username", "{login}"), ("password", "{password}"), ("network", "{host}")],
-    ),
+    row("updates.opendns.com", "opendns", LOGIN_AND_NETWORK),
     row("www.dnshome.de", "dnshome", PASSWORD),
     row("www.ovh.com", "ovh-dynhost", LOGIN),
     row("ydns.io", "ydns", LOGIN),
@@ -153,8 +133,8 @@ pub(super) const SERVERS: &[MappingRow] = &[
 
 /// The row of a server that updates addresses.
 pub(crate) fn find_server_row(host: &str) -> Option<&'static MappingRow> {
-    let find = |host: &str| SERVERS.iter().find(|row| row.foreign_name == host);
-    find(host).or_else(|| {
-        ["www.", "ipv4.", "ipv6."].iter().find_map(|prefix| find(host.strip_prefix(prefix)?))
+    ["", "www.", "ipv4.", "ipv6."].iter().find_map(|prefix| {
+        let server = host.strip_prefix(prefix)?;
+        SERVERS.iter().find(|row| row.foreign_name == server)
     })
 }

@@ -4,13 +4,13 @@
 //! `username`, others in `password`.
 
 use crate::mapping::{
-    DDNSS, FREEDNS, KEY, LOGIN, LOGIN_AND_NETWORK, LOGIN_AND_RECORD, LOGIN_WITH_ACCOUNT,
-    LOGIN_WITH_CLIENT_KEY, LOGIN_WITH_MASTER_ID, LOGIN_WITH_TOKEN, MappingRow, NO_API, PASSWORD,
-    PASSWORD_AS_KEY, PASSWORD_AS_SECRET, PASSWORD_AS_TOKEN, SHUT_DOWN, SITELUTIONS, TOKEN, TWODNS,
-    Templates, none, noted, row,
+    DDNSS, FREEDNS, KEY, LOGIN, LOGIN_AND_NETWORK, LOGIN_AND_RECORD, LOGIN_AS_TOKEN_AND_SECRET,
+    LOGIN_WITH_ACCOUNT, LOGIN_WITH_API_KEY_AND_RECORD, LOGIN_WITH_CLIENT_KEY, LOGIN_WITH_MASTER_ID,
+    LOGIN_WITH_TOKEN, MappingRow, NO_API, PASSWORD, PASSWORD_AS_KEY, PASSWORD_AS_SECRET,
+    PASSWORD_AS_TOKEN, SHUT_DOWN, SITELUTIONS, TOKEN, TWODNS, Templates, none, noted, row,
 };
 
-const USERNAME_AS_TOKEN: Templates = &[("token", "{username}")];
+const LOGIN_AS_TOKEN: Templates = &[("token", "{login}")];
 
 pub(super) const ROWS: &[MappingRow] = &[
     row("3322.org", "pubyun", LOGIN),
@@ -22,7 +22,7 @@ pub(super) const ROWS: &[MappingRow] = &[
     row(
         "custom",
         "dyndns2",
-        &[("server", "{ddns-server}"), ("username", "{username}"), ("password", "{password}")],
+        &[("server", "{ddns-server}"), ("username", "{login}"), ("password", "{password}")],
     ),
     noted(row("ddnss.de", "ddnss", KEY), DDNSS),
     row("desec.io", "desec-dyndns", PASSWORD_AS_TOKEN),
@@ -32,12 +32,12 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("dnshome.de", "dnshome", PASSWORD),
     row("dnsmadeeasy.com", "dnsmadeeasy-dynamic", LOGIN_AND_RECORD),
     row("dnsomatic.com", "dnsomatic", LOGIN),
-    row("dnspod.cn", "dnspod", &[("login_token", "{username},{password}")]),
+    row("dnspod.cn", "dnspod", &[("login_token", "{login},{password}")]),
     row("do.de", "dode", LOGIN),
     row("domaindiscount24.com", "keysystems", PASSWORD),
     none("domains.google.com", SHUT_DOWN),
-    row("domene.shop", "domeneshop-dyndns", &[("token", "{username}"), ("secret", "{password}")]),
-    row("duckdns.org", "duckdns", USERNAME_AS_TOKEN),
+    row("domene.shop", "domeneshop-dyndns", LOGIN_AS_TOKEN_AND_SECRET),
+    row("duckdns.org", "duckdns", LOGIN_AS_TOKEN),
     row("duckdns.org", "duckdns", PASSWORD_AS_TOKEN),
     none("duiadns.net", NO_API),
     // Has its own row, because `dyn` is also a part of many other names.
@@ -46,20 +46,20 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("dyndns.org", "dyn", LOGIN_WITH_CLIENT_KEY),
     row("dyndns.it", "dyndnsit", LOGIN),
     row("dynu.com", "dynu-dyndns", LOGIN),
-    row("dynv6.com", "dynv6", USERNAME_AS_TOKEN),
+    row("dynv6.com", "dynv6", LOGIN_AS_TOKEN),
     row("dynv6.com", "dynv6", PASSWORD_AS_TOKEN),
-    row("ipv4.dynv6.com", "dynv6", USERNAME_AS_TOKEN),
+    row("ipv4.dynv6.com", "dynv6", LOGIN_AS_TOKEN),
     row("easydns.com", "easydns-dyndns", LOGIN_WITH_TOKEN),
     noted(row("freedns.afraid.org", "freedns", TOKEN), FREEDNS),
     row("freemyip.com", "freemyip", PASSWORD_AS_TOKEN),
-    row("freemyip.com", "freemyip", USERNAME_AS_TOKEN),
+    row("freemyip.com", "freemyip", LOGIN_AS_TOKEN),
     none("gira.de", NO_API),
     row("goip.de", "goip", LOGIN),
     row("he.net", "he", PASSWORD_AS_KEY),
     row("infomaniak.com", "infomaniak-dyndns", LOGIN),
     row("inwx.com", "inwx-dyndns", LOGIN),
     row("ipv64.net", "ipv64", PASSWORD_AS_TOKEN),
-    row("ipv64.net", "ipv64", USERNAME_AS_TOKEN),
+    row("ipv64.net", "ipv64", LOGIN_AS_TOKEN),
     row("joker.com", "joker", LOGIN),
     row("loopia.com", "loopia", LOGIN),
     row("moniker.com", "keysystems", PASSWORD),
@@ -73,27 +73,20 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("oray.com", "oray", LOGIN),
     row("ovh.com", "ovh-dynhost", LOGIN),
     none("pdd.yandex.ru", SHUT_DOWN),
-    row("porkbun.com", "porkbun", &[("api_key", "{username}"), ("secret_api_key", "{password}")]),
+    row("porkbun.com", "porkbun", &[("api_key", "{login}"), ("secret_api_key", "{password}")]),
     row("regfish.de", "regfish-dyndns", PASSWORD_AS_TOKEN),
     row("schokokeks.org", "schokokeks", LOGIN),
     row("selfhost.de", "selfhost", LOGIN),
     row("simply.com", "simply-dyndns", LOGIN_WITH_ACCOUNT),
     // The spelling in inadyn's own example.
     row("simplycom", "simply-dyndns", LOGIN_WITH_ACCOUNT),
-    noted(
-        row(
-            "sitelutions.com",
-            "sitelutions",
-            &[("username", "{username}"), ("api_key", "{password}"), ("record", "{record}")],
-        ),
-        SITELUTIONS,
-    ),
+    noted(row("sitelutions.com", "sitelutions", LOGIN_WITH_API_KEY_AND_RECORD), SITELUTIONS),
     row("spdyn.de", "spdyn", LOGIN),
     row("strato.com", "strato", LOGIN),
     row(
         "tunnelbroker.net",
         "tunnelbroker",
-        &[("username", "{username}"), ("password", "{password}"), ("tunnel", "{host}")],
+        &[("username", "{login}"), ("password", "{password}"), ("tunnel", "{host}")],
     ),
     none("twodns.de", TWODNS),
     row("udmedia.de", "udmedia", LOGIN),

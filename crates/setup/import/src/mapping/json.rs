@@ -3,11 +3,12 @@
 //! Source: the documentation of each program.
 
 use crate::mapping::{
-    API_KEY, DDNSS, EMAIL_AND_KEY, HETZNER, KEY, LOGIN, MappingRow, NO_API, PASSWORD,
-    PASSWORD_AS_KEY, SHUT_DOWN, TOKEN, Templates, none, noted, row,
+    API_KEY, DDNSS, EMAIL_AND_KEY, HETZNER, KEY, MappingRow, NO_API, PASSWORD, PASSWORD_AS_KEY,
+    SHUT_DOWN, TOKEN, Templates, none, noted, row,
 };
 
 const EMAIL_AND_PASSWORD: Templates = &[("username", "{email}"), ("password", "{password}")];
+const LOGIN: Templates = &[("username", "{username}"), ("password", "{password}")];
 const LOGIN_TOKEN_AS_TOKEN: Templates = &[("token", "{login_token}")];
 const OVH_KEYS: Templates = &[
     ("application_key", "{app_key}"),

@@ -3,14 +3,15 @@
 //! Sources: the service definitions (`net/ddns-scripts/files/usr/share/ddns/default` in
 //! <https://github.com/openwrt/packages>). For services that use a script: the documentation of
 //! `OpenWrt` (<https://openwrt.org/docs/guide-user/services/ddns/client>), its issue threads, and
-//! configurations that users have published. A template with another key than `username` or
+//! configurations that users have published. A template with another key than `login` or
 //! `password` stays empty unless the reader supplies that key, so the user must fill it in.
 
 use crate::mapping::{
-    API_KEY, FREEDNS, LOGIN, LOGIN_AND_NETWORK, LOGIN_AND_RECORD, LOGIN_WITH_ACCOUNT,
-    LOGIN_WITH_CLIENT_KEY, LOGIN_WITH_MASTER_ID, LOGIN_WITH_TOKEN, MappingRow, PASSWORD,
-    PASSWORD_AS_API_KEY, PASSWORD_AS_KEY, PASSWORD_AS_SECRET, PASSWORD_AS_TOKEN, SHUT_DOWN,
-    SITELUTIONS, TOKEN, TWODNS, key_for_login, none, noted, row,
+    API_KEY, FREEDNS, LOGIN, LOGIN_AND_NETWORK, LOGIN_AND_RECORD, LOGIN_AS_API_KEY_AND_SECRET,
+    LOGIN_WITH_ACCOUNT, LOGIN_WITH_API_KEY_AND_RECORD, LOGIN_WITH_CLIENT_KEY, LOGIN_WITH_MASTER_ID,
+    LOGIN_WITH_TOKEN, MappingRow, PASSWORD, PASSWORD_AS_API_KEY, PASSWORD_AS_KEY,
+    PASSWORD_AS_SECRET, PASSWORD_AS_TOKEN, SHUT_DOWN, SITELUTIONS, TOKEN, TWODNS, key_for_login,
+    none, noted, row,
 };
 
 /// For services whose credentials these sources do not describe.
@@ -31,34 +32,34 @@ pub(super) const ROWS: &[MappingRow] = &[
     row(
         "aliyun.com",
         "alidns",
-        &[("access_key_id", "{username}"), ("access_key_secret", "{password}")],
+        &[("access_key_id", "{login}"), ("access_key_secret", "{password}")],
     ),
     row("all-inkl.com", "all-inkl", LOGIN),
     row("bind-nsupdate", "rfc2136", &[("server", "{dns_server}"), ("key", "{tsig}")]),
     row("changeip.com", "changeip", LOGIN),
     row("cloud.google.com-v1", "googleclouddns", &[("service_account", "{service_account}")]),
     row("cloudflare.com-v4", "cloudflare", TOKEN),
-    row("cloudflare.com-v4", "cloudflare", &[("email", "{username}"), ("key", "{password}")]),
+    row("cloudflare.com-v4", "cloudflare", &[("email", "{login}"), ("key", "{password}")]),
     key_for_login("ddnss.de", "ddnss"),
     row("ddo.jp", "ddo-jp", PASSWORD),
     row("desec.io", "desec-dyndns", PASSWORD_AS_TOKEN),
     row("digitalocean.com-v2", "digitalocean", PASSWORD_AS_TOKEN),
     key_for_login("dnsexit.com", "dnsexit"),
     row("dnshome.de", "dnshome", PASSWORD),
-    row("dnsimple.com-v2", "dnsimple", &[("account", "{username}"), ("token", "{password}")]),
+    row("dnsimple.com-v2", "dnsimple", &[("account", "{login}"), ("token", "{password}")]),
     row("dnsmadeeasy.com", "dnsmadeeasy-dynamic", LOGIN_AND_RECORD),
     row("dnsomatic.com", "dnsomatic", LOGIN),
-    noted(row("dnspod.cn", "dnspod", &[("login_token", "{username},{password}")]), ASSUMED),
+    noted(row("dnspod.cn", "dnspod", &[("login_token", "{login},{password}")]), ASSUMED),
     noted(
         row(
             "dnspod.cn-v3",
             "tencentcloud",
-            &[("secret_id", "{username}"), ("secret_key", "{password}")],
+            &[("secret_id", "{login}"), ("secret_key", "{password}")],
         ),
         ASSUMED,
     ),
     row("do.de", "dode", LOGIN),
-    row("dondominio.com", "dondominio", &[("username", "{username}"), ("key", "{password}")]),
+    row("dondominio.com", "dondominio", &[("username", "{login}"), ("key", "{password}")]),
     row("duckdns.org", "duckdns", PASSWORD_AS_TOKEN),
     row("dyn.com", "dyn", LOGIN_WITH_CLIENT_KEY),
     row("dyndns.it", "dyndnsit", LOGIN),
@@ -70,7 +71,7 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("freemyip.com", "freemyip", PASSWORD_AS_TOKEN),
     noted(row("gandi.net", "gandi", PASSWORD_AS_TOKEN), GANDI),
     noted(row("gandi.net-v2", "gandi", PASSWORD_AS_TOKEN), GANDI),
-    row("godaddy.com-v1", "godaddy", &[("api_key", "{username}"), ("api_secret", "{password}")]),
+    row("godaddy.com-v1", "godaddy", LOGIN_AS_API_KEY_AND_SECRET),
     row("goip.de", "goip", LOGIN),
     none("google.com", SHUT_DOWN),
     row("he.net", "he", PASSWORD_AS_KEY),
@@ -81,7 +82,7 @@ pub(super) const ROWS: &[MappingRow] = &[
         row(
             "huaweicloud.com",
             "huaweicloud",
-            &[("access_key_id", "{username}"), ("secret_access_key", "{password}")],
+            &[("access_key_id", "{login}"), ("secret_access_key", "{password}")],
         ),
         ASSUMED,
     ),
@@ -93,7 +94,7 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("joker.com", "joker", LOGIN),
     row("loopia.se", "loopia", LOGIN),
     noted(
-        row("luadns.com-v1", "luadns", &[("email", "{username}"), ("token", "{password}")]),
+        row("luadns.com-v1", "luadns", &[("email", "{login}"), ("token", "{password}")]),
         ASSUMED,
     ),
     row("moniker.com", "keysystems", PASSWORD),
@@ -102,11 +103,7 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("myonlineportal.net", "myonlineportal", LOGIN),
     // The file has the password for version 1 of the API.
     row("mythic-beasts.com", "mythicbeasts", &[("key_id", "{key_id}"), ("secret", "{secret}")]),
-    row(
-        "mythic-beasts.com-v2",
-        "mythicbeasts",
-        &[("key_id", "{username}"), ("secret", "{password}")],
-    ),
+    row("mythic-beasts.com-v2", "mythicbeasts", &[("key_id", "{login}"), ("secret", "{password}")]),
     row("namecheap.com", "namecheap-dynamic", PASSWORD),
     row("namesilo.com-v1", "namesilo", PASSWORD_AS_API_KEY),
     noted(
@@ -114,7 +111,7 @@ pub(super) const ROWS: &[MappingRow] = &[
             "netcup.com",
             "netcup",
             &[
-                ("customer_number", "{username}"),
+                ("customer_number", "{login}"),
                 ("api_key", "{param_enc}"),
                 ("api_password", "{password}"),
             ],
@@ -132,18 +129,14 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("oray.com", "oray", LOGIN),
     row("ovh.com", "ovh-dynhost", LOGIN),
     noted(row("pdns", "powerdns", &[("server", "{server}"), ("api_key", "{password}")]), ASSUMED),
-    row(
-        "porkbun.com-v3",
-        "porkbun",
-        &[("api_key", "{username}"), ("secret_api_key", "{password}")],
-    ),
+    row("porkbun.com-v3", "porkbun", &[("api_key", "{login}"), ("secret_api_key", "{password}")]),
     row("regfish.de", "regfish-dyndns", PASSWORD_AS_TOKEN),
     noted(
         row(
             "route53-v1",
             "route53",
             &[
-                ("access_key_id", "{username}"),
+                ("access_key_id", "{login}"),
                 ("secret_access_key", "{password}"),
                 ("hosted_zone_id", "{zone_id}"),
             ],
@@ -155,29 +148,15 @@ pub(super) const ROWS: &[MappingRow] = &[
     row("selfhost.de", "selfhost", LOGIN),
     noted(row("servercow.de", "servercow", LOGIN), ASSUMED),
     row("simply.com", "simply-dyndns", LOGIN_WITH_ACCOUNT),
-    noted(
-        row(
-            "sitelutions.com",
-            "sitelutions",
-            &[("username", "{username}"), ("api_key", "{password}"), ("record", "{record}")],
-        ),
-        SITELUTIONS,
-    ),
-    noted(
-        row(
-            "spaceship.com-v1",
-            "spaceship",
-            &[("api_key", "{username}"), ("api_secret", "{password}")],
-        ),
-        ASSUMED,
-    ),
+    noted(row("sitelutions.com", "sitelutions", LOGIN_WITH_API_KEY_AND_RECORD), SITELUTIONS),
+    noted(row("spaceship.com-v1", "spaceship", LOGIN_AS_API_KEY_AND_SECRET), ASSUMED),
     row("spdyn.de", "spdyn", LOGIN),
     row("strato.com", "strato", LOGIN),
     noted(
         row(
             "transip.nl",
             "transip",
-            &[("account_name", "{username}"), ("private_key", "{private_key}")],
+            &[("account_name", "{login}"), ("private_key", "{private_key}")],
         ),
         ASSUMED,
     ),

@@ -175,6 +175,7 @@ fn account(
     host: &NamedScalar,
 ) -> Option<usize> {
     let mut credentials = keys.credentials(&["username", "password"]);
+    mapping::rename_credential(&mut credentials, "username", "login");
     mapping::insert_host(&mut credentials, host);
     if plugin.key != "custom" {
         return mapping::account(draft, plugin, &credentials);
@@ -182,7 +183,6 @@ fn account(
 
     let server =
         draft.require(keys.scalar("ddns-server"), plugin, "the section has no `ddns-server`")?;
-    mapping::rename_credential(&mut credentials, "username", "login");
     let path = keys.scalar("ddns-path").map(|scalar| path_with_placeholder(&scalar.text, keys));
     let server = custom::with_scheme(&server.text, keys);
     custom::account_of_server(draft, plugin, &server, path.as_deref(), &credentials)

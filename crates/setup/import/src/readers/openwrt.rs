@@ -212,13 +212,14 @@ fn service_credentials(
 ) -> ImportedCredentials {
     let mut credentials = options.credentials(&["username", "password"]);
     let username = options.peek("username").unwrap_or_default();
+    mapping::rename_credential(&mut credentials, "username", "login");
     mapping::insert_host(&mut credentials, host);
 
     match service {
         // The user name `Bearer` means that the password is a token.
         "cloudflare.com-v4" if username.trim().eq_ignore_ascii_case("bearer") => {
             mapping::rename_credential(&mut credentials, "password", "token");
-            credentials.remove("username");
+            credentials.remove("login");
         }
         "bind-nsupdate" => {
             credentials.extend(options.credentials(&["dns_server"]));
