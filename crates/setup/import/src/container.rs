@@ -49,7 +49,6 @@ impl ContainerFileKind {
 }
 
 /// A container of a dynamic DNS client.
-#[derive(Debug)]
 pub(crate) struct ClientContainer {
     pub(crate) tool: Tool,
     /// The name and place of its image.
@@ -61,7 +60,7 @@ pub(crate) struct ClientContainer {
 }
 
 /// A container as a file defines it. All texts are expanded.
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct Container {
     /// The name of a service in a Compose file.
     name: Option<String>,
@@ -79,22 +78,15 @@ struct Container {
     remarks: Vec<ImportFinding>,
     /// The variables that its files with variables can use.
     known: Rc<KnownVariables>,
+    /// Whether one of these files could not be read.
+    is_incomplete: bool,
 }
 
 /// A setting that names a file with variables.
-#[derive(Debug)]
 struct EnvFileSetting {
     path: NamedScalar,
     syntax: EnvFileSyntax,
     is_required: bool,
-}
-
-/// The variables that a container gets.
-struct ContainerEnvironment {
-    /// In the order in which they override each other.
-    variables: Vec<NodeEntry>,
-    /// Whether further variables are in a file that cannot be read.
-    is_incomplete: bool,
 }
 
 impl Container {
@@ -165,11 +157,8 @@ impl Container {
         self.remarks.extend(ImportRemark::Lost.finding(&word.key, word.place, &reason));
     }
 
-    /// Combines its own variables with those in its files.
-    fn read_environment(
-        &mut self,
-        draft: &mut ImportDraft,
-    ) -> Result<ContainerEnvironment, ImportError> {
+    /// Its own variables and those in its files, in the order in which they override each other.
+    fn read_environment(&mut self, draft: &mut ImportDraft) -> Result<Vec<NodeEntry>, ImportError> {
         let mut known = KnownVariables::within(&self.known);
         let mut own = Vec::new();
         for NamedScalar { key, place, text } in &self.environment {
@@ -178,7 +167,6 @@ impl Container {
         }
 
         let mut of_files = Vec::new();
-        let mut is_incomplete = false;
         for EnvFileSetting { path, syntax, is_required } in &self.env_files {
             match draft.files.open(path.place, &path.text) {
                 Ok((text, start)) => {
@@ -189,7 +177,7 @@ impl Container {
                 }
                 Err(error) if error.kind() == ErrorKind::NotFound && !is_required => {}
                 Err(error) => {
-                    is_incomplete = true;
+                    self.is_incomplete = true;
                     let reason = unreadable_reason(&path.text, &error);
                     self.remarks.extend(ImportRemark::Lost.finding(&path.key, path.place, &reason));
                 }
@@ -198,7 +186,7 @@ impl Container {
 
         // For systemd, the files have priority (systemd.exec(5)).
         let layers = if self.is_native { [own, of_files] } else { [of_files, own] };
-        Ok(ContainerEnvironment { variables: layers.concat(), is_incomplete })
+        Ok(layers.concat())
     }
 
     /// Notes the variables of a file that are also replaced in the definitions of containers, as
@@ -247,9 +235,8 @@ impl Container {
         mut self,
         draft: &mut ImportDraft,
         tool: Tool,
-        environment: ContainerEnvironment,
+        mut variables: Vec<NodeEntry>,
     ) -> ClientContainer {
-        let ContainerEnvironment { mut variables, is_incomplete } = environment;
         draft.report_all(std::mem::take(&mut self.remarks));
         for variable in &mut variables {
             self.resolve_path(draft, variable);
@@ -258,7 +245,7 @@ impl Container {
             draft.ledger.note_unread(entry);
         }
 
-        let label = self.image.with_text("");
+        let mut variables = Some(variables);
         if let Some(network) = &self.network
             && may_be_shared(&network.text)
         {
@@ -266,9 +253,11 @@ impl Container {
                           another address, so its variables are not imported; to update its names, \
                           run Dynflare in that network";
             draft.report_lost(network, reason);
-            return ClientContainer { tool, label, variables: None, is_incomplete };
+            variables = None;
         }
-        ClientContainer { tool, label, variables: Some(variables), is_incomplete }
+
+        let label = self.image.with_text("");
+        ClientContainer { tool, label, variables, is_incomplete: self.is_incomplete }
     }
 
     /// Its name, or else its image. After a stray space, a part of a secret can be in the place of
@@ -343,11 +332,11 @@ pub(crate) fn clients(
             continue;
         }
 
-        let environment = container.read_environment(draft)?;
-        let of_variables = Tool::of_variables(&environment.variables);
+        let variables = container.read_environment(draft)?;
+        let of_variables = Tool::of_variables(&variables);
         let of_user = if is_only_container || of_variables.is_some() { from } else { None };
         match of_image.or(of_user).or(of_variables) {
-            Some(tool) => clients.push(container.into_client(draft, tool, environment)),
+            Some(tool) => clients.push(container.into_client(draft, tool, variables)),
             None => others.push(container),
         }
     }

@@ -175,17 +175,18 @@ impl<'f> OtherFile<'f> {
         } else {
             error.hint.clone()
         };
-        let (message, location) = match (error.line(), &error.other_file) {
-            (Some(line), Some(path)) => {
-                (format!("cannot read `{}`, line {line}: {error}", path.display()), None)
-            }
-            (Some(line), None) => (error.message.clone(), Some(self.location(line))),
-            (None, _) => (
-                format!("cannot read the configuration file `{}`: {}", self.name, error.message),
-                None,
-            ),
+        let diagnostic = match (error.line(), &error.other_file) {
+            (Some(line), Some(path)) => Diagnostic::without_location(format!(
+                "cannot read `{}`, line {line}: {error}",
+                path.display()
+            )),
+            (Some(line), None) => Diagnostic::error(error, &self.location(line)),
+            (None, _) => Diagnostic::without_location(format!(
+                "cannot read the configuration file `{}`: {error}",
+                self.name
+            )),
         };
-        Diagnostic::without_location(message).at(location.as_ref()).with_optional_hint(hint)
+        diagnostic.with_optional_hint(hint)
     }
 
     /// The errors for settings that are not supported and could affect records or addresses.

@@ -18,7 +18,7 @@ use std::path::Path;
 use toml_edit::Value;
 
 /// An account at one of Dynflare's providers.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct DraftAccount {
     /// The provider.
     pub(crate) provider: &'static ProviderInfo,
@@ -62,11 +62,11 @@ impl Families {
     }
 
     pub(crate) fn v4(self) -> bool {
-        matches!(self, Self::V4 | Self::Both)
+        self != Self::V6
     }
 
     pub(crate) fn v6(self) -> bool {
-        matches!(self, Self::V6 | Self::Both)
+        self != Self::V4
     }
 
     /// Whether they have a family in common.
@@ -79,7 +79,7 @@ impl Families {
 pub(crate) const VERBATIM_OPTION: &str = "";
 
 /// A record for the new configuration.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct DraftRecord {
     /// The index of its account.
     pub(crate) account: usize,
@@ -98,6 +98,11 @@ pub(crate) struct DraftRecord {
 }
 
 impl DraftRecord {
+    /// The value of an option.
+    pub(crate) fn option(&self, key: &str) -> Option<&str> {
+        self.options.iter().find(|(other, _)| *other == key).map(|(_, value)| value.as_str())
+    }
+
     /// The absolute name.
     pub(crate) fn full_name(&self) -> String {
         match (self.zone.as_str(), self.name.as_str()) {
@@ -109,7 +114,7 @@ impl DraftRecord {
 }
 
 /// An address source of the other program.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct ImportedSource {
     /// The families for which it was used.
     pub(crate) families: Families,
@@ -122,7 +127,7 @@ pub(crate) struct ImportedSource {
 }
 
 /// The kinds of address sources.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum AddressSource {
     /// A well-known public service, by name.
     Public(String),
@@ -139,7 +144,6 @@ pub(crate) enum AddressSource {
 }
 
 /// A global setting.
-#[derive(Clone, Debug)]
 pub(crate) struct DraftSetting {
     /// The key.
     pub(crate) key: &'static str,
@@ -153,7 +157,7 @@ pub(crate) struct DraftSetting {
 type RecordKey = (usize, String, String, Vec<(&'static str, String)>);
 
 /// Finds records and accounts that have already been added.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct RecordIndex {
     pub(crate) positions: BTreeMap<RecordKey, usize>,
     /// What each account updates, if its credentials do not reach all records.
@@ -173,7 +177,7 @@ pub(crate) enum ImportPurpose {
 }
 
 /// The intermediate result of an import.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct ImportDraft {
     pub(crate) purpose: ImportPurpose,
     /// The program that uses the current file.
@@ -196,8 +200,6 @@ pub(crate) struct ImportDraft {
     pub(crate) accounts: Vec<DraftAccount>,
     pub(crate) records: Vec<DraftRecord>,
     pub(crate) sources: Vec<ImportedSource>,
-    /// Uplinks by the name of their interface, and whether requests to providers use them too.
-    pub(crate) uplinks: BTreeMap<String, bool>,
     /// Texts that the user must fill in, because they contain secrets or cannot be expressed in the
     /// configuration.
     pub(crate) placeholders: BTreeMap<String, usize>,
@@ -380,9 +382,10 @@ impl ImportDraft {
             return 0;
         }
 
+        let index = self.accounts.len();
         self.accounts.push(DraftAccount { provider, entries, values, place });
-        self.account_indexes.insert(key, self.accounts.len() - 1);
-        self.accounts.len() - 1
+        self.account_indexes.insert(key, index);
+        index
     }
 
     /// Adds a notification target that was read at this place.

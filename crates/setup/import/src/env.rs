@@ -24,7 +24,7 @@ pub(crate) enum EnvFileSyntax {
 }
 
 /// The contents of a file with variables.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct EnvFile {
     pub(crate) variables: Vec<NodeEntry>,
     /// The lines that are not understood, or only in part.

@@ -4,7 +4,7 @@ use crate::place::ImportPlace;
 use dynflare_core::encoding::UNREADABLE;
 
 /// Why a file cannot be imported.
-#[derive(Clone, Debug, derive_more::Display, PartialEq, Eq)]
+#[derive(Debug, Default, derive_more::Display)]
 #[display("{message}")]
 pub struct ImportError {
     /// The file of the place, if it is not the one that the user has named, but one that this
@@ -33,13 +33,7 @@ impl ImportError {
 
     /// An error that concerns the whole file.
     pub(crate) fn about_file(message: impl Into<String>) -> Self {
-        Self {
-            other_file: None,
-            place: None,
-            message: message.into(),
-            hint: None,
-            is_unknown_client: false,
-        }
+        Self { message: message.into(), ..Self::default() }
     }
 
     /// Adds a hint.

@@ -30,7 +30,6 @@ pub struct ImportFile {
 }
 
 /// A decoded file.
-#[derive(Debug)]
 pub(crate) struct InputFile {
     /// Its name in messages.
     pub(crate) name: String,
@@ -42,7 +41,7 @@ pub(crate) struct InputFile {
 }
 
 /// All files, beginning with those of the user.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct InputFiles {
     pub(crate) list: Vec<InputFile>,
     /// Whether files may be read from the disk.

@@ -27,7 +27,6 @@ pub(crate) use table::{ImportedCredential, ImportedCredentials, SettingTable};
 pub(crate) type KnownSettings = &'static [(&'static str, ImportRemark, &'static str)];
 
 /// A setting in the ledger.
-#[derive(Debug)]
 struct Setting {
     /// The name in findings, with those of the tables that contain it.
     name: String,
@@ -37,7 +36,7 @@ struct Setting {
     remark: Cell<Option<(ImportRemark, &'static str)>>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct LedgerState {
     settings: Vec<Rc<Setting>>,
     /// The places of the variables that are replaced in other settings.
@@ -48,7 +47,7 @@ struct LedgerState {
 }
 
 /// The settings of a file or a container. Its copies share them.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Ledger(Rc<RefCell<LedgerState>>);
 
 impl Ledger {

@@ -3,7 +3,6 @@
 
 use crate::draft::{DraftValue, ImportDraft};
 use crate::finding::ImportFindingKind;
-use crate::place::ImportPlace;
 use crate::render::is_reference;
 use crate::shoutrrr;
 use crate::target::DraftTarget;
@@ -37,7 +36,7 @@ pub fn notification_tables(urls: &str) -> Result<Vec<NotificationTable>, String>
     let mut tables = Vec::new();
     for text in separate(urls) {
         let mut draft = ImportDraft::default();
-        let url = NamedScalar { key: String::new(), place: ImportPlace::start_of(0), text };
+        let url = NamedScalar { text, ..NamedScalar::default() };
         shoutrrr::add(&mut draft, &url);
         if let Some(finding) =
             draft.findings.iter().find(|finding| finding.kind != ImportFindingKind::Changed)

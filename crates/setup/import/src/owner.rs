@@ -1,6 +1,6 @@
 //! The owner mark, by which Dynflare recognizes its records: a word in their comments.
 
-use crate::draft::{DraftRecord, ImportDraft};
+use crate::draft::ImportDraft;
 use crate::finding::single_line;
 use crate::tree::NamedScalar;
 use dynflare_core::desired::{OwnerMark, Ownership};
@@ -16,9 +16,8 @@ impl ImportDraft {
             Err(error) => return self.report_lost(scalar, error.to_string()),
         };
 
-        let has_comment =
-            |record: &DraftRecord| record.options.iter().any(|(key, _)| *key == "comment");
-        if owner != self.owner && self.records.iter().any(has_comment) {
+        let has_comments = self.records.iter().any(|record| record.option("comment").is_some());
+        if owner != self.owner && has_comments {
             let reason = "`owner` applies to all records, but the comments of previous ones \
                           contain another mark";
             return self.report_lost(scalar, reason);

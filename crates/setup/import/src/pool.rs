@@ -219,7 +219,7 @@ impl ImportDraft {
                 self.records.push(record);
                 continue;
             };
-            if record.options.iter().any(|(key, _)| *key == "uplink") {
+            if record.option("uplink").is_some() {
                 let reason = format!(
                     "{} needs both `source` and `uplink`, which exclude each other",
                     name_and_types(&record)
@@ -242,24 +242,18 @@ impl ImportDraft {
         }
     }
 
+    /// An uplink is named after its interface, which requests to providers use as well.
     fn uplink_tables(&self) -> Vec<(String, TomlValues)> {
-        let options = self.records.iter().flat_map(|record| &record.options);
-        let uplinks = options.filter(|(key, _)| *key == "uplink");
-        let used: BTreeSet<&str> = uplinks.map(|(_, value)| value.as_str()).collect();
+        let names: BTreeSet<&str> =
+            self.records.iter().filter_map(|record| record.option("uplink")).collect();
 
         let mut tables = Vec::new();
-        for (name, &has_provider_calls) in &self.uplinks {
-            if !used.contains(name.as_str()) {
-                continue;
-            }
+        for name in names {
             let is_bare_key =
                 name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'));
-            let key = if is_bare_key && !name.is_empty() { name.clone() } else { quoted(name) };
+            let key = if is_bare_key && !name.is_empty() { name.to_owned() } else { quoted(name) };
 
-            let mut values = vec![("interface", name.into())];
-            if has_provider_calls {
-                values.push(("provider_calls", true.into()));
-            }
+            let values = vec![("interface", name.into()), ("provider_calls", true.into())];
             tables.push((format!("uplink.{key}"), values));
         }
         tables

@@ -25,7 +25,7 @@ pub(crate) fn given_options(
 }
 
 /// A record as the other program defines it.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct ImportedRecord {
     /// The name, with the setting and the place from which it was read.
     pub(crate) name: NamedScalar,
@@ -53,7 +53,7 @@ impl ImportedRecord {
 }
 
 /// What a file says about the zone of a name.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) enum ImportedZone {
     /// Nothing. The name is absolute.
     Unknown,

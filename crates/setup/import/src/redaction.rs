@@ -53,7 +53,7 @@ const NAMES: &[&str] = &[
 ];
 
 /// The syntax of placeholders.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(crate) enum PlaceholderStyle {
     /// `{secret:KEY}`.
     Http,

@@ -283,7 +283,6 @@ impl Writer<'_> {
             self.line(&format!("[{table}]"));
             self.values(values);
             if let Some(login) = pool.logins.get(table) {
-                self.origin = login.place;
                 self.entry(table, login);
             }
         }
@@ -314,7 +313,6 @@ impl Writer<'_> {
         }
         self.values(values);
         for entry in entries {
-            self.origin = entry.place;
             self.entry(table, entry);
         }
     }
@@ -346,8 +344,7 @@ impl Writer<'_> {
 
         // A zone between the name and its zone would be found instead.
         let is_in_zone = record.zone == "auto"
-            || !record.name.contains('.')
-                && record.options.iter().all(|(key, _)| *key != "zone_id");
+            || !record.name.contains('.') && record.option("zone_id").is_none();
         let has_all_types = address_types(provider) == [record.families.v4(), record.families.v6()];
 
         let name = record.full_name();
@@ -363,7 +360,8 @@ impl Writer<'_> {
     }
 
     /// Writes a key. The file of a secret is named after it.
-    fn entry(&mut self, table: &str, DraftEntry { key, value, visibility, .. }: &DraftEntry) {
+    fn entry(&mut self, table: &str, DraftEntry { key, value, visibility, place }: &DraftEntry) {
+        self.origin = *place;
         let (text, origin) = match value {
             DraftValue::Reference(text) => return self.line(&assignment(key, &text.into())),
             DraftValue::Literal(text)
@@ -371,10 +369,9 @@ impl Writer<'_> {
             {
                 return self.line(&assignment(key, &text.into()));
             }
-            DraftValue::Literal(text) => (
-                Some(text.clone()),
-                format!("{}:{}", self.config.files[self.origin.file], self.origin.line),
-            ),
+            DraftValue::Literal(text) => {
+                (Some(text.clone()), format!("{}:{}", self.config.files[place.file], place.line))
+            }
             DraftValue::Absent(description) => {
                 self.commented_line("", &format!("Fill in: {description}."));
                 (None, description.clone())

@@ -7,7 +7,7 @@ use crate::tree::NamedScalar;
 const OPERATOR: &str = "\0";
 
 /// A word of a command.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct ShellWord {
     /// The word without its quotes. A dollar sign that the shell does not interpret is doubled, as
     /// in Docker Compose.

@@ -16,30 +16,6 @@ use crate::tree::NamedScalar;
 pub(crate) use messengers::EXAMPLE_TOPIC_REMARK;
 use url::NotificationUrl;
 
-/// The schemes of each service, and the form of its URLs for messages.
-const FORMS: &[(&[&str], &str)] = &[
-    (&["discord"], "`discord://WEBHOOK/TOKEN`, or the URL that Discord shows"),
-    (
-        &["generic", "generic+http", "generic+https"],
-        "`generic+https://SERVER/PATH` or `generic+http://SERVER/PATH`",
-    ),
-    (
-        &["gotify", "gotifys"],
-        "`gotify://SERVER/TOKEN`, or `gotify://SERVER/TOKEN?disabletls=yes` for HTTP",
-    ),
-    (&["mailto", "mailtos"], "`mailtos://USER:PASSWORD@DOMAIN/?smtp=SERVER&to=ADDRESS`"),
-    (&["ntfy", "ntfys"], "`ntfy://SERVER/TOPIC`, or `ntfy://SERVER/TOPIC?disabletls=yes` for HTTP"),
-    (&["pover", "pushover"], "`pover://USER@TOKEN`"),
-    (&["slack"], "`slack://A/B/C`, or the URL of a webhook that Slack shows"),
-    (&["smtp"], "`smtp://USER:PASSWORD@SERVER:587/?from=ADDRESS&to=ADDRESS`"),
-    (&["telegram", "tgram"], "`tgram://BOT:TOKEN/CHAT`"),
-    (
-        &["http", "https"],
-        "`gotify://SERVER/TOKEN`, `ntfy://SERVER/TOPIC`, the ping URL of Healthchecks, the push \
-         URL of Uptime Kuma, or `generic+https://SERVER/PATH` for any other endpoint",
-    ),
-];
-
 /// The ends of the hosts of Microsoft Teams' workflows.
 const TEAMS_DOMAINS: [&str; 2] = [".logic.azure.com", ".api.powerplatform.com"];
 
@@ -98,21 +74,35 @@ fn unusable_reason(url: &NotificationUrl) -> String {
     let host = crate::url::host(&url.host);
     let is_teams = matches!(url.scheme.as_str(), "teams" | "msteams" | "workflow" | "workflows")
         || TEAMS_DOMAINS.iter().any(|domain| host.ends_with(domain));
-    let form = FORMS.iter().find(|(schemes, _)| schemes.contains(&url.scheme.as_str()));
 
-    let advice = match (url.scheme.as_str(), form) {
+    let advice = match url.scheme.as_str() {
         _ if is_teams => {
             "Microsoft Teams needs a card: add the table that the reference of notifications shows"
-                .to_owned()
         }
-        (_, Some((_, form))) => format!("write {form}"),
-        ("matrix" | "matrixs", _) => {
-            "add the table `[notify.matrix]` to the configuration, or use the page".to_owned()
+        "discord" => "write `discord://WEBHOOK/TOKEN`, or the URL that Discord shows",
+        "generic" | "generic+http" | "generic+https" => {
+            "write `generic+https://SERVER/PATH` or `generic+http://SERVER/PATH`"
         }
-        ("mqtt" | "mqtts", _) => {
-            "add the table `[notify.mqtt]` to the configuration, or use the page".to_owned()
+        "gotify" | "gotifys" => {
+            "write `gotify://SERVER/TOKEN`, or `gotify://SERVER/TOKEN?disabletls=yes` for HTTP"
         }
-        _ => "use a `webhook` or `program` target instead".to_owned(),
+        "http" | "https" => {
+            "write `gotify://SERVER/TOKEN`, `ntfy://SERVER/TOPIC`, the ping URL of Healthchecks, \
+             the push URL of Uptime Kuma, or `generic+https://SERVER/PATH` for any other endpoint"
+        }
+        "mailto" | "mailtos" => "write `mailtos://USER:PASSWORD@DOMAIN/?smtp=SERVER&to=ADDRESS`",
+        "matrix" | "matrixs" => {
+            "add the table `[notify.matrix]` to the configuration, or use the page"
+        }
+        "mqtt" | "mqtts" => "add the table `[notify.mqtt]` to the configuration, or use the page",
+        "ntfy" | "ntfys" => {
+            "write `ntfy://SERVER/TOPIC`, or `ntfy://SERVER/TOPIC?disabletls=yes` for HTTP"
+        }
+        "pover" | "pushover" => "write `pover://USER@TOKEN`",
+        "slack" => "write `slack://A/B/C`, or the URL of a webhook that Slack shows",
+        "smtp" => "write `smtp://USER:PASSWORD@SERVER:587/?from=ADDRESS&to=ADDRESS`",
+        "telegram" | "tgram" => "write `tgram://BOT:TOKEN/CHAT`",
+        _ => "use a `webhook` or `program` target instead",
     };
     format!("this `{}://` URL is incomplete or not supported; {advice}", url.shown_scheme())
 }

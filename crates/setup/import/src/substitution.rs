@@ -15,7 +15,7 @@ use std::rc::Rc;
 const MAX_DEPTH: usize = 16;
 
 /// The variables that are set.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct KnownVariables {
     /// The expanded values.
     values: BTreeMap<String, String>,

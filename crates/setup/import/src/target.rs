@@ -6,7 +6,7 @@ use crate::value::DraftEntry;
 use toml_edit::Value;
 
 /// A notification target.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct DraftTarget {
     /// Its type.
     pub(crate) kind: &'static str,

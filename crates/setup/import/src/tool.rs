@@ -130,9 +130,9 @@ impl Tool {
         } else if has_any("RECORDS DYNFLARE_RECORDS") {
             Some(Self::Dynflare)
         } else if has_any(
-            "SHOUTRRR_ADDRESSES PUBLICIP_FETCHERS PUBLICIP_HTTP_PROVIDERS UPDATE_COOLDOWN_PERIOD",
-        ) || has_any("HEALTH_HEALTHCHECKSIO_UUID")
-        {
+            "SHOUTRRR_ADDRESSES PUBLICIP_FETCHERS PUBLICIP_HTTP_PROVIDERS UPDATE_COOLDOWN_PERIOD \
+             HEALTH_HEALTHCHECKSIO_UUID",
+        ) {
             Some(Self::DdnsUpdater)
         } else if has_any("DDNS_IPV4 DDNS_IPV6 DDNS_TOKEN") {
             Some(Self::Ddns)

@@ -22,7 +22,7 @@ fn check_depth(syntax: &str, depth: usize, place: ImportPlace) -> Result<(), Imp
 }
 
 /// A value and its place.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub(crate) struct Node {
     /// Where it is.
     pub(crate) place: ImportPlace,
@@ -31,7 +31,7 @@ pub(crate) struct Node {
 }
 
 /// The value of a node.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub(crate) enum NodeValue {
     /// `null`, or a key without a value.
     Null,
@@ -50,7 +50,7 @@ pub(crate) enum NodeValue {
 }
 
 /// An entry of a table.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub(crate) struct NodeEntry {
     /// Its name.
     pub(crate) key: String,
@@ -236,7 +236,7 @@ impl Node {
 }
 
 /// A scalar with its name and place.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct NamedScalar {
     /// The name, as written.
     pub(crate) key: String,

@@ -4,7 +4,7 @@ use crate::place::ImportPlace;
 use dynflare_core::account_field::FieldVisibility;
 
 /// A key of an account or of a notification target.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct DraftEntry {
     /// The key.
     pub(crate) key: String,

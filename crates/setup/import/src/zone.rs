@@ -38,19 +38,16 @@ fn check(name: &str, noun: &str, single_label: &str) -> Result<(), String> {
     // Non-ASCII characters count as letters here. Reading the configuration converts them to
     // A-labels.
     let latin: String = name.chars().map(|c| if c.is_ascii() { c } else { 'x' }).collect();
-    let refused =
-        |reason: &dyn std::fmt::Display| Err(format!("invalid {noun} `{}`: {reason}", shown(name)));
 
     if name.is_empty() {
         return Err(format!("the {noun} is empty"));
     }
-    if !latin.contains('.') {
-        return refused(&single_label);
-    }
-    match DomainName::parse(&latin) {
-        Ok(_) => Ok(()),
-        Err(error) => refused(&error),
-    }
+    let reason = match DomainName::parse(&latin) {
+        _ if !latin.contains('.') => single_label.to_owned(),
+        Ok(_) => return Ok(()),
+        Err(error) => error.to_string(),
+    };
+    Err(format!("invalid {noun} `{}`: {reason}", shown(name)))
 }
 
 /// A name for display. Text that looks different from a name, such as a misplaced password, is

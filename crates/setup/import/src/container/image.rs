@@ -2,23 +2,6 @@
 
 use crate::tool::Tool;
 
-/// The last two parts of each image name, with the program.
-const IMAGES: &[(&str, &str, Tool)] = &[
-    ("favonia", "cloudflare-ddns", Tool::Favonia),
-    ("jeessy", "ddns-go", Tool::DdnsGo),
-    ("jeessy2", "ddns-go", Tool::DdnsGo),
-    ("linuxserver", "ddclient", Tool::Ddclient),
-    ("linuxserver", "duckdns", Tool::Duckdns),
-    ("newfuture", "ddns", Tool::Ddns),
-    ("oznu", "cloudflare-ddns", Tool::Oznu),
-    ("qdm12", "ddns-updater", Tool::DdnsUpdater),
-    ("qmcgaw", "ddns-updater", Tool::DdnsUpdater),
-    ("timothyjmiller", "cloudflare-ddns", Tool::Timothymiller),
-    ("timothymiller", "cloudflare-ddns", Tool::Timothymiller),
-    ("timothyye", "godns", Tool::Godns),
-    ("troglobit", "inadyn", Tool::Inadyn),
-];
-
 /// The program in an image such as
 /// `registry.example.org:5000/mirror/favonia/cloudflare-ddns:1@sha256:…`.
 pub(crate) fn tool_of_image(image: &str) -> Option<Tool> {
@@ -31,10 +14,19 @@ pub(crate) fn tool_of_image(image: &str) -> Option<Tool> {
     let owner = path.rsplit('/').next()?;
     let name = last.split([':', '@']).next()?;
 
-    let (.., tool) = IMAGES
-        .iter()
-        .find(|(known_owner, known_name, _)| *known_owner == owner && *known_name == name)?;
-    Some(*tool)
+    Some(match (owner, name) {
+        ("favonia", "cloudflare-ddns") => Tool::Favonia,
+        ("jeessy" | "jeessy2", "ddns-go") => Tool::DdnsGo,
+        ("linuxserver", "ddclient") => Tool::Ddclient,
+        ("linuxserver", "duckdns") => Tool::Duckdns,
+        ("newfuture", "ddns") => Tool::Ddns,
+        ("oznu", "cloudflare-ddns") => Tool::Oznu,
+        ("qdm12" | "qmcgaw", "ddns-updater") => Tool::DdnsUpdater,
+        ("timothyjmiller" | "timothymiller", "cloudflare-ddns") => Tool::Timothymiller,
+        ("timothyye", "godns") => Tool::Godns,
+        ("troglobit", "inadyn") => Tool::Inadyn,
+        _ => return None,
+    })
 }
 
 #[cfg(test)]

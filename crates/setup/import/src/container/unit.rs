@@ -69,7 +69,7 @@ pub(super) fn read(
 
     // systemd replaces the variables of the service in the command that starts the container.
     let environment = service.read_environment(draft)?;
-    let known = Rc::new(known_variables(&environment.variables));
+    let known = Rc::new(known_variables(&environment));
     draft.report_all(service.remarks);
 
     let mut containers = Vec::new();

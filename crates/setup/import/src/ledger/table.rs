@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// A credential from the other program.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct ImportedCredential {
     /// The value, or a reference to it.
     pub(crate) value: DraftValue,
@@ -24,7 +24,7 @@ pub(crate) type ImportedCredentials = BTreeMap<&'static str, ImportedCredential>
 type SettingsByKey = BTreeMap<String, Rc<Setting>>;
 
 /// Settings by their keys. Asking for one marks it as read.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct SettingTable {
     ledger: Ledger,
     /// The prefix of the names in findings: `dnsconf[0].`.
@@ -230,7 +230,7 @@ impl SettingTable {
 
     /// The meaning of a value, or `default` if there is none. `None` if it is not understood, which
     /// is reported.
-    pub(crate) fn parsed<T>(
+    fn parsed<T>(
         &self,
         key: &str,
         default: T,

@@ -1,6 +1,6 @@
 //! Reads scripts and crontabs that update an address with `curl` or `wget`.
 
-use crate::draft::{AddressSource, DraftValue, Families, ImportDraft};
+use crate::draft::{AddressSource, Families, ImportDraft};
 use crate::error::{ImportError, check_readable};
 use crate::finding::ImportRemark::{self, Ignored};
 use crate::ledger::{ImportedCredential, ImportedCredentials, KnownSettings};
@@ -289,13 +289,10 @@ fn add_cloudflare_record(
     node.convert(&value_of_expanded);
     let keys = draft.ledger.table_of(&node, "");
 
-    match keys.credential("content").map(|content| content.value) {
-        Some(DraftValue::Literal(address)) => {
-            update_url::add_address(draft, label, &address, asks_service);
-        }
-        // The address is in a variable.
-        Some(_) => update_url::add_address(draft, label, "$", asks_service),
-        None => {}
+    if let Some(content) = keys.credential("content") {
+        // `$` stands for an address in a variable.
+        let address = content.value.literal().unwrap_or("$");
+        update_url::add_address(draft, label, address, asks_service);
     }
 
     let options = keys.options(&["ttl", "proxied", "comment"]);

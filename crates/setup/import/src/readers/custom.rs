@@ -16,7 +16,7 @@ use toml_edit::Value;
 
 /// The default script of the dyndns2 protocol
 /// (<https://help.dyn.com/remote-access-api/perform-update/>).
-const SCRIPT: &str = "/nic/update";
+pub(super) const SCRIPT: &str = "/nic/update";
 
 /// A server with the scheme `http://`, if the setting `ssl` is off and the server has no scheme.
 pub(super) fn with_scheme(server: &str, settings: &SettingTable) -> String {
@@ -251,14 +251,18 @@ pub(super) struct CallbackSyntax {
     pub(super) placeholder_syntax: &'static str,
 }
 
-/// Creates an account of `type = "http"` for a callback. If that is not possible, reports why and
-/// returns `None`.
-pub(super) fn callback_account(
+/// Creates the account for a provider, or one of `type = "http"` if the provider is `callback`. If
+/// that is not possible, reports why and returns `None`.
+pub(super) fn provider_account(
     draft: &mut ImportDraft,
     scalar: &NamedScalar,
     credentials: &ImportedCredentials,
     syntax: &CallbackSyntax,
 ) -> Option<usize> {
+    if scalar.text != "callback" {
+        return mapping::account(draft, scalar, credentials);
+    }
+
     let converted_text = |key: &str| {
         let text = credentials.get(key)?.value.literal()?;
         Some(replace_placeholders(text, &syntax.placeholders))

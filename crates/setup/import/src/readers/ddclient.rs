@@ -111,14 +111,14 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
         return Err(ImportError::about_file("the file contains no host names"));
     }
 
-    let mut last_defaults = draft.ledger.table(draft.start(), Vec::new());
+    let mut defaults = draft.ledger.table(draft.start(), Vec::new());
+    let mut last_defaults = defaults.clone();
     for (settings, hosts) in &lines {
         if hosts.is_empty() {
             last_defaults.extend(settings);
         }
     }
 
-    let mut defaults = draft.ledger.table(draft.start(), Vec::new());
     for (settings, hosts) in &lines {
         read_global_settings(draft, settings);
         if hosts.is_empty() {

@@ -11,7 +11,7 @@ use crate::readers::reasons::{API_ADDRESS, CERTIFICATES, LOG, PATTERNS, STATE};
 use crate::record::{ImportedOptions, ImportedRecord, ImportedZone};
 use crate::text::text_before;
 use crate::tree::{NamedScalar, Syntax};
-use crate::{mapping, source};
+use crate::{source, time};
 
 const KNOWN: KnownSettings = &[
     ("$schema", Needless, "only the other program uses it"),
@@ -67,10 +67,10 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
 
 fn read_configuration(draft: &mut ImportDraft, keys: &SettingTable) {
     if let Some(scalar) = keys.harmless_scalar("interval") {
-        crate::time::set_interval(draft, crate::time::parse_minutes(&scalar.text), &scalar);
+        time::set_interval(draft, time::parse_minutes(&scalar.text), &scalar);
     }
     if let Some(scalar) = keys.harmless_scalar("cron") {
-        crate::time::set_schedule(draft, &scalar);
+        time::set_schedule(draft, &scalar);
     }
     let providers = keys.tables("providers");
     if providers.is_empty() {
@@ -91,10 +91,8 @@ fn read_provider(draft: &mut ImportDraft, keys: &SettingTable, key: &str) {
     let options = record_options(keys);
     read_proxies(draft, &list_items(keys, "proxy"));
 
-    let account = provider.and_then(|provider| match provider.text.as_str() {
-        "callback" => custom::callback_account(draft, &provider, &credentials, &CALLBACK),
-        _ => mapping::account(draft, &provider, &credentials),
-    });
+    let account = provider
+        .and_then(|provider| custom::provider_account(draft, &provider, &credentials, &CALLBACK));
 
     for families in [Families::V4, Families::V6] {
         let names = read_family(draft, keys, families);

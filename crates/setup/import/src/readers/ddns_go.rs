@@ -7,9 +7,10 @@ use crate::ledger::{KnownSettings, SettingTable};
 use crate::readers::custom::{self, CallbackSyntax};
 use crate::readers::reasons::{PATTERNS, WEB_INTERFACE};
 use crate::record::{ImportedOptions, ImportedRecord, ImportedZone};
+use crate::source;
 use crate::text::split_pair;
 use crate::tree::{NamedScalar, Syntax};
-use crate::{mapping, source};
+use dynflare_config::record::option_pairs;
 
 const KNOWN: KnownSettings = &[
     ("user username", ImportRemark::Changed, WEB_INTERFACE),
@@ -57,11 +58,7 @@ fn read_configuration(draft: &mut ImportDraft, keys: &SettingTable) {
     let dns = keys.table("dns");
     let provider = dns.scalar("name").unwrap_or_else(|| dns.label("name").with_text("alidns"));
     let credentials = dns.credentials(&["id", "secret", "extparam"]);
-    let account = if provider.text == "callback" {
-        custom::callback_account(draft, &provider, &credentials, &CALLBACK)
-    } else {
-        mapping::account(draft, &provider, &credentials)
-    };
+    let account = custom::provider_account(draft, &provider, &credentials, &CALLBACK);
 
     let common_options = keys.options(&["ttl"]);
     for (key, families) in [("ipv4", Families::V4), ("ipv6", Families::V6)] {
@@ -85,7 +82,6 @@ fn read_configuration(draft: &mut ImportDraft, keys: &SettingTable) {
 
         let mut options = common_options.clone();
         if let Some(uplink) = read_source(draft, keys, &family, families) {
-            draft.uplinks.insert(uplink.text.clone(), true);
             options.push(("uplink", uplink));
         }
 
@@ -151,9 +147,8 @@ fn add_domain(
     mut options: ImportedOptions,
 ) {
     let (name, parameters) = split_pair(&scalar.text, '?');
-    for pair in parameters.split('&').filter(|pair| !pair.is_empty()) {
-        let (key, value) = split_pair(pair, '=');
-        let value_scalar = NamedScalar { text: crate::url::decoded(value), ..scalar.clone() };
+    for (key, value) in option_pairs(parameters) {
+        let value_scalar = scalar.with_text(&crate::url::decoded(value));
         match key.to_lowercase().as_str() {
             "proxied" => options.push(("proxied", value_scalar)),
             "comment" => options.push(("comment", value_scalar)),

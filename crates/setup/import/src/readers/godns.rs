@@ -5,7 +5,7 @@ use crate::error::ImportError;
 use crate::finding::ImportRemark::{self, Changed, Ignored, Lost, Needless};
 use crate::ledger::{ImportedCredential, KnownSettings, SettingTable};
 use crate::readers::reasons::{CERTIFICATES, LOG, RESOLVER, RUN_ONCE, USER_AGENT, WEB_INTERFACE};
-use crate::record::{ImportedRecord, ImportedZone, given_options};
+use crate::record::{ImportedRecord, ImportedZone};
 use crate::target::DraftTarget;
 use crate::tree::{NamedScalar, Syntax};
 use crate::{mapping, source, time};
@@ -77,7 +77,7 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
 /// Adds the records of all domains. Returns their family, or `None` if it is not understood.
 fn read_domains(draft: &mut ImportDraft, keys: &SettingTable) -> Option<Families> {
     let default_provider = keys.scalar("provider");
-    let options = given_options([("proxied", keys.scalar("proxied"))]);
+    let options = keys.options(&["proxied"]);
     let default_credentials = keys.credentials_or_files(CREDENTIALS);
 
     let providers = keys.table("providers");

@@ -73,9 +73,9 @@ fn read_family(
 
 /// The meaning of a text, which can refer to a variable.
 fn value_of(text: &str, place: ImportPlace, draft: &ImportDraft) -> DraftValue {
-    let value = match text.split_once(PREFIX).map(|(before, _)| before) {
-        Some(before) if before.ends_with("${") => DraftValue::of_template(text, "${", "}"),
-        Some(before) if before.ends_with('$') => DraftValue::of_template(text, "$", ""),
+    let value = match text.split_once(PREFIX) {
+        Some((before, _)) if before.ends_with("${") => DraftValue::of_template(text, "${", "}"),
+        Some((before, _)) if before.ends_with('$') => DraftValue::of_template(text, "$", ""),
         Some(_) | None => DraftValue::Literal(text.to_owned()),
     };
 

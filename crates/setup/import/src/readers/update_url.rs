@@ -10,6 +10,7 @@ use crate::substitution::value_of_expanded;
 use crate::text::split_pair;
 use crate::tree::NamedScalar;
 use crate::{mapping, source, url};
+use dynflare_config::record::option_pairs;
 use std::net::{IpAddr, Ipv6Addr};
 
 /// The parameters that contain names, in order of priority.
@@ -23,14 +24,11 @@ const V6_ADDRESSES: &[&str] = &["ipv6", "myipv6", "ip6"];
 const HARMLESS: &[&str] =
     &["backmx", "clear", "format", "offline", "system", "verbose", "wildcard"];
 
-/// The path of the dyndns2 protocol.
-const DYNDNS2_PATH: &str = "/nic/update";
-
 /// Servers that expect the zone and the name relative to it.
 const NAMECHEAP: &str = "dynamicdns.park-your-domain.com";
 
 /// The parts of a URL. They are expanded texts, which can contain unknown variables.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(super) struct UpdateUrl {
     pub(super) host: String,
     /// The scheme, the host and the port.
@@ -65,8 +63,7 @@ impl UpdateUrl {
 
     /// Adds the parameters of a query or a form.
     pub(super) fn add_parameters(&mut self, query: &str) {
-        for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-            let (key, value) = split_pair(pair, '=');
+        for (key, value) in option_pairs(query) {
             self.parameters.push((decoded(key).to_lowercase(), decoded(value).trim().to_owned()));
         }
     }
@@ -100,7 +97,7 @@ impl UpdateUrl {
         // Other requests delete the address, or set a TXT record.
         let sets_address =
             self.first_value(&["txt"]).is_none() && !self.is_on("clear") && !self.is_on("offline");
-        sets_address && (self.path == DYNDNS2_PATH || (is_known && has_name))
+        sets_address && (self.path == custom::SCRIPT || (is_known && has_name))
     }
 
     /// Whether a parameter is enabled.

@@ -108,8 +108,7 @@ impl Reader<'_> {
         // `piece` is a slice of `text`, so its offset is the difference of the pointers.
         let piece = raw.get();
         let offset = (piece.as_ptr() as usize).wrapping_sub(self.text.as_ptr() as usize);
-        let place =
-            if offset <= self.text.len() { self.lines.place(offset) } else { self.lines.start };
+        let place = self.lines.place(offset);
         check_depth("JSON", depth, place)?;
 
         let failed = |error: serde_json::Error| syntax_error(&error, place);

@@ -33,51 +33,39 @@ pub(super) fn families(
         return Some(Families::V4);
     }
 
-    let single = enabled_source(settings, "use", "");
-    let mut v4 = enabled_source(settings, "usev4", "v4");
-    let mut v6 = enabled_source(settings, "usev6", "v6");
+    let single = enabled_source(settings, "use");
+    let mut v4 = enabled_source(settings, "usev4");
+    let mut v6 = enabled_source(settings, "usev6");
     if let Some(single) = single {
-        let family = family_of_use(draft, settings, &single.scalar);
+        let family = family_of_use(draft, settings, &single);
         if settings.has("usev4") || (family.v6() && v6.is_some()) {
-            draft.report_needless(&single.scalar, "`usev4` and `usev6` take precedence");
+            draft.report_needless(&single, "`usev4` and `usev6` take precedence");
         } else if family.v6() {
             v6 = Some(single);
         } else {
             if v6.is_some() {
                 let reason = "since version 3.11, ddclient ignores this if `usev6` is set; remove \
                               the A record if you do not need it";
-                draft.report_changed(&single.scalar, reason);
+                draft.report_changed(&single, reason);
             }
             v4 = Some(single);
         }
     }
 
     for (setting, family) in [(&v4, Families::V4), (&v6, Families::V6)] {
-        if let Some(SourceSetting { scalar, suffix }) = setting {
-            let source = convert_source(draft, settings, scalar, suffix, family);
+        if let Some(scalar) = setting {
+            let source = convert_source(draft, settings, scalar, family);
             draft.add_source(family, source, scalar);
         }
     }
     Families::from_switches(v4.is_some(), v6.is_some())
 }
 
-/// One of `use`, `usev4` and `usev6`.
-struct SourceSetting {
-    scalar: NamedScalar,
-    /// The suffix of the settings that belong to it, such as `v4` in `webv4`.
-    suffix: &'static str,
-}
-
-fn enabled_source(
-    settings: &SettingTable,
-    key: &str,
-    suffix: &'static str,
-) -> Option<SourceSetting> {
-    let scalar = settings.scalar(key)?;
-    match scalar.text.to_lowercase().as_str() {
-        "no" | "disabled" => None,
-        _ => Some(SourceSetting { scalar, suffix }),
-    }
+/// One of `use`, `usev4` and `usev6`, unless it is disabled.
+fn enabled_source(settings: &SettingTable, key: &str) -> Option<NamedScalar> {
+    settings
+        .scalar(key)
+        .filter(|scalar| !matches!(scalar.text.to_lowercase().as_str(), "no" | "disabled"))
 }
 
 /// The family of `use`, which only detects one address: IPv4, unless the settings ask for IPv6.
@@ -112,17 +100,18 @@ fn family_of_use(
     if is_v6 { Families::V6 } else { Families::V4 }
 }
 
-/// Converts an address source. `end` is the suffix of its settings, such as `v4`.
+/// Converts the address source in `use`, `usev4` or `usev6`.
 fn convert_source(
     draft: &mut ImportDraft,
     settings: &SettingTable,
     scalar: &NamedScalar,
-    end: &str,
     families: Families,
 ) -> AddressSource {
     let kind = scalar.text.to_lowercase();
     let kind = kind.strip_suffix("v4").or_else(|| kind.strip_suffix("v6")).unwrap_or(&kind);
 
+    // The settings that belong to `usev4` have the same suffix, as in `webv4`.
+    let end = scalar.key.trim_start_matches("use");
     let setting = |suffix: &str| {
         let of_family = settings.scalar(&format!("{kind}{end}{suffix}"));
         of_family.or_else(|| settings.scalar(&format!("{kind}{suffix}")))
