@@ -129,7 +129,7 @@ fn quote_file(folder: &Path, name: &str) -> String {
 }
 
 fn numbered_steps(title: &str, steps: &[String]) -> String {
-    let lines = steps.iter().enumerate().map(|(index, step)| format!("\n  {}. {step}", index + 1));
+    let lines = steps.iter().zip(1..).map(|(step, number)| format!("\n  {number}. {step}"));
     format!("{title}:{}", lines.collect::<String>())
 }
 

@@ -66,7 +66,6 @@ pub(super) fn secrets_of_other_groups() -> impl Iterator<Item = PathBuf> {
 
 /// What the installation has created: files and directories, and those that the running service
 /// creates.
-#[derive(Debug)]
 pub(super) struct CreatedFiles {
     paths: BTreeSet<PathBuf>,
     /// The directories of the service's state, which can contain anything.

@@ -2,12 +2,12 @@
 
 use crate::generate::DeploymentKind;
 use crate::service::systemd::PACKAGED_UNITS;
+use InitSystemCommand::{May, Must, Repeat};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// An init system.
-#[derive(Debug)]
 pub(super) struct InitSystem {
     /// Its kind in `dynflare generate`, whose first file is the definition of the service.
     pub(super) kind: DeploymentKind,
@@ -39,33 +39,15 @@ pub(super) struct InitSystem {
     pub(super) state_dirs: &'static [&'static str],
 }
 
-/// A command of the init system.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct InitSystemCommand {
-    words: &'static [&'static str],
-    failure: FailurePolicy,
-}
-
-/// What happens if a command fails.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum FailurePolicy {
-    Stop,
-    /// There may be nothing to do.
-    Continue,
+/// A command of the init system with its words, by what happens if it fails.
+#[derive(PartialEq, Eq)]
+pub(super) enum InitSystemCommand {
+    /// It must succeed.
+    Must(&'static [&'static str]),
+    /// It may fail, because there may be nothing to do.
+    May(&'static [&'static str]),
     /// It is run again for some time.
-    Repeat,
-}
-
-const fn must(words: &'static [&'static str]) -> InitSystemCommand {
-    InitSystemCommand { words, failure: FailurePolicy::Stop }
-}
-
-const fn may(words: &'static [&'static str]) -> InitSystemCommand {
-    InitSystemCommand { words, failure: FailurePolicy::Continue }
-}
-
-const fn repeat(words: &'static [&'static str]) -> InitSystemCommand {
-    InitSystemCommand { words, failure: FailurePolicy::Repeat }
+    Repeat(&'static [&'static str]),
 }
 
 /// How long a daemon may need to end or to start. Each program for a secret can take ten seconds.
@@ -85,19 +67,19 @@ const SYSTEMD: InitSystem = InitSystem {
     definition_mode: 0o644,
     // Without the second one, systemd gives up after five starts in ten seconds.
     reload: &[
-        must(&["systemctl", "daemon-reload"]),
-        may(&["systemctl", "reset-failed", "dynflare.service"]),
+        Must(&["systemctl", "daemon-reload"]),
+        May(&["systemctl", "reset-failed", "dynflare.service"]),
     ],
-    enable: &[must(&["systemctl", "--quiet", "enable", "dynflare.service"])],
-    restart: &[must(&["systemctl", "restart", "dynflare.service"])],
+    enable: &[Must(&["systemctl", "--quiet", "enable", "dynflare.service"])],
+    restart: &[Must(&["systemctl", "restart", "dynflare.service"])],
     stop: &[
         // A request would start the service again.
-        may(&["systemctl", "--quiet", "disable", "--now", "dynflare.socket"]),
-        may(&["systemctl", "stop", "dynflare-access.path"]),
+        May(&["systemctl", "--quiet", "disable", "--now", "dynflare.socket"]),
+        May(&["systemctl", "stop", "dynflare-access.path"]),
         // Earlier versions have this unit.
-        may(&["systemctl", "--quiet", "disable", "--now", "dynflare-secrets.path"]),
-        may(&["systemctl", "--quiet", "disable", "dynflare.service"]),
-        must(&["systemctl", "stop", "dynflare.service"]),
+        May(&["systemctl", "--quiet", "disable", "--now", "dynflare-secrets.path"]),
+        May(&["systemctl", "--quiet", "disable", "dynflare.service"]),
+        Must(&["systemctl", "stop", "dynflare.service"]),
     ],
     is_running: &["systemctl", "--quiet", "is-active", "dynflare.service"],
     is_enabled: Some(&["systemctl", "--quiet", "is-enabled", "dynflare.service"]),
@@ -114,11 +96,11 @@ const OPENRC: InitSystem = InitSystem {
     definition_path: "/etc/init.d/dynflare",
     definition_mode: 0o755,
     reload: &[],
-    enable: &[must(&["rc-update", "--quiet", "add", "dynflare", "default"])],
-    restart: &[must(&["rc-service", "dynflare", "restart"])],
+    enable: &[Must(&["rc-update", "--quiet", "add", "dynflare", "default"])],
+    restart: &[Must(&["rc-service", "dynflare", "restart"])],
     stop: &[
-        may(&["rc-service", "dynflare", "stop"]),
-        may(&["rc-update", "--quiet", "delete", "dynflare", "default"]),
+        May(&["rc-service", "dynflare", "stop"]),
+        May(&["rc-update", "--quiet", "delete", "dynflare", "default"]),
     ],
     is_running: &["rc-service", "--quiet", "dynflare", "status"],
     is_enabled: None,
@@ -134,9 +116,9 @@ const PROCD: InitSystem = InitSystem {
     definition_path: "/etc/init.d/dynflare",
     definition_mode: 0o755,
     reload: &[],
-    enable: &[must(&["/etc/init.d/dynflare", "enable"])],
-    restart: &[must(&["/etc/init.d/dynflare", "restart"])],
-    stop: &[may(&["/etc/init.d/dynflare", "stop"]), may(&["/etc/init.d/dynflare", "disable"])],
+    enable: &[Must(&["/etc/init.d/dynflare", "enable"])],
+    restart: &[Must(&["/etc/init.d/dynflare", "restart"])],
+    stop: &[May(&["/etc/init.d/dynflare", "stop"]), May(&["/etc/init.d/dynflare", "disable"])],
     is_running: &["/etc/init.d/dynflare", "running"],
     is_enabled: Some(&["/etc/init.d/dynflare", "enabled"]),
     show_log: &["logread", "-e", "dynflare"],
@@ -153,16 +135,16 @@ const LAUNCHD: InitSystem = InitSystem {
     reload: &[],
     enable: &[],
     restart: &[
-        may(&["launchctl", "bootout", "system/io.github.dynflare"]),
+        May(&["launchctl", "bootout", "system/io.github.dynflare"]),
         // This fails until the previous process has ended.
-        repeat(&[
+        Repeat(&[
             "launchctl",
             "bootstrap",
             "system",
             "/Library/LaunchDaemons/io.github.dynflare.plist",
         ]),
     ],
-    stop: &[may(&["launchctl", "bootout", "system/io.github.dynflare"])],
+    stop: &[May(&["launchctl", "bootout", "system/io.github.dynflare"])],
     is_running: &["launchctl", "print", "system/io.github.dynflare"],
     is_enabled: None,
     show_log: SHOW_LOG_FILE,
@@ -225,27 +207,27 @@ pub(super) fn wait_until(timeout: Duration, mut is_met: impl FnMut() -> bool) ->
 impl InitSystemCommand {
     /// The command line.
     pub(super) fn text(&self) -> String {
-        self.words.join(" ")
+        let (Must(words) | May(words) | Repeat(words)) = self;
+        words.join(" ")
     }
 
     /// Runs the command to its end. The error is the reason for its failure.
     pub(super) fn run(&self) -> Result<(), String> {
-        if self.failure == FailurePolicy::Repeat
-            && wait_until(START_TIMEOUT, || succeeds(self.words))
-        {
+        let output = match self {
+            May(words) => {
+                succeeds(words);
+                return Ok(());
+            }
+            Repeat(words) if wait_until(START_TIMEOUT, || succeeds(words)) => return Ok(()),
+            Must(words) | Repeat(words) => output(words)?,
+        };
+        if output.status.success() {
             return Ok(());
         }
 
-        match output(self.words) {
-            _ if self.failure == FailurePolicy::Continue => Ok(()),
-            Ok(output) if output.status.success() => Ok(()),
-            Ok(output) => {
-                let text = String::from_utf8_lossy(&output.stderr);
-                let last = text.lines().map(str::trim).rfind(|line| !line.is_empty());
-                Err(last.map_or_else(|| output.status.to_string(), str::to_owned))
-            }
-            Err(reason) => Err(reason),
-        }
+        let text = String::from_utf8_lossy(&output.stderr);
+        let last = text.lines().map(str::trim).rfind(|line| !line.is_empty());
+        Err(last.map_or_else(|| output.status.to_string(), str::to_owned))
     }
 }
 
@@ -272,17 +254,17 @@ mod tests {
     #[test]
     fn reports_the_last_line_of_a_failed_command() {
         let failing = &["sh", "-c", "echo first >&2; echo 'the reason' >&2; exit 3"];
-        assert_eq!(must(failing).run(), Err("the reason".to_owned()));
-        assert_eq!(may(failing).run(), Ok(()));
-        assert_eq!(must(&["sh", "-c", "exit 3"]).run(), Err("exit status: 3".to_owned()));
+        assert_eq!(Must(failing).run(), Err("the reason".to_owned()));
+        assert_eq!(May(failing).run(), Ok(()));
+        assert_eq!(Must(&["sh", "-c", "exit 3"]).run(), Err("exit status: 3".to_owned()));
 
         // The words of a command must be static.
         let folder = tempfile::tempdir().expect("a temporary folder");
         let marker: &str = folder.path().join("failed").display().to_string().leak();
         let once = vec!["sh", "-c", r#"rm "$0" || { touch "$0"; exit 5; }"#, marker].leak();
-        assert_eq!(repeat(once).run(), Ok(()));
+        assert_eq!(Repeat(once).run(), Ok(()));
 
-        let missing = must(&["/nowhere/systemctl"]).run().expect_err("there is no such program");
+        let missing = Must(&["/nowhere/systemctl"]).run().expect_err("there is no such program");
         assert!(missing.starts_with("cannot start /nowhere/systemctl: "), "{missing}");
     }
 }

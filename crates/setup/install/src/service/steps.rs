@@ -5,7 +5,7 @@ use dynflare_config::{SERVICE_CONFIG, ServiceUser};
 use itertools::Itertools as _;
 use std::path::PathBuf;
 
-#[derive(Clone, Debug, derive_more::Display, PartialEq, Eq)]
+#[derive(Debug, derive_more::Display, PartialEq, Eq)]
 pub(super) enum InstallStep {
     #[display("created the user {}", ServiceUser::NAME)]
     CreatedUser,

@@ -91,10 +91,20 @@ pub fn has_additions() -> bool {
     additions().next().is_some()
 }
 
+/// Whether systemd has passed a secret with this name to the running service.
+fn has_copy(name: impl AsRef<Path>) -> bool {
+    Path::new(SERVICE_CREDENTIALS_DIR).join(name).exists()
+}
+
+/// Whether the running service reads a copy of this secret, which it got from systemd.
+pub(super) fn is_passed(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default();
+    (has_copy(credential_name(path)) || has_copy(name)) && needs_credential(path)
+}
+
 /// Whether a secret only still exists in the running service, so that the next start would lack it.
 pub(super) fn is_lost_at_restart(path: &Path) -> bool {
-    let has_copy = |name: &Path| Path::new(SERVICE_CREDENTIALS_DIR).join(name).exists();
-    if has_copy(Path::new(&credential_name(path))) {
+    if has_copy(credential_name(path)) {
         return !path.exists();
     }
 
@@ -107,7 +117,7 @@ pub(super) fn is_lost_at_restart(path: &Path) -> bool {
 
     // A unit of the user can get it from anywhere.
     let is_own_unit = std::fs::read_to_string(UNIT).map_or(true, |unit| unit.contains(NOTE));
-    is_own_unit && !path.exists() && has_copy(Path::new(name)) && !additions().any(is_passed_by)
+    is_own_unit && !path.exists() && has_copy(name) && !additions().any(is_passed_by)
 }
 
 /// The lines that the unit of a package or of the user lacks.

@@ -11,8 +11,7 @@ use dynflare_command::privileges::handover::hand_over;
 use dynflare_command::privileges::sandbox::is_root;
 use dynflare_command::privileges::service_access::share;
 use dynflare_config::{
-    Installation, SERVICE_CONFIG, SERVICE_CREDENTIALS_DIR, SERVICE_STATE_DIR, SecretsToRead,
-    credential_name, is_service_running,
+    Installation, SERVICE_CONFIG, SERVICE_STATE_DIR, SecretsToRead, is_service_running,
 };
 use dynflare_daemon::status_server::control;
 use dynflare_edit::EditError;
@@ -54,8 +53,7 @@ pub fn apply_saved_config(
     }
 
     // systemd only copies credentials when the service starts.
-    if draft.secrets.iter().any(|(name, _)| is_passed_by_systemd(&draft.path.with_file_name(name)))
-    {
+    if draft.secrets.iter().any(|(name, _)| systemd::is_passed(&draft.path.with_file_name(name))) {
         for command in init_system.reload.iter().chain(init_system.restart) {
             if let Err(reason) = command.run() {
                 return Some(format!("cannot restart the service for the new secret: {reason}"));
@@ -63,13 +61,6 @@ pub fn apply_saved_config(
         }
     }
     None
-}
-
-/// Whether the running service reads a copy of this secret, which it got from systemd.
-fn is_passed_by_systemd(path: &Path) -> bool {
-    let names = [credential_name(path).into(), path.file_name().unwrap_or_default().to_owned()];
-    let has_copy = names.iter().any(|name| Path::new(SERVICE_CREDENTIALS_DIR).join(name).exists());
-    has_copy && systemd::needs_credential(path)
 }
 
 /// Fails if the service could not open the page with this configuration.

@@ -89,9 +89,8 @@ pub(super) fn run(
 /// state, and stay enabled.
 fn check_can_delete(paths: &[PathBuf]) -> Result<(), Problem> {
     for path in paths {
-        let result = atomic_file::check_writable(path.parent().unwrap_or(path));
-        if let Some(error) =
-            result.err().filter(|error| error.kind() == ErrorKind::ReadOnlyFilesystem)
+        if let Err(error) = atomic_file::check_writable(path.parent().unwrap_or(path))
+            && error.kind() == ErrorKind::ReadOnlyFilesystem
         {
             let problem = Problem::error(format!("cannot delete {}", path.display()));
             return Err(problem.with_cause(os_error_text(&error)).with_line("nothing was changed"));
@@ -136,10 +135,9 @@ fn describe_kept_files(
     purge: bool,
     environment: &Environment,
 ) -> Vec<String> {
-    let state = init_system.state_dirs.first().copied();
-    let left =
-        [SERVICE_CONFIG].into_iter().chain(state).chain([init_system.definition_path, SOCKET_UNIT]);
-    let left = left.filter(|path| Path::new(path).symlink_metadata().is_ok());
+    let paths =
+        [SERVICE_CONFIG, init_system.state_dirs[0], init_system.definition_path, SOCKET_UNIT];
+    let left = paths.into_iter().filter(|path| Path::new(path).symlink_metadata().is_ok());
     let (own, foreign): (Vec<&str>, Vec<&str>) =
         left.partition(|path| created.contains(Path::new(path)));
 

@@ -82,7 +82,6 @@ impl UnitInput {
 }
 
 /// A unit that can be started.
-#[derive(Debug)]
 pub struct CommandUnit {
     name: String,
     program: PathBuf,
