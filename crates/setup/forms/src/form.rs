@@ -24,12 +24,12 @@ impl FormData {
     }
 
     /// The last value with this name: a button follows the field that it replaces.
-    pub fn get<'a>(&'a self, name: &str) -> Option<&'a str> {
+    pub fn get(&self, name: &str) -> Option<&str> {
         self.0.iter().rev().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
     /// The last value with this name, or an empty text.
-    pub fn text<'a>(&'a self, name: &str) -> &'a str {
+    pub fn text(&self, name: &str) -> &str {
         self.get(name).unwrap_or_default()
     }
 }

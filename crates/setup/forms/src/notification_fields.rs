@@ -12,13 +12,6 @@ use dynflare_targets::kinds::{
 use maud::{Markup, html};
 use toml_edit::Value;
 
-/// The optional fields that the form has, by kind. The others have good defaults.
-const OPTIONAL_FIELDS: &[(&str, &[&str])] = &[
-    ("mail", &["username", "password"]),
-    ("mqtt", &["username", "password"]),
-    ("ntfy", &["base_url", "token", "username", "password"]),
-];
-
 /// The kinds that the form offers. A program can only be set up in the configuration file.
 fn kinds() -> impl Iterator<Item = &'static ChannelKind> {
     KINDS.iter().filter(|kind| !matches!(kind.transport, ChannelTransport::Program))
@@ -30,8 +23,12 @@ fn is_required(field: &ChannelField) -> bool {
 
 /// The fields of a kind: the required ones first.
 fn fields(kind: &'static ChannelKind) -> impl Iterator<Item = &'static ChannelField> {
-    let optional =
-        OPTIONAL_FIELDS.iter().find(|(name, _)| *name == kind.name).map_or(&[][..], |row| row.1);
+    // The other optional fields have good defaults.
+    let optional: &[&str] = match kind.name {
+        "mail" | "mqtt" => &["username", "password"],
+        "ntfy" => &["base_url", "token", "username", "password"],
+        _ => &[],
+    };
     let optional =
         optional.iter().filter_map(|key| kind.fields.iter().find(|field| field.key == *key));
     kind.fields.iter().filter(|field| is_required(field)).chain(optional)

@@ -19,7 +19,6 @@ use dynflare_edit::transaction::{self, TaskContext};
 use dynflare_edit::{EditError, removal};
 use dynflare_engine::round::Interrupt;
 use dynflare_messages::hint::Hint;
-use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_report::words::capitalize;
 use dynflare_round_setup::open_adapters::OpenAdapters;
@@ -138,51 +137,36 @@ impl TaskPages {
 
     async fn try_answer(&mut self, page: &FormPage) -> Result<ServerResponse, EditError> {
         let draft = self.open_draft()?;
-        match page.frame.route {
-            PageRoute::Add => self.add_names(&draft, page).await,
-            PageRoute::Confirm => self.confirm(page).await,
-            PageRoute::Reach => reach::answer(&draft, page).await,
-
-            PageRoute::Name if !page.is_submitted => name::render(&draft, page, &[]),
-            PageRoute::Name => {
-                let task = name::change(draft.clone(), page);
-                self.review_or_ask_again(task, &draft, page, name::render).await
-            }
-
-            PageRoute::Accounts if !page.is_submitted => accounts::render(&draft, page, &[]),
-            PageRoute::Accounts => {
-                let task = accounts::change(draft.clone(), page).await;
-                self.review_or_ask_again(task, &draft, page, accounts::render).await
-            }
-
+        let render = match page.frame.route {
+            PageRoute::Add => return self.add_names(&draft, page).await,
+            PageRoute::Confirm => return self.confirm(page).await,
+            PageRoute::Reach => return reach::answer(&draft, page).await,
+            PageRoute::Name => name::render,
+            PageRoute::Accounts => accounts::render,
             // Of the `ROUTES`, only the notifications are left.
-            _ if !page.is_submitted => notifications::render(&draft, page, &[]),
-            _ if page.form.get("test").is_some() => {
-                notifications::test(&draft, page, &self.confirmations).await
-            }
-            _ => {
-                let task = notifications::change(draft.clone(), page).await;
-                self.review_or_ask_again(task, &draft, page, notifications::render).await
-            }
+            _ => notifications::render,
+        };
+        if !page.is_submitted {
+            return render(&draft, page, &[]);
         }
-    }
 
-    /// Continues with the task of a form. After an error that has changed nothing, shows the form
-    /// again.
-    async fn review_or_ask_again(
-        &mut self,
-        task: Result<PageTask, EditError>,
-        draft: &ConfigDraft,
-        page: &FormPage,
-        render_form: PageRenderer,
-    ) -> Result<ServerResponse, EditError> {
+        let task = match page.frame.route {
+            PageRoute::Name => name::change(draft.clone(), page),
+            PageRoute::Accounts => accounts::change(draft.clone(), page).await,
+            _ if page.form.get("test").is_some() => {
+                return notifications::test(&draft, page, &self.confirmations).await;
+            }
+            _ => notifications::change(draft.clone(), page).await,
+        };
         let result = match task {
             Ok(task) => self.review(task, page).await,
             Err(error) => Err(error),
         };
+
+        // After an error that has changed nothing, the form is shown again.
         match result {
             Ok(_) | Err(EditError::Incomplete(_)) => result,
-            Err(error) => render_form(draft, page, &error.with_line(NOT_CHANGED).problems()),
+            Err(error) => render(&draft, page, &error.with_line(NOT_CHANGED).problems()),
         }
     }
 
@@ -342,9 +326,6 @@ impl TaskPages {
 fn deletion_field(index: usize) -> String {
     format!("delete_{index}")
 }
-
-/// Shows a form, and the reason why its last answers were not accepted.
-type PageRenderer = fn(&ConfigDraft, &FormPage, &[Problem]) -> Result<ServerResponse, EditError>;
 
 /// The offer to shorten long TTLs, if there are any.
 pub fn ttl_choice(edit: &PreparedEdit) -> Markup {
