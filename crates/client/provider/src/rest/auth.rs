@@ -5,6 +5,7 @@ use crate::rest::request::ApiRequest;
 use crate::rest::response::{ApiResponse, InvalidResponse, JsonExt};
 use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
+use serde_json::{Value, json};
 
 /// How credentials are added to a request. Fields of the account are named by their keys.
 #[derive(Clone, Copy, Debug)]
@@ -117,10 +118,21 @@ impl LoginRequest {
     }
 }
 
+/// The JSON key of a service account in this field; `Null` if it is not valid JSON.
+pub(super) fn key_file(account: &ProviderAccount, field: &str) -> Value {
+    serde_json::from_str(account.value(field)).unwrap_or_default()
+}
+
 /// The request for an access token with a signed JSON Web Token (RFC 7523 §2.1).
 pub(super) fn jwt_grant(token: &str) -> ApiRequest {
     let grant_type = "urn:ietf:params:oauth:grant-type:jwt-bearer";
     ApiRequest::post_form("/token").field("grant_type", grant_type).field("assertion", token)
+}
+
+/// The body of a login with a password at OpenStack's Keystone, for one project.
+pub(super) fn keystone_login(user: &Value, project_id: &str) -> Value {
+    let identity = json!({ "methods": ["password"], "password": { "user": user } });
+    json!({ "auth": { "identity": identity, "scope": { "project": { "id": project_id } } } })
 }
 
 /// A session that a login started.

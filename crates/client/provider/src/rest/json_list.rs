@@ -1,7 +1,6 @@
 //! Reads the JSON lists that most APIs return. Each API only specifies where the fields are.
 
 use crate::ProviderZone;
-use crate::rest::paging::ListPage;
 use crate::rest::records::{ApiRecord, RecordQuery};
 use crate::rest::response::{InvalidResponse, JsonExt};
 use crate::rest::text::parse_name;
@@ -24,18 +23,17 @@ pub(super) fn zones<'v>(
     Ok(zones)
 }
 
-/// The only page of a list of zones whose names, as the API writes them, are their identifiers.
-/// Invalid names are skipped.
-pub(super) fn named_zones(
-    names: impl IntoIterator<Item = impl Into<String>>,
-) -> ListPage<ProviderZone> {
+/// The zones whose names, as the API writes them, are their identifiers. Invalid names are skipped.
+pub(super) fn named_zones(names: impl IntoIterator<Item = impl Into<String>>) -> Vec<ProviderZone> {
     let zone = |id: String| Some(ProviderZone { name: parse_name(&id)?, id });
-    ListPage::last(names.into_iter().map(Into::into).filter_map(zone).collect())
+    names.into_iter().map(Into::into).filter_map(zone).collect()
 }
 
-/// The strings in an array. It may be missing if it is empty.
-pub(super) fn texts<'v>(json: &'v Value, at: &str) -> Result<Vec<&'v str>, InvalidResponse> {
-    json.items(at).unwrap_or_default().iter().map(|item| item.text("")).collect()
+/// The members of a record's `meta` that select its clients, each with its value.
+pub(super) fn client_selectors(record: &Value, names: &[&str]) -> Vec<String> {
+    let meta = &record["meta"];
+    let used = names.iter().filter(|name| !meta[name].is_null());
+    used.map(|name| format!("{name} {}", meta[name])).collect()
 }
 
 /// How an API writes the name of a record, and the JSON Pointer to it.
@@ -112,6 +110,10 @@ impl RecordPointers {
         details: |record, _| record,
     };
 
+    /// The same for an API that writes full names.
+    pub(super) const WITH_FULL_NAME: Self =
+        Self { name: JsonNamePointer::Absolute("/name"), ..Self::DEFAULT };
+
     /// The records in a list that have the requested name and type, each with its complete JSON.
     pub(super) fn read_records<'v>(
         &self,
@@ -131,14 +133,9 @@ impl RecordPointers {
             };
 
             for json in records {
-                let value = json.text(self.value)?.to_owned();
-                let record = ApiRecord {
-                    id: id.clone(),
-                    value,
-                    ttl,
-                    json: json.clone(),
-                    ..ApiRecord::default()
-                };
+                let value = json.text(self.value)?;
+                let record =
+                    ApiRecord { id: id.clone(), ttl, json: json.clone(), ..ApiRecord::new(value) };
                 found.push((self.details)(record, json));
             }
         }

@@ -1,6 +1,6 @@
 //! Describes the lists of an API, its zones and its records, and reads their pages.
 
-use crate::rest::json_list::{self, RecordPointers};
+use crate::rest::json_list::{self, JsonNamePointer, RecordPointers};
 use crate::rest::paging::{ListPage, NextPage};
 use crate::rest::records::{ApiRecord, RecordQuery};
 use crate::rest::request::ApiRequest;
@@ -11,6 +11,12 @@ use serde_json::Value;
 
 /// A page of a list, or why the response contains none.
 pub(super) type PageResult<T> = Result<ListPage<T>, InvalidResponse>;
+
+/// The items of a list that has only one page, or why the response contains none.
+pub(super) type ListResult<T> = Result<Vec<T>, InvalidResponse>;
+
+/// Finds the array with the items of a list.
+type ArrayFinder = fn(&ApiResponse) -> Result<&[Value], InvalidResponse>;
 
 /// The list of all zones of an account.
 #[derive(Clone, Copy)]
@@ -23,7 +29,6 @@ pub(super) struct ZoneList {
 }
 
 /// Which page of an account's zones is requested.
-#[derive(Clone, Copy, Debug)]
 pub(super) struct ZoneListQuery<'a> {
     pub(super) account: &'a ProviderAccount,
     /// [`ListPage::next`] of the previous page; `None` for the first one.
@@ -50,37 +55,32 @@ pub(super) enum ZoneSearch {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum ZoneListReader {
     /// From an array, with JSON Pointers to it and to the identifier and name in each item.
-    Json {
-        list: &'static str,
-        id: &'static str,
-        name: &'static str,
-        next: NextPage,
-    },
+    Json { list: &'static str, id: &'static str, name: &'static str, next: NextPage },
     /// Like `Json`, for zones whose names are their identifiers.
-    Names {
-        list: &'static str,
-        name: &'static str,
-        next: NextPage,
-    },
-    Custom(fn(&ZoneListQuery<'_>, &ApiResponse) -> PageResult<ProviderZone>),
+    Names { list: &'static str, name: &'static str, next: NextPage },
+    /// Like `Json`, for an array that is not always at the same place, or may be missing.
+    CustomArray { list: ArrayFinder, id: &'static str, name: &'static str, next: NextPage },
+    /// With a function, for a list that has only one page.
+    Custom(fn(&ApiResponse) -> ListResult<ProviderZone>),
+    /// With a function that gets the requested page, and also finds the next one.
+    CustomPage(fn(Option<&str>, &ApiResponse) -> PageResult<ProviderZone>),
 }
 
 impl ZoneListReader {
     pub(super) fn read(
         self,
-        query: &ZoneListQuery<'_>,
+        page: Option<&str>,
         response: &ApiResponse,
     ) -> PageResult<ProviderZone> {
-        match self {
-            Self::Json { list, id, name, next } => {
-                let all = response.items(list)?;
-                Ok(next.page(json_list::zones(all, id, name)?, all.len(), query.page, response))
-            }
-            Self::Names { list, name, next } => {
-                Self::Json { list, id: name, name, next }.read(query, response)
-            }
-            Self::Custom(read) => read(query, response),
-        }
+        let (all, id, name, next) = match self {
+            Self::Json { list, id, name, next } => (response.items(list)?, id, name, next),
+            Self::Names { list, name, next } => (response.items(list)?, name, name, next),
+            Self::CustomArray { list, id, name, next } => (list(response)?, id, name, next),
+            Self::Custom(read) => return read(response).map(ListPage::last),
+            Self::CustomPage(read) => return read(page, response),
+        };
+
+        Ok(next.page(json_list::zones(all, id, name)?, all.len(), page, response))
     }
 }
 
@@ -89,20 +89,26 @@ impl ZoneListReader {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum RecordListReader {
     /// From the array at the JSON Pointer `list`.
-    Json {
+    Json { list: &'static str, item: RecordPointers, next: NextPage },
+    /// Like `Json`, for an array that may be missing.
+    CustomArray { list: ArrayFinder, item: RecordPointers, next: NextPage },
+    /// From the items of the array `list` that have the requested name, and the requested type in
+    /// their member `type`. A function reads the records of each one.
+    CustomItems {
         list: &'static str,
-        item: RecordPointers,
+        name: JsonNamePointer,
+        read: fn(&RecordQuery<'_>, &Value) -> ListResult<ApiRecord>,
         next: NextPage,
     },
     /// The response is the requested RRset, with JSON Pointers to its array of values and to its
     /// TTL. Status 404 means that it does not exist.
-    RrSet {
-        values: &'static str,
-        ttl: &'static str,
-    },
-    Custom(fn(&RecordQuery<'_>, &ApiResponse) -> PageResult<ApiRecord>),
+    RrSet { values: &'static str, ttl: &'static str },
+    /// With a function, for a list that has only one page.
+    Custom(fn(&RecordQuery<'_>, &ApiResponse) -> ListResult<ApiRecord>),
     /// Like `Custom`, for an API that answers with status 404 if there are no such records.
-    CustomIfFound(fn(&RecordQuery<'_>, &ApiResponse) -> PageResult<ApiRecord>),
+    CustomIfFound(fn(&RecordQuery<'_>, &ApiResponse) -> ListResult<ApiRecord>),
+    /// With a function that also finds the next page.
+    CustomPage(fn(&RecordQuery<'_>, &ApiResponse) -> PageResult<ApiRecord>),
     /// Also reads the other data that a write must send back. The pages may contain different kinds
     /// of data.
     WholeZone(fn(&RecordQuery<'_>, &ApiResponse) -> PageResult<ZoneEntry>),
@@ -114,10 +120,20 @@ impl RecordListReader {
         query: &RecordQuery<'_>,
         response: &ApiResponse,
     ) -> PageResult<ZoneEntry> {
+        let read_array = |all: &[Value], item: RecordPointers, next: NextPage| -> PageResult<_> {
+            Ok(next.page(item.read_records(all, query)?, all.len(), query.page, response))
+        };
+
         let ListPage { items, next } = match self {
-            Self::Json { list, item, next } => {
+            Self::Json { list, item, next } => read_array(response.items(list)?, item, next)?,
+            Self::CustomArray { list, item, next } => read_array(list(response)?, item, next)?,
+            Self::CustomItems { list, name, read, next } => {
                 let all = response.items(list)?;
-                next.page(item.read_records(all, query)?, all.len(), query.page, response)
+                let mut records = Vec::new();
+                for item in query.select(all, "/type", name)? {
+                    records.extend(read(query, item)?);
+                }
+                next.page(records, all.len(), query.page, response)
             }
             Self::RrSet { .. } | Self::CustomIfFound(_) if response.status == 404 => {
                 ListPage::last(Vec::new())
@@ -126,15 +142,17 @@ impl RecordListReader {
                 let mut items = Vec::new();
                 for value in response.items(values)? {
                     items.push(ApiRecord {
-                        value: value.text("")?.to_owned(),
                         ttl: response.ttl(ttl),
                         json: response.json.clone(),
-                        ..ApiRecord::default()
+                        ..ApiRecord::new(value.text("")?)
                     });
                 }
                 ListPage::last(items)
             }
-            Self::Custom(read) | Self::CustomIfFound(read) => read(query, response)?,
+            Self::Custom(read) | Self::CustomIfFound(read) => {
+                ListPage::last(read(query, response)?)
+            }
+            Self::CustomPage(read) => read(query, response)?,
             Self::WholeZone(read) => return read(query, response),
         };
         Ok(ListPage { items: items.into_iter().map(ZoneEntry::Record).collect(), next })
@@ -142,7 +160,6 @@ impl RecordListReader {
 }
 
 /// A part of the data that is read for an RRset.
-#[derive(Clone, Debug)]
 pub(super) enum ZoneEntry {
     /// A record of the RRset.
     Record(ApiRecord),

@@ -1,10 +1,9 @@
 //! Describes how a list is divided into pages: how to request one, and how to find the next.
 
 use crate::rest::request::ApiRequest;
-use crate::rest::response::ApiResponse;
+use crate::rest::response::{ApiResponse, JsonExt};
 
 /// One page of a list.
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct ListPage<T> {
     pub(super) items: Vec<T>,
     /// The parameter for the next page, in the format that the API expects.
@@ -40,12 +39,17 @@ pub(super) enum NextPage {
     None,
     /// Pages have numbers from 1. Another one follows if a page has this many items.
     ByNumber(usize),
+    /// Pages have numbers from 1. A function says whether another one follows. It gets the number
+    /// of this page and the count of its items.
+    ByNumberIf(fn(&ApiResponse, u64, usize) -> bool),
     /// Pages are requested by offset. Another one follows if a page has this many items.
     ByOffset(usize),
     /// The response contains the numbers of this page and of the last one, at these JSON Pointers.
     UpToLast(&'static str, &'static str),
     /// The `Link` header contains the URL of the next page, with this query parameter.
     InLink(&'static str),
+    /// The text at this JSON Pointer is the parameter for the next page, if there is one.
+    AtPointer(&'static str),
     /// The response contains the parameter for the next page, if there is one.
     InResponse(fn(&ApiResponse) -> Option<String>),
 }
@@ -63,11 +67,16 @@ impl NextPage {
         let next = match self {
             Self::None => None,
             Self::ByNumber(size) => return ListPage::numbered(items, page, shown >= size),
+            Self::ByNumberIf(has_next) => {
+                let has_next = has_next(response, page_number(page), shown);
+                return ListPage::numbered(items, page, has_next);
+            }
             Self::ByOffset(size) => {
                 (shown >= size).then(|| (page_offset(page) + shown).to_string())
             }
             Self::UpToLast(current, last) => response.next_page_number(current, last),
             Self::InLink(parameter) => response.next_page_parameter(parameter),
+            Self::AtPointer(at) => response.optional_text(at).map(str::to_owned),
             Self::InResponse(next) => next(response),
         };
         ListPage { items, next }

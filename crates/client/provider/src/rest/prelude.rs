@@ -9,7 +9,8 @@ pub(super) use crate::rest::auth::{ApiAuth, ApiLogin, LoginRequest, Session, Sig
 pub(super) use crate::rest::data_format::{HostNameFormat, TextFormat};
 pub(super) use crate::rest::json_list::{self, JsonNamePointer, RecordPointers};
 pub(super) use crate::rest::lists::{
-    PageResult, RecordListReader, ZoneEntry, ZoneList, ZoneListQuery, ZoneListReader, ZoneSearch,
+    ListResult, PageResult, RecordListReader, ZoneEntry, ZoneList, ZoneListQuery, ZoneListReader,
+    ZoneSearch,
 };
 pub(super) use crate::rest::paging::{ListPage, NextPage, Paging, page_number, page_offset};
 pub(super) use crate::rest::parse_name;

@@ -1,11 +1,11 @@
 //! The data that the functions of a row receive and return: queries, current records and desired
 //! records.
 
-use crate::rest::paging::ListPage;
+use crate::rest::response::JsonExt;
 use crate::rest::text::{name_segment, parse_name};
 use crate::{ProviderAccount, ProviderZone};
 use dynflare_core::record::RrSetKey;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::ops::Deref;
 
 /// Which records are requested. [`NewRecord`] and [`NewRrSet`] dereference to the query that has
@@ -15,7 +15,8 @@ pub(super) struct RecordQuery<'a> {
     pub(super) account: &'a ProviderAccount,
     pub(super) zone: &'a ProviderZone,
     pub(super) key: &'a RrSetKey,
-    /// [`ListPage::next`] of the previous page; `None` for the first one.
+    /// [`ListPage::next`](crate::rest::paging::ListPage::next) of the previous page; `None` for the
+    /// first one.
     pub(super) page: Option<&'a str>,
     /// Whether other records are read at the same time, and equal requests are sent only once.
     pub(super) is_shared: bool,
@@ -120,6 +121,11 @@ impl ApiRecord {
         Self { value: value.into(), ..Self::default() }
     }
 
+    /// A record with this data. It keeps the item's JSON, and takes its TTL from the member `ttl`.
+    pub(super) fn of_item(item: &Value, value: &str) -> Self {
+        Self { ttl: item.ttl("/ttl"), json: item.clone(), ..Self::new(value) }
+    }
+
     /// An alias or a policy, which allows no other records. Its target is empty if it is unknown.
     pub(super) fn exclusive(target: &str) -> Self {
         Self { state: RecordWritability::Exclusive, ..Self::new(target) }
@@ -127,11 +133,11 @@ impl ApiRecord {
 
     /// The records of an existing RRset, whose attributes this record has. If there are none, it
     /// stands for the RRset.
-    pub(super) fn with_records(self, mut records: Vec<Self>) -> ListPage<Self> {
+    pub(super) fn with_records(self, mut records: Vec<Self>) -> Vec<Self> {
         if records.is_empty() {
             records.push(Self { state: RecordWritability::EmptyRrSet, ..self });
         }
-        ListPage::last(records)
+        records
     }
 
     /// Sets the line. A missing or empty one is the default line, and so is `default`.
@@ -159,7 +165,6 @@ impl ApiRecord {
 }
 
 /// The desired state of a record.
-#[derive(Clone, Copy, Debug)]
 pub(super) struct NewRecord<'a> {
     pub(super) query: RecordQuery<'a>,
     /// Its data in the format of the API.
@@ -180,6 +185,16 @@ impl<'a> Deref for NewRecord<'a> {
 }
 
 impl NewRecord<'_> {
+    /// What most bodies contain: the members `type` and `ttl`, and the data in `value_member`.
+    pub(super) fn usual_body(&self, value_member: &str) -> Value {
+        json!({ "type": self.rtype(), "ttl": self.ttl, value_member: self.value })
+    }
+
+    /// The JSON of the record that it replaces, or `new` for an additional one.
+    pub(super) fn json_or(&self, new: Value) -> Value {
+        self.previous.map_or(new, |record| record.json.clone())
+    }
+
     /// The TTL as text; empty if it is inherited.
     pub(super) fn ttl_text(&self) -> String {
         self.ttl.map(|ttl| ttl.to_string()).unwrap_or_default()
@@ -187,7 +202,6 @@ impl NewRecord<'_> {
 }
 
 /// The desired state of an RRset.
-#[derive(Clone, Debug)]
 pub(super) struct NewRrSet<'a> {
     pub(super) query: RecordQuery<'a>,
     /// All of its records, including disabled ones and those for other lines.
@@ -200,7 +214,6 @@ pub(super) struct NewRrSet<'a> {
 }
 
 /// A record of a [`NewRrSet`].
-#[derive(Clone, Debug)]
 pub(super) struct RrSetMember<'a> {
     /// Its data in the format of the API.
     pub(super) value: String,
@@ -226,6 +239,11 @@ impl<'a> NewRrSet<'a> {
     /// if it does not exist.
     pub(super) fn first(&self) -> Option<&'a ApiRecord> {
         self.current.first().copied()
+    }
+
+    /// The JSON of the first current record.
+    pub(super) fn json(&self) -> Option<&'a Value> {
+        self.first().map(|record| &record.json)
     }
 
     /// The identifier of the existing RRset, or an empty text.

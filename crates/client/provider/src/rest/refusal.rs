@@ -22,6 +22,11 @@ impl ApiRefusal {
         Self { class, message: message.into(), code: None, cause: None, hint: None }
     }
 
+    #[must_use]
+    pub(super) fn with_class(self, class: FaultClass) -> Self {
+        Self { class, ..self }
+    }
+
     /// Adds the API's error code, unless it is empty.
     #[must_use]
     pub(super) fn with_code(self, code: impl Into<String>) -> Self {
@@ -81,7 +86,7 @@ impl ApiRefusal {
         let code = response.optional_text("/error")?;
         let class =
             if refusal.class.policy().is_temporary() { refusal.class } else { FaultClass::Denied };
-        Some(Self { class, ..refusal }.with_code(code))
+        Some(refusal.with_class(class).with_code(code))
     }
 
     /// Like [`Self::from_status`], with the code at a JSON Pointer. `class_of` returns the class of
@@ -103,8 +108,7 @@ impl ApiRefusal {
         message: &[&str],
         code: &[&str],
     ) -> Option<Self> {
-        let find =
-            |pointers: &[&str]| pointers.iter().find_map(|at| response.pointer(at)?.as_str());
+        let find = |pointers: &[&str]| pointers.iter().find_map(|at| response.optional_text(at));
         let refusal = Self::from_status(response)?.with_optional_code(find(code));
         Some(Self { message: find(message).map_or(refusal.message, str::to_owned), ..refusal })
     }

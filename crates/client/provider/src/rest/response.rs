@@ -112,6 +112,11 @@ pub(super) trait JsonExt {
             .ok_or_else(|| InvalidResponse(format!("there is no list at `{at}`")))
     }
 
+    /// The items of an array; empty if there is none.
+    fn items_or_empty(&self, at: &str) -> &[Value] {
+        self.items(at).unwrap_or_default()
+    }
+
     /// A string.
     fn text(&self, at: &str) -> Result<&str, InvalidResponse> {
         self.optional_text(at).ok_or_else(|| InvalidResponse(format!("there is no text at `{at}`")))
@@ -130,6 +135,11 @@ pub(super) trait JsonExt {
     /// A string, if there is one and it is not empty.
     fn non_empty_text(&self, at: &str) -> Option<&str> {
         self.optional_text(at).filter(|text| !text.is_empty())
+    }
+
+    /// The strings in an array. It may be missing if it is empty.
+    fn texts(&self, at: &str) -> Result<Vec<&str>, InvalidResponse> {
+        self.items_or_empty(at).iter().map(|item| item.text("")).collect()
     }
 
     /// An identifier: a string or an integer, as text.
@@ -153,6 +163,11 @@ pub(super) trait JsonExt {
     /// A time to live in seconds.
     fn ttl(&self, at: &str) -> Option<u32> {
         self.number(at).and_then(|ttl| u32::try_from(ttl).ok())
+    }
+
+    /// Whether the value is this string.
+    fn has_text(&self, at: &str, text: &str) -> bool {
+        self.optional_text(at) == Some(text)
     }
 
     /// Whether the value is `true`.

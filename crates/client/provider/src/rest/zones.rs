@@ -125,9 +125,7 @@ impl RestAdapter {
         response: &ApiResponse,
         page: Option<&str>,
     ) -> Result<ListPage<ProviderZone>, Fault> {
-        let zones =
-            list.read.read(&ZoneListQuery { account: &self.client.account, page }, response);
-        zones.map_err(|error| self.client.invalid_response_fault(&error))
+        list.read.read(page, response).map_err(|error| self.client.invalid_response_fault(&error))
     }
 
     fn missing_zone_fault(&self, name: &DomainName, listed: &[ProviderZone]) -> Fault {

@@ -60,7 +60,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     }),
 };
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for rewrite in response.items("")? {
         let (domain, answer) = (rewrite.text("/domain")?, rewrite.text("/answer")?);
@@ -78,5 +78,5 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             );
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }

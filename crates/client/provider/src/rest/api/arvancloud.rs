@@ -40,7 +40,12 @@ pub(super) const ROW: RestProvider = RestProvider {
         read: ZoneListReader::Names { list: "/data", name: "/domain", next: PAGES.next },
     }),
     list_records: records_request,
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomItems {
+        list: "/data",
+        name: JsonNamePointer::Relative("/name"),
+        read: read_records,
+        next: PAGES.next,
+    },
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(format!("{}/{}", records(set.zone), set.id())),
@@ -67,22 +72,20 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         .paged(PAGES, query.page)
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let (all, mut items) = (response.items("/data")?, Vec::new());
-    for record in query.select(all, "/type", JsonNamePointer::Relative("/name"))? {
-        if query.key.rtype == RecordType::Cname {
-            items.push(ApiRecord::new(record.text("/value/host")?));
-            continue;
-        }
-        for entry in record.items("/value")? {
-            let (id, value) = (record.id("/id")?, entry.text("/ip")?.to_owned());
-            let json = json!({ "record": record, "entry": entry });
-            let item =
-                ApiRecord { id, value, ttl: record.ttl("/ttl"), json, ..ApiRecord::default() };
-            items.push(item.on_line(entry.optional_text("/country"), ""));
-        }
+fn read_records(query: &RecordQuery<'_>, record: &Value) -> ListResult<ApiRecord> {
+    if query.key.rtype == RecordType::Cname {
+        return Ok(vec![ApiRecord::new(record.text("/value/host")?)]);
     }
-    Ok(PAGES.next.page(items, all.len(), query.page, response))
+
+    let mut items = Vec::new();
+    for entry in record.items("/value")? {
+        let id = record.id("/id")?;
+        let value = entry.text("/ip")?;
+        let json = json!({ "record": record, "entry": entry });
+        let item = ApiRecord { id, ttl: record.ttl("/ttl"), json, ..ApiRecord::new(value) };
+        items.push(item.on_line(entry.optional_text("/country"), ""));
+    }
+    Ok(items)
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -49,7 +49,7 @@ pub(super) const ROW: RestProvider = RestProvider {
             search(&filter, 0)
         }),
         request: |query| search(&json!([]), page_offset(query.page)),
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomPage(read_zones),
     }),
     list_records: |query| ApiRequest::get(&*query.zone.id),
     read_records: RecordListReader::Custom(read_records),
@@ -87,7 +87,7 @@ fn search(filters: &Value, skip: usize) -> ApiRequest {
     ApiRequest::post("/zone/_search", body)
 }
 
-fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let all = response.items("/data")?;
     let mut zones = Vec::new();
     for zone in all {
@@ -96,10 +96,10 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
         let server = zone.text("/virtualNameServer")?;
         zones.extend(name.map(|name| ProviderZone { id: format!("/zone/{name}/{server}"), name }));
     }
-    Ok(NextPage::ByOffset(PAGE).page(zones, all.len(), query.page, response))
+    Ok(NextPage::ByOffset(PAGE).page(zones, all.len(), page, response))
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let complete = response.items("/data")?.first().ok_or("there is no zone at `/data`")?;
     let main = complete.non_empty_text("/main/address");
     let with_www = complete.is_true("/wwwInclude");
@@ -108,11 +108,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         && main.is_some()
         && (name.is_empty() || (name == "www" && with_www))
     {
-        return Ok(ListPage::last(vec![ApiRecord::exclusive("")]));
+        return Ok(vec![ApiRecord::exclusive("")]);
     }
-    RECORD
-        .read_records(complete.items("/resourceRecords").unwrap_or_default(), query)
-        .map(ListPage::last)
+    RECORD.read_records(complete.items_or_empty("/resourceRecords"), query)
 }
 
 struct Extras;

@@ -71,7 +71,15 @@ pub(super) const ROW: RestProvider = RestProvider {
                 .query(VERSION.0, VERSION.1)
                 .optional_query("$skiptoken", query.page)
         },
-        read: ZoneListReader::Custom(read_zones),
+        // The response is either a list or a single zone.
+        read: ZoneListReader::CustomArray {
+            list: |response| {
+                Ok(response.items("/value").unwrap_or(std::slice::from_ref(&response.json)))
+            },
+            id: "/name",
+            name: "/name",
+            next: NextPage::InResponse(next),
+        },
     }),
     list_records: |query| rrset(Method::GET, query),
     read_records: RecordListReader::CustomIfFound(read_records),
@@ -189,28 +197,19 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(ApiRefusal { class, hint, ..refusal }.with_optional_code(code))
 }
 
-/// The response is either a list or a single zone.
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let one = std::slice::from_ref(&response.json);
-    let all = response.items("/value").unwrap_or(one);
-    let items = json_list::zones(all, "/name", "/name")?;
-    let link = response.optional_text("/nextLink").and_then(|link| link.split_once('?'));
-    let next = link.and_then(|(_, query)| {
-        let mut pairs = form_urlencoded::parse(query.as_bytes());
-        pairs
-            .find(|(key, _)| key.eq_ignore_ascii_case("$skiptoken"))
-            .map(|(_, page)| page.into_owned())
-    });
-    Ok(ListPage { items, next })
+fn next(response: &ApiResponse) -> Option<String> {
+    let (_, query) = response.optional_text("/nextLink")?.split_once('?')?;
+    let mut pairs = form_urlencoded::parse(query.as_bytes());
+    pairs.find(|(key, _)| key.eq_ignore_ascii_case("$skiptoken")).map(|(_, page)| page.into_owned())
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let properties = response.pointer("/properties").ok_or("there is no record set")?;
     if properties.optional_text("/targetResource/id").is_some() {
-        return Ok(ListPage::last(vec![ApiRecord::exclusive("")]));
+        return Ok(vec![ApiRecord::exclusive("")]);
     }
     if query.key.rtype == RecordType::Cname {
-        return Ok(ListPage::last(vec![ApiRecord::new(properties.text("/CNAMERecord/cname")?)]));
+        return Ok(vec![ApiRecord::new(properties.text("/CNAMERecord/cname")?)]);
     }
     let (list, member) = (list_member(query.key.rtype), value_member(query.key.rtype));
     let (id, json) = (response.text("/etag")?.to_owned(), properties["metadata"].clone());
@@ -230,7 +229,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let rtype = set.key.rtype;
     let records = set.values().into_iter().map(|value| shown(rtype, value)).collect_vec();
-    let metadata = set.first().map(|item| item.json.clone());
+    let metadata = set.json().cloned();
     let properties =
         json!({ "TTL": set.ttl, list_member(rtype): records }).with_optional("metadata", metadata);
     write(Method::PUT, set).json(json!({ "properties": properties }))

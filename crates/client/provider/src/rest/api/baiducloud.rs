@@ -80,7 +80,7 @@ fn write(method: Method, path: String) -> ApiRequest {
 }
 
 fn body(new: &NewRecord<'_>) -> Value {
-    json!({ "rr": new.relative_name("@"), "type": new.rtype(), "value": new.value, "ttl": new.ttl })
+    new.usual_body("value").with("rr", new.relative_name("@"))
 }
 
 fn next(response: &ApiResponse) -> Option<String> {

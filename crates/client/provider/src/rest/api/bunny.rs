@@ -39,13 +39,15 @@ pub(super) const ROW: RestProvider = RestProvider {
         }),
         request: |query| {
             ApiRequest::get("/dnszone")
-                .query("page", query.page.unwrap_or("1"))
+                .query("page", page_number(query.page))
                 .query("perPage", PAGE)
         },
-        read: ZoneListReader::Custom(|query, response| {
-            let zones = json_list::zones(response.items("/Items")?, "/Id", "/Domain")?;
-            Ok(ListPage::numbered(zones, query.page, response.is_true("/HasMoreItems")))
-        }),
+        read: ZoneListReader::Json {
+            list: "/Items",
+            id: "/Id",
+            name: "/Domain",
+            next: NextPage::ByNumberIf(|response, _, _| response.is_true("/HasMoreItems")),
+        },
     }),
     list_records: |query| ApiRequest::get(format!("/dnszone/{}", query.zone.id)),
     read_records: RecordListReader::Custom(read_records),
@@ -92,8 +94,7 @@ fn number(rtype: RecordType) -> Option<u64> {
 }
 
 fn body(new: &NewRecord<'_>) -> Value {
-    new.previous
-        .map_or(json!({}), |record| record.json.clone())
+    new.json_or(json!({}))
         .without(|member, value| READ_ONLY_FIELDS.contains(&member) || value.is_null())
         // Only addresses have a weight. Other records show a zero, which requests must not contain.
         .without(|member, value| member == "Weight" && *value == 0)
@@ -114,7 +115,7 @@ fn line(record: &Value) -> Option<String> {
     }
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for record in response.items("/Records")? {
         if record.number("/Type").is_some_and(|current| Some(current) == number(query.key.rtype))
@@ -130,5 +131,5 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(item.disabled_if(record.is_true("/Disabled")));
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }

@@ -50,6 +50,5 @@ fn path(query: &RecordQuery<'_>) -> String {
 }
 
 fn body(new: &NewRecord<'_>) -> Value {
-    let name = new.relative_name("@");
-    json!({ "type": new.rtype(), "name": name, "value": new.value, "ttl": new.ttl })
+    new.usual_body("value").with("name", new.relative_name("@"))
 }

@@ -75,7 +75,7 @@ fn things(query: &ZoneListQuery<'_>, path: &str) -> ApiRequest {
 }
 
 /// Reads the resources in a response as zones.
-fn read_things(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_things(page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let all = response.items("/result")?;
     let mut zones = Vec::new();
     for value in all {
@@ -85,7 +85,7 @@ fn read_things(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     }
     // Responses without pagination do not contain the number of pages.
     let pages = response.number("/result_info/total_pages").unwrap_or(1);
-    Ok(ListPage::numbered(zones, query.page, page_number(query.page) < pages))
+    Ok(ListPage::numbered(zones, page, page_number(page) < pages))
 }
 
 /// Parses an address or a prefix. `None` if it has another address family, or if an IPv6 prefix has

@@ -62,7 +62,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| {
-            ask("list-zones").field("page", query.page.unwrap_or("1")).field("rows-per-page", PAGE)
+            ask("list-zones").field("page", page_number(query.page)).field("rows-per-page", PAGE)
         },
         read: ZoneListReader::Names { list: "", name: "/name", next: NextPage::ByNumber(PAGE) },
     }),
@@ -120,7 +120,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         let strange = || ApiRefusal::new(FaultClass::Unexpected, error_message(response));
         return Some(ApiRefusal::from_status(response).unwrap_or_else(strange));
     }
-    if response.optional_text("/status") != Some("Failed") {
+    if !response.has_text("/status", "Failed") {
         return ApiRefusal::from_status(response);
     }
     let output = response.text_or_empty("/statusDescription");
@@ -151,13 +151,13 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     of_zone("records", query).field("type", query.rtype()).optional_field("host", host)
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let records: Vec<&Value> = match &response.json {
         Value::Object(records) => records.values().collect(),
         Value::Array(none) if none.is_empty() => Vec::new(),
         _ => return Err("the list of records is not a JSON object".into()),
     };
-    RECORD.read_records(records, query).map(ListPage::last)
+    RECORD.read_records(records, query)
 }
 
 fn with_record(request: ApiRequest, new: &NewRecord<'_>) -> ApiRequest {

@@ -4,6 +4,7 @@
 //! A session starts at the region's identity service, which returns the token in a header. Names
 //! are absolute with a trailing dot. The API rejects an update that contains a TTL.
 
+use crate::rest::auth::keystone_login;
 use crate::rest::prelude::*;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -64,12 +65,8 @@ const PAGES: Paging = Paging::by_offset(("limit", 100), "offset");
 /// How long a session is used, in seconds. Tokens are valid for a day.
 const SESSION_LIFETIME: u64 = 12 * 3600;
 
-const RECORD: RecordPointers = RecordPointers {
-    id: Some("/uuid"),
-    name: JsonNamePointer::Absolute("/name"),
-    value: "/data",
-    ..RecordPointers::DEFAULT
-};
+const RECORD: RecordPointers =
+    RecordPointers { id: Some("/uuid"), value: "/data", ..RecordPointers::WITH_FULL_NAME };
 
 fn region(account: &ProviderAccount) -> &str {
     account.find_value("region").unwrap_or("c3j1")
@@ -85,12 +82,8 @@ fn record(new: &NewRecord<'_>) -> Value {
 
 fn login_request(account: &ProviderAccount) -> LoginRequest {
     let user = json!({ "id": account.value("user_id"), "password": account.value("password") });
-    let identity = json!({ "methods": ["password"], "password": { "user": user } });
-    let scope = json!({ "project": { "id": account.value("tenant_id") } });
-    let request = ApiRequest::post(
-        "/v3/auth/tokens",
-        json!({ "auth": { "identity": identity, "scope": scope } }),
-    );
+    let body = keystone_login(&user, account.value("tenant_id"));
+    let request = ApiRequest::post("/v3/auth/tokens", body);
     let place = format!("https://identity.{}.conoha.io", region(account));
     let base = if account.base.is_some() { None } else { place.parse().ok() };
     LoginRequest { request, base }

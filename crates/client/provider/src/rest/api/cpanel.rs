@@ -15,15 +15,14 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 60,
     docs: "https://api.docs.cpanel.net/openapi/cpanel/operation/dns-mass_edit_zone/",
     fields: &[
-        AccountField::secret("token", "an API token, created under Security, Manage API Tokens")
-            .also_from_env(&["CPANEL_TOKEN"]),
+        AccountField::secret("token", "an API token, created under Security, Manage API Tokens"),
         AccountField::plain(
             "server",
             "the URL of cPanel, with the name in its certificate, such as \
              https://host.example.org:2083",
         )
         .also_from_env(&["CPANEL_BASE_URL"]),
-        AccountField::plain("username", "the cPanel user name").also_from_env(&["CPANEL_USERNAME"]),
+        AccountField::plain("username", "the cPanel user name"),
     ],
     evidence: ProviderTestEvidence::Documentation,
     ..ProviderInfo::DEFAULT
@@ -55,43 +54,37 @@ pub(super) const ROW: RestProvider = RestProvider {
 fn decoded(text: &str) -> Result<String, InvalidResponse> {
     let octets: Result<Vec<u8>, _> = base64::decode(text);
     let text = octets.ok().and_then(|octets| String::from_utf8(octets).ok());
-    text.ok_or_else(|| InvalidResponse("a line is not valid Base64".to_owned()))
+    text.ok_or_else(|| "a line is not valid Base64".into())
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     let output = response.text_or_empty("/errors/0");
-    match response.number("/status") {
-        Some(1) => None,
-        Some(_) if output.contains("do not control") => {
-            Some(ApiRefusal::new(FaultClass::NoSuchZone, output))
-        }
+    let class = match response.number("/status") {
+        Some(1) => return None,
+        Some(_) if output.contains("do not control") => FaultClass::NoSuchZone,
         // Another program has changed the zone since it was read. Nothing was written.
-        Some(_) if output.contains("serial number") => {
-            Some(ApiRefusal::new(FaultClass::Unconfirmed, output))
-        }
-        Some(_) => Some(ApiRefusal::new(FaultClass::Invalid, output)),
-        None => Some(ApiRefusal::new(FaultClass::Unexpected, output)),
-    }
+        Some(_) if output.contains("serial number") => FaultClass::Unconfirmed,
+        Some(_) => FaultClass::Invalid,
+        None => FaultClass::Unexpected,
+    };
+    Some(ApiRefusal::new(class, output))
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(response: &ApiResponse) -> ListResult<ProviderZone> {
     let mut names = Vec::from_iter(response.optional_text("/data/main_domain"));
-    names.extend(json_list::texts(&response.json, "/data/addon_domains")?);
-    names.extend(json_list::texts(&response.json, "/data/parked_domains")?);
+    names.extend(response.texts("/data/addon_domains")?);
+    names.extend(response.texts("/data/parked_domains")?);
     Ok(json_list::named_zones(names))
 }
 
 fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
     let mut entries = Vec::new();
     for line in response.items("/data")? {
-        if line.optional_text("/type") != Some("record") {
+        if !line.has_text("/type", "record") {
             continue;
         }
-        let data: Vec<String> = line
-            .items("/data_b64")?
-            .iter()
-            .map(|part| decoded(part.text("")?))
-            .collect::<Result<_, _>>()?;
+        let data: Vec<String> =
+            line.items("/data_b64")?.iter().map(|part| decoded(part.text("")?)).try_collect()?;
         let rtype = line.text("/record_type")?;
         if rtype == "SOA" {
             let serial = data.get(2).ok_or("the SOA record has no serial number")?;

@@ -120,7 +120,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         }
         // The RRset has been created since it was read.
         _ if refusal.message.contains("Another RRset with the same subdomain and type exists") => {
-            ApiRefusal { class: FaultClass::Unconfirmed, ..refusal }
+            refusal.with_class(FaultClass::Unconfirmed)
         }
         _ => refusal,
     })

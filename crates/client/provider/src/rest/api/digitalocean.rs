@@ -47,11 +47,8 @@ pub(super) const ROW: RestProvider = RestProvider {
     },
     writes: ApiWrites::Records(RecordWrites::Collection {
         path,
-        create: |new| {
-            let name = new.relative_name("@");
-            json!({ "type": new.rtype(), "name": name, "data": new.value, "ttl": new.ttl })
-        },
-        update: |new| json!({ "type": new.rtype(), "data": new.value, "ttl": new.ttl }),
+        create: |new| new.usual_body("data").with("name", new.relative_name("@")),
+        update: |new| new.usual_body("data"),
         update_method: ApiRequest::patch,
     }),
 };

@@ -89,7 +89,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     }
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(response: &ApiResponse) -> ListResult<ProviderZone> {
     let text = response.body_text();
     let pairs = form_urlencoded::parse(text.trim().as_bytes());
     // If the response is a web page instead of the list, it looks like a key without a value.
@@ -98,15 +98,15 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     Ok(json_list::named_zones(names.ok_or("there is no list of domains")?))
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for record in response.items("/records")? {
         let name = record.text("/name")?;
         if query.has_type(record.text("/type")?) && query.has_zone_file_name(name) {
-            let value = record.text("/value")?.to_owned();
+            let value = record.text("/value")?;
             let id = record.text("/combined")?.to_owned();
-            items.push(ApiRecord { id, value, ttl: record.ttl("/ttl"), ..ApiRecord::default() });
+            items.push(ApiRecord { id, ttl: record.ttl("/ttl"), ..ApiRecord::new(value) });
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }

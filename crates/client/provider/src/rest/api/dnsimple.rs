@@ -55,10 +55,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Json { list: "/data", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites::Collection {
         path,
-        create: |new| {
-            let name = new.relative_name("");
-            json!({ "name": name, "type": new.rtype(), "content": new.value, "ttl": new.ttl })
-        },
+        create: |new| new.usual_body("content").with("name", new.relative_name("")),
         update: |new| json!({ "content": new.value, "ttl": new.ttl }),
         update_method: ApiRequest::patch,
     }),
@@ -70,7 +67,7 @@ const PAGES: Paging = Paging::by_number(("per_page", 100), "page")
 
 const RECORD: RecordPointers = RecordPointers {
     details: |record, json| {
-        let regions = json.items("/regions").unwrap_or_default();
+        let regions = json.items_or_empty("/regions");
         let regions = regions.iter().filter_map(Value::as_str).collect_vec();
         // DNSimple manages the records of its services.
         let is_foreign = json.is_true("/system_record");

@@ -14,9 +14,8 @@ const INFO: ProviderInfo = ProviderInfo {
     docs: "https://www.dns.la/docs/ApiDoc",
     credential_page: Some("https://console.dns.la/login?aksk=1"),
     fields: &[
-        AccountField::secret("api_secret", "the API secret of the account")
-            .also_from_env(&["DNSLA_API_SECRET"]),
-        AccountField::plain("api_id", "the API ID of the account").also_from_env(&["DNSLA_API_ID"]),
+        AccountField::secret("api_secret", "the API secret of the account"),
+        AccountField::plain("api_id", "the API ID of the account"),
     ],
     evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
@@ -33,11 +32,12 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::List,
         request: |query| paged(ApiRequest::get("/domainList"), query.page),
-        read: ZoneListReader::Custom(|query, response| {
-            let all = response.nullable_items("/data/results")?;
-            let zones = json_list::zones(all, "/id", "/domain")?;
-            Ok(NextPage::ByNumber(PAGE).page(zones, all.len(), query.page, response))
-        }),
+        read: ZoneListReader::CustomArray {
+            list: |response| response.nullable_items("/data/results"),
+            id: "/id",
+            name: "/domain",
+            next: NextPage::ByNumber(PAGE),
+        },
     }),
     list_records: |query| {
         let request = ApiRequest::get("/recordList")
@@ -45,7 +45,7 @@ pub(super) const ROW: RestProvider = RestProvider {
             .query("type", number(query.key.rtype));
         paged(request, query.page)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomPage(read_records),
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| ApiRequest::post("/record", record(new).with("domainId", &*new.zone.id)),
         update: |new, item| Some(update_request(new, item)),
@@ -77,7 +77,7 @@ fn record(new: &NewRecord<'_>) -> Value {
 }
 
 fn paged(request: ApiRequest, page: Option<&str>) -> ApiRequest {
-    request.query("pageIndex", page.unwrap_or("1")).query("pageSize", PAGE)
+    request.query("pageIndex", page_number(page)).query("pageSize", PAGE)
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {

@@ -66,7 +66,13 @@ pub(super) const ROW: RestProvider = RestProvider {
         },
     }),
     list_records: |query| paged(with_name(of_zone("Record.List", query), query), query.page),
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomArray {
+        list: |response| {
+            if code(response) == Some("10") { Ok(&[]) } else { response.items("/records") }
+        },
+        item: RECORD,
+        next: NextPage::ByOffset(PAGE),
+    },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
@@ -87,7 +93,7 @@ const RECORD: RecordPointers = RecordPointers {
     value: "/value",
     details: |record, json| {
         let name = json.optional_text("/line").filter(|name| !DEFAULT_LINE_NAMES.contains(name));
-        let is_disabled = json.optional_text("/enabled") == Some("0");
+        let is_disabled = json.has_text("/enabled", "0");
         record
             .on_line(json.optional_text("/line_id").or(name), DEFAULT_LINE)
             .disabled_if(is_disabled)
@@ -146,15 +152,6 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     };
     let output = response.text_or_empty("/status/message");
     Some(ApiRefusal::new(class, output).with_code(code))
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if code(response) == Some("10") {
-        return Ok(ListPage::last(Vec::new()));
-    }
-    let all = response.items("/records")?;
-    let items = RECORD.read_records(all, query)?;
-    Ok(NextPage::ByOffset(PAGE).page(items, all.len(), query.page, response))
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

@@ -12,10 +12,8 @@ const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 60,
     docs: "https://dns.services/userapi",
     fields: &[
-        AccountField::secret("password", "the password of the account")
-            .also_from_env(&["DNSSERVICES_PASSWORD"]),
-        AccountField::plain("username", "the e-mail address of the account")
-            .also_from_env(&["DNSSERVICES_USERNAME"]),
+        AccountField::secret("password", "the password of the account"),
+        AccountField::plain("username", "the e-mail address of the account"),
     ],
     evidence: ProviderTestEvidence::Recorded("2023"),
     ..ProviderInfo::DEFAULT
@@ -47,12 +45,8 @@ pub(super) const ROW: RestProvider = RestProvider {
     }),
 };
 
-const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
-
 fn record(new: &NewRecord<'_>) -> Value {
-    let name = new.relative_name("");
-    json!({ "type": new.rtype(), "name": name, "content": new.value, "ttl": new.ttl })
+    new.usual_body("content").with("name", new.relative_name(""))
 }
 
 fn login_request(account: &ProviderAccount) -> LoginRequest {
@@ -60,21 +54,21 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
     LoginRequest::new(request.field("password", account.value("password")))
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(response: &ApiResponse) -> ListResult<ProviderZone> {
     let mut zones = Vec::new();
     for zone in response.items("/zones")? {
         let id = format!("/service/{}/dns/{}", zone.id("/service_id")?, zone.id("/domain_id")?);
         zones.extend(parse_name(zone.text("/name")?).map(|name| ProviderZone { name, id }));
     }
-    Ok(ListPage::last(zones))
+    Ok(zones)
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     // If the indices of the list have a gap, the API returns an object.
     let records: Vec<&Value> = match response.pointer("/records") {
         Some(Value::Array(records)) => records.iter().collect(),
         Some(Value::Object(records)) => records.values().collect(),
         _ => return Err("there is no list at `/records`".into()),
     };
-    Ok(ListPage::last(RECORD.read_records(records, query)?))
+    RecordPointers::WITH_FULL_NAME.read_records(records, query)
 }

@@ -64,6 +64,5 @@ fn path(query: &RecordQuery<'_>) -> String {
 }
 
 fn body(new: &NewRecord<'_>) -> Value {
-    let name = new.relative_name("@");
-    json!({ "host": name, "ttl": new.ttl, "type": new.rtype(), "data": new.value })
+    new.usual_body("data").with("host", new.relative_name("@"))
 }

@@ -100,7 +100,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     })
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(response: &ApiResponse) -> ListResult<ProviderZone> {
     let records = response.items("/data")?.iter();
     let ids: BTreeSet<&str> = records.filter_map(|record| record.optional_text("/zone")).collect();
     Ok(json_list::named_zones(ids))

@@ -105,18 +105,17 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(ApiRefusal::new(class, format!("{exception}: {}", error_message(response))))
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for record in response.items("/dnsRecords")? {
         let is_here = query.has_name(record.text("/hostname")?);
         if is_here && query.has_type(record.text("/recordType")?) {
             let data = record.text(&format!("/{}", member(query.key.rtype)))?;
             let id = record.id("/id")?;
-            let ttl = record.ttl("/ttl");
-            let item = ApiRecord { id, ttl, json: record.clone(), ..ApiRecord::new(data) };
+            let item = ApiRecord { id, ..ApiRecord::of_item(record, data) };
             let location = record.optional_text("/location");
             items.push(item.on_line(location, "").disabled_if(record.is_false("/state")));
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }

@@ -53,7 +53,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         ApiRequest::get(format!("/zones/records/all/{}", query.zone.id))
             .optional_query("start", query.page)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomPage(read_records),
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             ApiRequest::put(
@@ -76,16 +76,16 @@ fn record(new: &NewRecord<'_>) -> Value {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = match (ApiRefusal::from_status(response), response.pointer("/error")) {
-        (None, None) => return None,
-        (Some(refusal), _) => refusal,
-        (None, Some(_)) => ApiRefusal::new(FaultClass::Unexpected, error_message(response)),
+    let refusal = match ApiRefusal::from_status(response) {
+        None if response.pointer("/error").is_none() => return None,
+        None => ApiRefusal::new(FaultClass::Unexpected, error_message(response)),
+        Some(refusal) => refusal,
     };
     let calm = error_message(response).to_ascii_lowercase().starts_with("enhance your calm");
     if response.status != 420 && !calm {
         return Some(refusal);
     }
-    Some(ApiRefusal { class: FaultClass::RateLimited, ..refusal }.explained(
+    Some(refusal.with_class(FaultClass::RateLimited).explained(
         "easyDNS received too many requests, or rejected the credentials",
         "check that `token` and `key` are correct and not swapped, unless they have worked before",
     ))

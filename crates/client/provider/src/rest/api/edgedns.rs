@@ -51,11 +51,23 @@ pub(super) const ROW: RestProvider = RestProvider {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/zones/{name}"))),
         request: |query| {
             ApiRequest::get("/zones")
-                .query("page", query.page.unwrap_or("1"))
+                .query("page", page_number(query.page))
                 .query("pageSize", PAGE)
                 .query("types", "PRIMARY")
         },
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomArray {
+            list: |response| {
+                let is_single = response.optional_text("/zone").is_some();
+                if is_single {
+                    Ok(std::slice::from_ref(&response.json))
+                } else {
+                    response.items("/zones")
+                }
+            },
+            id: "/zone",
+            name: "/zone",
+            next: NextPage::InResponse(next),
+        },
     }),
     list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::RrSet { values: "/rdata", ttl: "/ttl" },
@@ -125,15 +137,11 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &Sign
     request.header("authorization", authorization(account, &stamp, target, &body));
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let one = std::slice::from_ref(&response.json);
-    let all =
-        if response.optional_text("/zone").is_some() { one } else { response.items("/zones")? };
-    let zones = json_list::zones(all, "/zone", "/zone")?;
-    let of = |member: &str| response.number(&format!("/metadata/{member}"));
-    let numbers = of("page").zip(of("pageSize")).zip(of("totalElements"));
-    let next = numbers.filter(|((page, size), total)| page * size < *total);
-    Ok(ListPage { items: zones, next: next.map(|((page, _), _)| (page + 1).to_string()) })
+fn next(response: &ApiResponse) -> Option<String> {
+    let page = response.number("/metadata/page")?;
+    let size = response.number("/metadata/pageSize")?;
+    let total = response.number("/metadata/totalElements")?;
+    (page * size < total).then(|| (page + 1).to_string())
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -70,7 +70,7 @@ const RECORD: RecordPointers = RecordPointers {
     value: "/Content",
     ttl: Some("/TTL"),
     details: |record, json| {
-        let is_disabled = json.optional_text("/Status") == Some("disable");
+        let is_disabled = json.has_text("/Status", "disable");
         record.on_line(json.optional_text("/Location"), "Default").disabled_if(is_disabled)
     },
     ..RecordPointers::DEFAULT

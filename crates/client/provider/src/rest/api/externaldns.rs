@@ -108,18 +108,15 @@ fn settings_error(account: &ProviderAccount) -> Option<String> {
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
     let reason = response.text_or_empty("/reason");
-    let causes = response.items("/details/causes").unwrap_or_default();
+    let causes = response.items_or_empty("/details/causes");
     let managed = causes.iter().any(|cause| cause["reason"] == "FieldManagerConflict");
-    let class = match (response.status, managed) {
-        // The resource has changed since it was read.
-        (409, false) => FaultClass::Unconfirmed,
-        _ => refusal.class,
-    };
-    let refusal = ApiRefusal { class, ..refusal }.with_code(reason);
+    // The resource has changed since it was read.
+    let is_outdated = response.status == 409 && !managed;
+    let class = if is_outdated { FaultClass::Unconfirmed } else { refusal.class };
+    let refusal = refusal.with_class(class).with_code(reason);
     // The response for a missing resource contains its name. If the cluster does not know the
     // resource type, it does not.
-    let missing =
-        |hint| ApiRefusal { class: FaultClass::Invalid, ..refusal.clone() }.with_hint(hint);
+    let missing = |hint| refusal.clone().with_class(FaultClass::Invalid).with_hint(hint);
     let kind = response.optional_text("/details/kind");
     Some(match (response.status, response.optional_text("/details/name")) {
         (404, None) => missing(
@@ -133,17 +130,17 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     })
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let metadata = json!({
         "uid": response.text("/metadata/uid")?,
         "resourceVersion": response.text("/metadata/resourceVersion")?,
     });
-    let records = read_endpoints(query, response.items("/spec/endpoints").unwrap_or_default())?;
+    let records = read_endpoints(query, response.items_or_empty("/spec/endpoints"))?;
     let with_metadata = |record: ApiRecord| ApiRecord {
         json: json!({ "metadata": metadata, "endpoint": record.json }),
         ..record
     };
-    Ok(ListPage::last(records.into_iter().map(with_metadata).collect()))
+    Ok(records.into_iter().map(with_metadata).collect())
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -80,13 +80,13 @@ fn path(query: &RecordQuery<'_>) -> String {
     format!("{}/{}", name_path(query), query.key.rtype)
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let sets = if query.is_for_both_families() {
         response.items("")?
     } else {
         std::slice::from_ref(&response.json)
     };
-    RRSET.read_records(sets, query).map(ListPage::last)
+    RRSET.read_records(sets, query)
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {

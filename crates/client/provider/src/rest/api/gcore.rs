@@ -68,28 +68,19 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 /// The metadata that selects clients.
 const CLIENT_SELECTORS: [&str; 5] = ["asn", "continents", "countries", "ip", "latlong"];
 
-/// The clients that get a record; `None` if it is for all.
-fn line(record: &Value) -> Option<String> {
-    let mut selectors = CLIENT_SELECTORS.iter().filter_map(|name| {
-        let value = record.get("meta")?.get(*name).filter(|value| !value.is_null())?;
-        Some(format!("{name} {value}"))
-    });
-    let line = selectors.join(", ");
-    (!line.is_empty()).then_some(line)
-}
-
-fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let ttl = response.ttl("/ttl");
     let records = response.items("/resource_records")?;
     let set = json!({ "filters": response.json["filters"], "meta": response.json["meta"] });
-    let items = records.iter().map(|record| {
+    let mut items = Vec::new();
+    for record in records {
         let strings = record.items("/content")?.iter().map(|string| string.text(""));
-        let (value, line) = (strings.collect::<Result<String, _>>()?, line(record));
+        let value: String = strings.try_collect()?;
+        let line = json_list::client_selectors(record, &CLIENT_SELECTORS).join(", ");
         let json = json!({ "record": record, "set": set });
-        let item = ApiRecord { value, ttl, line, json, ..ApiRecord::default() };
-        Ok(item.disabled_if(record.is_false("/enabled")))
-    });
-    let items = items.collect::<Result<_, InvalidResponse>>()?;
+        let item = ApiRecord { ttl, json, ..ApiRecord::new(value) };
+        items.push(item.on_line(Some(&line), "").disabled_if(record.is_false("/enabled")));
+    }
     Ok(ApiRecord { ttl, json: json!({ "set": set }), ..ApiRecord::default() }.with_records(items))
 }
 

@@ -14,10 +14,8 @@ const INFO: ProviderInfo = ProviderInfo {
     docs: "https://support.gehirn.jp/apidocs/dns/",
     credential_page: Some("https://gis.gehirn.jp/"),
     fields: &[
-        AccountField::secret("token_secret", "the secret of the API token")
-            .also_from_env(&["GEHIRN_TOKEN_SECRET"]),
-        AccountField::plain("token_id", "the ID of an API token with write access to DNS")
-            .also_from_env(&["GEHIRN_TOKEN_ID"]),
+        AccountField::secret("token_secret", "the secret of the API token"),
+        AccountField::plain("token_id", "the ID of an API token with write access to DNS"),
     ],
     evidence: ProviderTestEvidence::Recorded("2018; compared in 2026"),
     ..ProviderInfo::DEFAULT
@@ -44,7 +42,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     }),
     // First reads the list of zones. The second page is the path of the records.
     list_records: |query| ApiRequest::get(query.page.unwrap_or(ZONES)),
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomPage(read_records),
     writes: ApiWrites::RrSets {
         replace: |new| ApiRequest::put(new.id(), set(new)),
         delete: |set| ApiRequest::delete(set.id()),
@@ -80,7 +78,7 @@ fn member(rtype: RecordType) -> &'static str {
 fn set(set: &NewRrSet<'_>) -> Value {
     let records = set.values().into_iter().map(|value| json!({ member(set.key.rtype): value }));
     let new = json!({ "type": set.rtype(), "name": set.absolute_name(), "enable_alias": false });
-    let body = set.first().map_or(new, |item| item.json.clone());
+    let body = set.json().cloned().unwrap_or(new);
     body.with("ttl", set.ttl).with("records", records.collect::<Value>())
 }
 
@@ -105,12 +103,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         let id = format!("{page}/{}", set.id("/id")?);
         for record in set.items("/records")? {
             let value = record.text(&format!("/{}", member(query.key.rtype)))?;
-            items.push(ApiRecord {
-                id: id.clone(),
-                ttl: set.ttl("/ttl"),
-                json: set.clone(),
-                ..ApiRecord::new(value)
-            });
+            items.push(ApiRecord { id: id.clone(), ..ApiRecord::of_item(set, value) });
         }
     }
     Ok(ListPage::last(items))

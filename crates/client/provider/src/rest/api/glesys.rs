@@ -40,18 +40,15 @@ pub(super) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Custom(read_records),
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
-            let host = new.relative_name("@");
-            let body = json!({
-                "domainname": new.zone.id, "host": host, "type": new.rtype(), "data": new.value,
-                "ttl": new.ttl,
-            });
+            let body = new
+                .usual_body("data")
+                .with("domainname", &*new.zone.id)
+                .with("host", new.relative_name("@"));
             ask("addrecord", body)
         },
         update: |new, item| {
-            let body = json!({
-                "recordid": item.id, "host": item.json, "type": new.rtype(), "data": new.value,
-                "ttl": new.ttl,
-            });
+            let body =
+                new.usual_body("data").with("recordid", &*item.id).with("host", item.json.clone());
             Some(ask("updaterecord", body))
         },
         delete: |_, item| ask("deleterecord", json!({ "recordid": item.id })),
@@ -62,7 +59,7 @@ fn ask(description: &str, body: Value) -> ApiRequest {
     ApiRequest::post(format!("/domain/{description}"), body).query("format", "json")
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for record in response.items("/response/records")? {
         let host = record.text("/host")?;
@@ -78,5 +75,5 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             });
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }

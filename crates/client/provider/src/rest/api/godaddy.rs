@@ -51,15 +51,22 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: zones_request,
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomArray {
+            list: |response| response.nullable_items("/items"),
+            id: "/domain",
+            name: "/domain",
+            next: NextPage::InResponse(next_link),
+        },
     }),
     list_records: records_request,
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomArray {
+        list: |response| response.nullable_items("/items"),
+        item: RECORD,
+        next: NextPage::ByNumber(RECORDS),
+    },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
-            let name = new.relative_name("@");
-            let record =
-                json!({ "name": name, "type": new.rtype(), "data": new.value, "ttl": new.ttl });
+            let record = new.usual_body("data").with("name", new.relative_name("@"));
             ApiRequest::post(records_path(new.zone), record)
         },
         update: |_, _| None,
@@ -95,7 +102,11 @@ const CLASSIC: RestProvider = RestProvider {
                 .query("limit", CLASSIC_ZONES)
                 .optional_query("marker", query.page)
         },
-        read: ZoneListReader::Custom(classic_read_zones),
+        read: ZoneListReader::Names {
+            list: "",
+            name: "/domain",
+            next: NextPage::InResponse(classic_marker),
+        },
     }),
     list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::CustomIfFound(classic_read_records),
@@ -136,11 +147,11 @@ fn path(query: &RecordQuery<'_>) -> String {
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let refusal = ApiRefusal::from_status(response)?;
-    let details = response.items("/details").unwrap_or_default();
+    let details = response.items_or_empty("/details");
     let mut issues = details.iter().filter_map(|detail| detail.optional_text("/issue"));
     // Another program has created the record in the meantime.
     if issues.any(|issue| issue == "DUPLICATE_RECORD") {
-        let refusal = ApiRefusal { class: FaultClass::Unconfirmed, ..refusal };
+        let refusal = refusal.with_class(FaultClass::Unconfirmed);
         return Some(refusal.with_code("DUPLICATE_RECORD"));
     }
 
@@ -164,12 +175,12 @@ fn zones_request(query: &ZoneListQuery<'_>) -> ApiRequest {
     }
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let zones = json_list::zones(response.nullable_items("/items")?, "/domain", "/domain")?;
-    let links = response.items("/links").unwrap_or_default();
-    let next = links.iter().find(|link| link.optional_text("/rel") == Some("next"));
-    let href = next.and_then(|link| link.optional_text("/href")?.split_once('?'));
-    Ok(ListPage { items: zones, next: href.map(|(_, query)| query.to_owned()) })
+/// The query of the link to the next page.
+fn next_link(response: &ApiResponse) -> Option<String> {
+    let links = response.items("/links").ok()?;
+    let next = links.iter().find(|link| link.has_text("/rel", "next"))?;
+    let (_, query) = next.optional_text("/href")?.split_once('?')?;
+    Some(query.to_owned())
 }
 
 /// Without `type`, the API returns all records of the name. `GoDaddy`'s own client relies on that:
@@ -180,13 +191,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         .optional_query("type", rtype)
         .query("name", query.relative_name("@"))
         .query("pageSize", RECORDS)
-        .query("page", query.page.unwrap_or("1"))
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let all = response.nullable_items("/items")?;
-    let records = RECORD.read_records(all, query)?;
-    Ok(NextPage::ByNumber(RECORDS).page(records, all.len(), query.page, response))
+        .query("page", page_number(query.page))
 }
 
 struct Extras;
@@ -221,21 +226,15 @@ fn classic_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     ))
 }
 
-fn classic_read_zones(
-    _query: &ZoneListQuery<'_>,
-    response: &ApiResponse,
-) -> PageResult<ProviderZone> {
-    let all = response.items("")?;
-    let zones = json_list::zones(all, "/domain", "/domain")?;
-    // The marker for the next page is the last name on this one.
-    let last = all.last().and_then(|zone| zone.optional_text("/domain")).map(str::to_owned);
-    Ok(ListPage { items: zones, next: last.filter(|_| all.len() >= CLASSIC_ZONES) })
+/// The marker for the next page is the last name on this one.
+fn classic_marker(response: &ApiResponse) -> Option<String> {
+    let all = response.items("").ok()?;
+    let last = all.last()?.optional_text("/domain")?;
+    (all.len() >= CLASSIC_ZONES).then(|| last.to_owned())
 }
 
-fn classic_read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    RecordPointers { id: None, ..RECORD }
-        .read_records(response.items("")?, query)
-        .map(ListPage::last)
+fn classic_read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
+    RecordPointers { id: None, ..RECORD }.read_records(response.items("")?, query)
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@
 //! (<https://github.com/googleads/googleads-php-lib/issues/616>). A wrong clock causes a refusal
 //! (<https://github.com/SteveWinward/GoogleSheetsWrapper/issues/42>).
 
-use crate::rest::auth::jwt_grant;
+use crate::rest::auth::{jwt_grant, key_file};
 use crate::rest::prelude::*;
 use crate::rest::sign::rsa;
 
@@ -63,14 +63,19 @@ pub(super) const ROW: RestProvider = RestProvider {
         request: |query| {
             ApiRequest::get(zones_path(query.account)).optional_query("pageToken", query.page)
         },
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomPage(read_zones),
     }),
     list_records: |query| {
         ApiRequest::get(format!("{}/{}/rrsets", zones_path(query.account), query.zone.id))
             .query("name", query.absolute_name())
             .query("type", query.key.rtype)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomItems {
+        list: "/rrsets",
+        name: JsonNamePointer::Absolute("/name"),
+        read: read_records,
+        next: NextPage::None,
+    },
     writes: ApiWrites::Changes(change),
 };
 
@@ -87,13 +92,8 @@ const TOKEN_LIFETIME: u64 = 60 * 60;
 /// How the message for a token request with a wrong time starts.
 const WRONG_TIME: &str = "Invalid JWT: Token must be a short-lived token";
 
-/// The key file; `Null` if it is not valid JSON.
-fn file(account: &ProviderAccount) -> Value {
-    serde_json::from_str(account.value("service_account")).unwrap_or(Value::Null)
-}
-
 fn project(account: &ProviderAccount) -> String {
-    let file = file(account);
+    let file = key_file(account, "service_account");
     account
         .find_value("project")
         .or_else(|| file.optional_text("/project_id"))
@@ -107,7 +107,7 @@ fn zones_path(account: &ProviderAccount) -> String {
 
 fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
     // A deletion contains the RRset exactly as it was read.
-    let deletions = sets.iter().filter_map(|set| Some(&set.first()?.json)).collect_vec();
+    let deletions = sets.iter().filter_map(NewRrSet::json).collect_vec();
     let additions = sets.iter().filter(|set| !set.records.is_empty()).map(|set| {
         json!({
             "name": set.absolute_name(), "type": set.rtype(), "ttl": set.ttl,
@@ -119,7 +119,7 @@ fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
 }
 
 fn credential_error(account: &ProviderAccount) -> Option<&'static str> {
-    let file = file(account);
+    let file = key_file(account, "service_account");
     let key = file.optional_text("/private_key").and_then(rsa::parse_private_key);
     if key.is_none() || file.optional_text("/client_email").is_none() {
         return Some("`service_account` is not a JSON key of a service account");
@@ -130,7 +130,7 @@ fn credential_error(account: &ProviderAccount) -> Option<&'static str> {
 }
 
 fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Option<LoginRequest> {
-    let file = file(account);
+    let file = key_file(account, "service_account");
     let key = rsa::parse_private_key(file.optional_text("/private_key")?)?;
     let claims = json!({
         "iss": file["client_email"], "scope": SCOPE, "aud": AUDIENCE, "iat": signing.now,
@@ -148,7 +148,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
             return Some(refusal);
         }
         // The clock is often set soon after a machine has started.
-        return Some(ApiRefusal { class: FaultClass::Unavailable, ..refusal }.explained(
+        return Some(refusal.with_class(FaultClass::Unavailable).explained(
             "Google rejected the login, because this machine's clock is wrong",
             "set this machine's clock",
         ));
@@ -176,11 +176,11 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     })
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(_page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let mut items = Vec::new();
     // The field is missing if no zone matches.
-    for zone in response.items("/managedZones").unwrap_or_default() {
-        if zone.optional_text("/visibility") == Some("private") {
+    for zone in response.items_or_empty("/managedZones") {
+        if zone.has_text("/visibility", "private") {
             continue;
         }
         let id = zone.text("/name")?.to_owned();
@@ -192,22 +192,13 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     Ok(ListPage { items, next: response.optional_text("/nextPageToken").map(str::to_owned) })
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let mut items = Vec::new();
-    for set in
-        query.select(response.items("/rrsets")?, "/type", JsonNamePointer::Absolute("/name"))?
-    {
-        if set.get("routingPolicy").is_some() {
-            items.push(ApiRecord::exclusive(""));
-            continue;
-        }
-        for value in set.items("/rrdatas")? {
-            items.push(ApiRecord {
-                ttl: set.ttl("/ttl"),
-                json: set.clone(),
-                ..ApiRecord::new(value.text("")?)
-            });
-        }
+fn read_records(_query: &RecordQuery<'_>, set: &Value) -> ListResult<ApiRecord> {
+    if set.get("routingPolicy").is_some() {
+        return Ok(vec![ApiRecord::exclusive("")]);
     }
-    Ok(ListPage::last(items))
+
+    set.items("/rrdatas")?
+        .iter()
+        .map(|value| Ok(ApiRecord::of_item(set, value.text("")?)))
+        .collect()
 }

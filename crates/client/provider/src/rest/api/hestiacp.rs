@@ -50,7 +50,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| command(query.account, "v-list-dns-domains", &["json"]),
-        read: ZoneListReader::Custom(|_, response| {
+        read: ZoneListReader::Custom(|response| {
             Ok(json_list::named_zones(entries(response)?.keys()))
         }),
     }),
@@ -81,7 +81,7 @@ fn command(account: &ProviderAccount, name: &str, arguments: &[&str]) -> ApiRequ
 
 /// The entries of a list, which is a JSON object.
 fn entries(response: &ApiResponse) -> Result<&Map<String, Value>, InvalidResponse> {
-    response.json.as_object().ok_or_else(|| InvalidResponse("it is not a JSON object".to_owned()))
+    response.json.as_object().ok_or_else(|| "it is not a JSON object".into())
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -105,7 +105,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(if class == FaultClass::Denied { refusal.with_hint(DENIED_HINT) } else { refusal })
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for (id, record) in entries(response)? {
         if query.has_type(record.text("/TYPE")?) && query.has_relative_name(record.text("/RECORD")?)
@@ -113,10 +113,10 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             let value = record.text("/VALUE")?;
             let item =
                 ApiRecord { id: id.clone(), ttl: record.ttl("/TTL"), ..ApiRecord::new(value) };
-            items.push(item.disabled_if(record.optional_text("/SUSPENDED") == Some("yes")));
+            items.push(item.disabled_if(record.has_text("/SUSPENDED", "yes")));
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

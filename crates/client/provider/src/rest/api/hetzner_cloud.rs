@@ -37,7 +37,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         auth: ApiAuth::Bearer("token"),
         refusal,
         progress: |_, _, response| {
-            let running = response.optional_text("/action/status") == Some("running");
+            let running = response.has_text("/action/status", "running");
             let id = running.then(|| response.id("/action/id").ok()).flatten()?;
             Some(ApiRequest::get(format!("/zones/actions/{id}")))
         },
@@ -47,7 +47,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/zones/{name}"))),
         request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomPage(read_zones),
     }),
     list_records: records_request,
     read_records: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
@@ -92,16 +92,14 @@ fn change_ttl(set: &NewRrSet<'_>) -> ApiRequest {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let action = response.optional_text("/action/status") == Some("error");
+    let action = response.has_text("/action/status", "error");
     let at = if action { "/action/error/code" } else { "/error/code" };
     let code = response.optional_text(at);
-    let refusal = match (action, ApiRefusal::from_status(response)) {
-        (true, _) => {
-            let output =
-                response.optional_text("/action/error/message").unwrap_or("the action failed");
-            ApiRefusal::new(FaultClass::Invalid, output)
-        }
-        (false, refusal) => refusal?,
+    let refusal = if action {
+        let output = response.optional_text("/action/error/message").unwrap_or("the action failed");
+        ApiRefusal::new(FaultClass::Invalid, output)
+    } else {
+        ApiRefusal::from_status(response)?
     };
     let class = match code {
         Some("conflict" | "locked") => FaultClass::Unavailable,
@@ -109,7 +107,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         Some("protected") => FaultClass::Invalid,
         _ => refusal.class,
     };
-    let refusal = ApiRefusal { class, ..refusal }.with_code(code.unwrap_or_default());
+    let refusal = refusal.with_class(class).with_code(code.unwrap_or_default());
 
     Some(match code {
         Some("protected") => refusal.with_hint(PROTECTION_HINT),
@@ -126,7 +124,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     })
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(_page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
     if let Some(one) = response.pointer("/zone") {
         return json_list::zones([one], "/id", "/name").map(ListPage::last);
     }

@@ -30,10 +30,8 @@ pub(super) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
-        search: ZoneSearch::ByRequest(|_, name| {
-            configs(&json!({ "field": "ZoneName", "value": name.as_str() }), None)
-        }),
-        request: |query| configs(&Value::Null, query.page),
+        search: ZoneSearch::ByRequest(|_, name| zone_request(name)),
+        request: |query| find("/zoneConfigsFind", &Value::Null, query.page),
         read: ZoneListReader::Json {
             list: "/response/data",
             id: "/id",
@@ -50,14 +48,13 @@ pub(super) const ROW: RestProvider = RestProvider {
 const PAGE: usize = 100;
 const NEXT_PAGE: NextPage = NextPage::UpToLast("/response/page", "/response/totalPages");
 
-const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
+fn find(path: &str, filter: &Value, page: Option<&str>) -> ApiRequest {
+    ApiRequest::post(path, json!({ "filter": filter, "limit": PAGE, "page": page_number(page) }))
+}
 
-fn configs(filter: &Value, page: Option<&str>) -> ApiRequest {
-    ApiRequest::post(
-        "/zoneConfigsFind",
-        json!({ "filter": filter, "limit": PAGE, "page": page_number(page) }),
-    )
+/// The request for the settings of a zone.
+fn zone_request(name: &DomainName) -> ApiRequest {
+    find("/zoneConfigsFind", &json!({ "field": "ZoneName", "value": name.as_str() }), None)
 }
 
 fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -87,7 +84,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
 /// First reads the settings of the zone, then the pages of its records.
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     if query.page.is_none() {
-        return configs(&json!({ "field": "ZoneName", "value": query.zone.name.as_str() }), None);
+        return zone_request(&query.zone.name);
     }
     let expected = json!([
         { "field": "ZoneConfigId", "value": query.zone.id },
@@ -95,23 +92,21 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         { "field": "RecordName", "value": query.full_name() },
     ]);
     let filter = json!({ "subFilterConnective": "AND", "subFilter": expected });
-    ApiRequest::post(
-        "/recordsFind",
-        json!({ "filter": filter, "limit": PAGE, "page": page_number(query.page) }),
-    )
+    find("/recordsFind", &filter, query.page)
 }
 
 fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
     let data = response.items("/response/data")?;
     if query.page.is_none() {
-        let config = data.iter().find(|config| config.optional_text("/id") == Some(&query.zone.id));
+        let config = data.iter().find(|config| config.has_text("/id", &query.zone.id));
         let config = config.ok_or("there are no settings for the zone")?;
         return Ok(ListPage {
             items: vec![ZoneEntry::Other(config.clone())],
             next: Some("1".to_owned()),
         });
     }
-    let items = RECORD.read_records(data, query)?.into_iter().map(ZoneEntry::Record).collect();
+    let records = RecordPointers::WITH_FULL_NAME.read_records(data, query)?;
+    let items = records.into_iter().map(ZoneEntry::Record).collect();
     Ok(NEXT_PAGE.page(items, data.len(), query.page, response))
 }
 

@@ -49,10 +49,10 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |_| ApiRequest::get("/domains/v1/portfolio"),
-        read: ZoneListReader::Custom(|_, response| {
+        read: ZoneListReader::Custom(|response| {
             // A free domain has no name until the user chooses one.
             let named = response.items("")?.iter().filter(|domain| !domain["domain"].is_null());
-            Ok(ListPage::last(json_list::zones(named, "/domain", "/domain")?))
+            json_list::zones(named, "/domain", "/domain")
         }),
     }),
     list_records: |query| ApiRequest::get(path(query.zone)),
@@ -101,7 +101,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     }
     let hint = "use a token of the account that owns the domain; Hostinger's API does not support \
                 domains that are registered elsewhere or shared with the account";
-    Some(ApiRefusal { class: FaultClass::NoSuchZone, ..refusal }.with_hint(hint))
+    Some(refusal.with_class(FaultClass::NoSuchZone).with_hint(hint))
 }
 
 struct Extras;

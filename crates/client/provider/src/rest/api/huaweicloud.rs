@@ -67,7 +67,12 @@ pub(super) const ROW: RestProvider = RestProvider {
         read: ZoneListReader::Json { list: "/zones", id: "/id", name: "/name", next: PAGES.next },
     }),
     list_records: records_request,
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomItems {
+        list: "/recordsets",
+        name: JsonNamePointer::Absolute("/name"),
+        read: read_records,
+        next: PAGES.next,
+    },
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(format!("{}/{}", sets(set.zone), set.id())),
@@ -99,26 +104,20 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         .paged(PAGES, query.page)
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let all = response.items("/recordsets")?;
-    let mut items = Vec::new();
-    for set in query.select(all, "/type", JsonNamePointer::Absolute("/name"))? {
-        let alias = set.text_or_empty("/alias_target/resource_domain_name");
-        if !alias.is_empty() {
-            items.push(ApiRecord::exclusive(alias));
-            continue;
-        }
-        for value in set.items("/records")? {
-            let id = set.id("/id")?;
-            let ttl = set.ttl("/ttl");
-            let item = ApiRecord { id, ttl, json: set.clone(), ..ApiRecord::new(value.text("")?) };
-            let is_disabled = set.optional_text("/status") == Some("DISABLE");
-            items.push(
-                item.on_line(set.optional_text("/line"), "default_view").disabled_if(is_disabled),
-            );
-        }
+fn read_records(_query: &RecordQuery<'_>, set: &Value) -> ListResult<ApiRecord> {
+    if let Some(alias) = set.non_empty_text("/alias_target/resource_domain_name") {
+        return Ok(vec![ApiRecord::exclusive(alias)]);
     }
-    Ok(PAGES.next.page(items, all.len(), query.page, response))
+
+    let mut items = Vec::new();
+    for value in set.items("/records")? {
+        let item = ApiRecord { id: set.id("/id")?, ..ApiRecord::of_item(set, value.text("")?) };
+        let is_disabled = set.has_text("/status", "DISABLE");
+        items.push(
+            item.on_line(set.optional_text("/line"), "default_view").disabled_if(is_disabled),
+        );
+    }
+    Ok(items)
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -52,7 +52,13 @@ pub(super) const ROW: RestProvider = RestProvider {
             ApiRequest::get("/zone_auth").query("fqdn", name).query("view", view(account))
         }),
         request: zones_request,
-        read: ZoneListReader::Custom(read_zones),
+        // The name of a reverse zone is a network, which is skipped.
+        read: ZoneListReader::CustomArray {
+            list: |response| response.items(if response.json.is_array() { "" } else { "/result" }),
+            id: "/fqdn",
+            name: "/fqdn",
+            next: NextPage::AtPointer("/next_page_id"),
+        },
     }),
     list_records: |query| {
         ApiRequest::get(path(query.key))
@@ -124,23 +130,15 @@ fn zones_request(query: &ZoneListQuery<'_>) -> ApiRequest {
         .optional_query("_page_id", query.page)
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let all =
-        if response.json.is_array() { response.items("")? } else { response.items("/result")? };
-    // The name of a reverse zone is a network, which is skipped.
-    let zones = json_list::zones(all, "/fqdn", "/fqdn")?;
-    Ok(ListPage { items: zones, next: response.optional_text("/next_page_id").map(str::to_owned) })
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for record in response.items("")? {
-        let value = record.text(&format!("/{}", value_member(query.key)))?.to_owned();
+        let value = record.text(&format!("/{}", value_member(query.key)))?;
         let own = record.is_true("/use_ttl");
         let ttl = record.ttl("/ttl").filter(|_| own);
         let id = record.text("/_ref")?.to_owned();
         let is_disabled = record.is_true("/disable");
-        items.push(ApiRecord { id, value, ttl, ..ApiRecord::default() }.disabled_if(is_disabled));
+        items.push(ApiRecord { id, ttl, ..ApiRecord::new(value) }.disabled_if(is_disabled));
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }

@@ -27,7 +27,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     api: RestApi { auth: ApiAuth::Bearer("token"), refusal, ..RestApi::DEFAULT },
     zones: None,
     list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomPage(read_records),
     writes: ApiWrites::Records(RecordWrites::Collection {
         path,
         create: create_body,
@@ -46,7 +46,7 @@ fn path(query: &RecordQuery<'_>) -> String {
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let code = response.optional_text("/error/code");
     let class = match (ApiRefusal::from_status(response), code) {
-        (None, None) if response.optional_text("/result") != Some("error") => return None,
+        (None, None) if !response.has_text("/result", "error") => return None,
         (_, Some("object_not_found")) => FaultClass::NoSuchName,
         (_, Some("not_authorized" | "unauthorized" | "access_denied")) => FaultClass::Denied,
         (Some(refusal), _) => refusal.class,
@@ -70,6 +70,5 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 
 fn create_body(new: &NewRecord<'_>) -> Value {
     let name = Some(new.relative_name("")).filter(|name| !name.is_empty());
-    json!({ "type": new.rtype(), "target": new.value, "ttl": new.ttl })
-        .with_optional("source", name)
+    new.usual_body("target").with_optional("source", name)
 }

@@ -41,8 +41,8 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| call("List").field("searchTermFilter", name)),
         request: |_| call("List"),
-        read: ZoneListReader::Custom(|_, response| {
-            Ok(json_list::named_zones(json_list::texts(&response.json, "/domain")?))
+        read: ZoneListReader::Custom(|response| {
+            Ok(json_list::named_zones(response.texts("/domain")?))
         }),
     }),
     list_records: |query| {
@@ -59,12 +59,8 @@ pub(super) const ROW: RestProvider = RestProvider {
     }),
 };
 
-const RECORD: RecordPointers = RecordPointers {
-    id: None,
-    name: JsonNamePointer::Absolute("/name"),
-    value: "/value",
-    ..RecordPointers::DEFAULT
-};
+const RECORD: RecordPointers =
+    RecordPointers { id: None, value: "/value", ..RecordPointers::WITH_FULL_NAME };
 
 fn call(action: &str) -> ApiRequest {
     ApiRequest::post_form(format!("/Domain/{action}"))
@@ -87,9 +83,9 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(ApiRefusal::new(class, response.text_or_empty("/message")).with_optional_code(code))
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     if response.number("/total_records") == Some(0) {
-        return Ok(ListPage::last(Vec::new()));
+        return Ok(Vec::new());
     }
-    RECORD.read_records(response.items("/records")?, query).map(ListPage::last)
+    RECORD.read_records(response.items("/records")?, query)
 }

@@ -92,9 +92,6 @@ const PAGE: usize = 100;
 /// The name of the session cookie.
 const COOKIE: &str = "domrobot=";
 
-const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
-
 fn method(name: &str, params: &Value) -> ApiRequest {
     ApiRequest::post("/jsonrpc/", json!({ "method": name, "params": params }))
 }
@@ -150,19 +147,16 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     })
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     response.text("/resData/domain")?;
     // The field is missing if no record matches.
-    let records = response.items("/resData/record").unwrap_or_default();
-    RECORD.read_records(records, query).map(ListPage::last)
+    let records = response.items_or_empty("/resData/record");
+    RecordPointers::WITH_FULL_NAME.read_records(records, query)
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    let params = json!({
-        "domain": new.zone.id, "name": new.full_name(), "type": new.rtype(),
-        "content": new.value,
-        "ttl": new.ttl,
-    });
+    let params =
+        new.usual_body("content").with("domain", &*new.zone.id).with("name", new.full_name());
     method("nameserver.createRecord", &params)
 }
 

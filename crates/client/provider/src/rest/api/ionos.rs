@@ -68,16 +68,15 @@ pub(super) const UNITED_DOMAINS: RestProvider = RestProvider {
 };
 
 const RECORD: RecordPointers = RecordPointers {
-    name: JsonNamePointer::Absolute("/name"),
     details: |record, json| record.disabled_if(json.is_true("/disabled")),
-    ..RecordPointers::DEFAULT
+    ..RecordPointers::WITH_FULL_NAME
 };
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     response.id("/id")?;
 
     // The documentation does not promise an empty list if there are no records.
-    RECORD.read_records(response.items("/records").unwrap_or_default(), query).map(ListPage::last)
+    RECORD.read_records(response.items_or_empty("/records"), query)
 }
 
 fn create_body(new: &NewRecord<'_>) -> Value {

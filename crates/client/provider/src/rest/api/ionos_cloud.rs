@@ -44,7 +44,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         },
     }),
     list_records: records_request,
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomPage(read_records),
     writes: ApiWrites::Records(RecordWrites::Collection {
         path: |query| format!("/zones/{}/records", query.zone.id),
         create: body,
@@ -65,10 +65,8 @@ const RECORD: RecordPointers = RecordPointers {
 };
 
 fn body(new: &NewRecord<'_>) -> Value {
-    let properties = json!({
-        "name": new.relative_name(""), "type": new.rtype(), "content": new.value, "ttl": new.ttl,
-        "enabled": true,
-    });
+    let properties =
+        new.usual_body("content").with("name", new.relative_name("")).with("enabled", true);
     json!({ "properties": properties })
 }
 
@@ -81,7 +79,6 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let all = response.items("/items")?;
-    let existing =
-        all.iter().filter(|record| record.optional_text("/metadata/state") != Some("DESTROYING"));
+    let existing = all.iter().filter(|record| !record.has_text("/metadata/state", "DESTROYING"));
     Ok(PAGES.next.page(RECORD.read_records(existing, query)?, all.len(), query.page, response))
 }

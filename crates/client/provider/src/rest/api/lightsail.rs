@@ -8,7 +8,7 @@
 //! type.
 
 use crate::rest::prelude::*;
-use crate::rest::sign::sigv4::{AwsSigningContext, sign};
+use crate::rest::sign::sigv4;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "lightsail",
@@ -39,7 +39,9 @@ pub(super) const ROW: RestProvider = RestProvider {
     base: "https://lightsail.us-east-1.amazonaws.com",
     api: RestApi {
         texts: TextFormat::Quoted,
-        auth: ApiAuth::Custom(authorize),
+        auth: ApiAuth::Custom(|account, request, signing| {
+            sigv4::sign(request, signing, account, ("us-east-1", "lightsail"));
+        }),
         refusal,
         ..RestApi::DEFAULT
     },
@@ -51,9 +53,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         read: ZoneListReader::Names {
             list: "/domains",
             name: "/name",
-            next: NextPage::InResponse(|response| {
-                response.optional_text("/nextPageToken").map(str::to_owned)
-            }),
+            next: NextPage::AtPointer("/nextPageToken"),
         },
     }),
     list_records: |query| call("GetDomain", &json!({ "domainName": query.zone.id })),
@@ -86,7 +86,6 @@ pub(super) const ROW: RestProvider = RestProvider {
 };
 
 const RECORD: RecordPointers = RecordPointers {
-    name: JsonNamePointer::Absolute("/name"),
     value: "/target",
     ttl: None,
     details: |record, json| {
@@ -96,7 +95,7 @@ const RECORD: RecordPointers = RecordPointers {
             record
         }
     },
-    ..RecordPointers::DEFAULT
+    ..RecordPointers::WITH_FULL_NAME
 };
 
 fn call(action: &str, body: &Value) -> ApiRequest {
@@ -109,10 +108,6 @@ fn entry(new: &NewRecord<'_>) -> Value {
     json!({
         "name": new.full_name(), "type": new.rtype(), "target": new.value, "isAlias": false
     })
-}
-
-fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
-    sign(request, &AwsSigningContext::of_account(account, "us-east-1", "lightsail"), signing);
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {

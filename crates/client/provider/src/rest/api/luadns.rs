@@ -53,9 +53,8 @@ pub(super) const ROW: RestProvider = RestProvider {
 };
 
 const RECORD: RecordPointers = RecordPointers {
-    name: JsonNamePointer::Absolute("/name"),
     details: |record, json| record.foreign_if(json.is_true("/generated")),
-    ..RecordPointers::DEFAULT
+    ..RecordPointers::WITH_FULL_NAME
 };
 
 fn path(query: &RecordQuery<'_>) -> String {
@@ -63,6 +62,5 @@ fn path(query: &RecordQuery<'_>) -> String {
 }
 
 fn body(new: &NewRecord<'_>) -> Value {
-    let name = new.absolute_name();
-    json!({ "name": name, "type": new.rtype(), "content": new.value, "ttl": new.ttl })
+    new.usual_body("content").with("name", new.absolute_name())
 }

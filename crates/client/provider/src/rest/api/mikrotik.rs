@@ -111,20 +111,20 @@ fn entry(new: &NewRecord<'_>) -> Value {
     json!({ member(new.key.rtype): new.value }).with_optional("ttl", new.ttl.map(time))
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for entry in response.items("")? {
         // Entries with a regular expression have no name.
         let has_name = entry.optional_text("/name").is_some_and(|name| query.has_name(name));
-        let is = |member: &str| entry.optional_text(member) == Some("true");
+        let is = |member: &str| entry.has_text(member, "true");
         if has_name && query.has_type(entry.optional_text("/type").unwrap_or("A")) {
-            let value = entry.text(&format!("/{}", member(query.key.rtype)))?.to_owned();
+            let value = entry.text(&format!("/{}", member(query.key.rtype)))?;
             let ttl = entry.optional_text("/ttl").and_then(seconds);
-            let item = ApiRecord { id: entry.id("/.id")?, value, ttl, ..ApiRecord::default() };
+            let item = ApiRecord { id: entry.id("/.id")?, ttl, ..ApiRecord::new(value) };
             items.push(item.disabled_if(is("/disabled")).foreign_if(is("/dynamic")));
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }
 
 #[cfg(test)]

@@ -64,7 +64,7 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
     LoginRequest { request, base: LOGIN_BASE.parse().ok().filter(|_| account.base.is_none()) }
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for record in response.items("/records")? {
         let is_here = query.has_relative_name(record.text("/host")?);
@@ -75,7 +75,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(item.foreign_if(is_foreign));
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

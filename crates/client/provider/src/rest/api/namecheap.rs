@@ -60,7 +60,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| command("getList").paged(PAGES, query.page),
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomPage(read_zones),
     }),
     list_records: |query| of_zone("dns.getHosts", query.zone),
     read_records: RecordListReader::WholeZone(read_zone_entries),
@@ -105,7 +105,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         // This status means too many requests.
         let is_limited = response.status == 405;
         let class = if is_limited { FaultClass::RateLimited } else { refusal.class };
-        return Some(ApiRefusal { class, ..refusal });
+        return Some(refusal.with_class(class));
     }
     let Ok(root) = response.xml() else {
         return Some(ApiRefusal::new(
@@ -162,13 +162,13 @@ fn other_name_servers(refusal: ApiRefusal) -> ApiRefusal {
     )
 }
 
-fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let root = response.xml()?;
     let names =
         found(&root, "DomainGetListResult")?.all("Domain").map(|zone| zone.attribute("Name"));
-    let names: Vec<&str> = names.collect::<Result<_, _>>()?;
-    let zones = json_list::named_zones(names.iter().copied()).items;
-    Ok(PAGES.next.page(zones, names.len(), query.page, response))
+    let names: Vec<&str> = names.try_collect()?;
+    let zones = json_list::named_zones(names.iter().copied());
+    Ok(PAGES.next.page(zones, names.len(), page, response))
 }
 
 fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ZoneEntry> {
@@ -185,13 +185,12 @@ fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageRes
             attributes.map(|(set, value)| (set.to_owned(), Value::from(value))).collect();
         let is_here = query.has_relative_name(host.attribute("Name")?);
         if is_here && query.has_type(host.attribute("Type")?) {
-            let value = host.attribute("Address")?.to_owned();
+            let value = host.attribute("Address")?;
             let ttl = host.attribute("TTL")?.parse().ok();
             parts.push(ZoneEntry::Record(ApiRecord {
-                value,
                 ttl,
                 json: host_json,
-                ..ApiRecord::default()
+                ..ApiRecord::new(value)
             }));
         } else {
             if host.attribute("IsDDNSEnabled") == Ok("true") {

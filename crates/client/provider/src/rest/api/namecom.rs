@@ -47,14 +47,19 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| ApiRequest::get("/domains").paged(PAGES, query.page),
-        read: ZoneListReader::Custom(|_, response| {
-            let (all, next) = listed(response, "/domains")?;
-            let zones = json_list::zones(all, "/domainName", "/domainName")?;
-            Ok(ListPage { items: zones, next })
-        }),
+        read: ZoneListReader::CustomArray {
+            list: |response| listed(response, "/domains"),
+            id: "/domainName",
+            name: "/domainName",
+            next: PAGES.next,
+        },
     }),
     list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomArray {
+        list: |response| listed(response, "/records"),
+        item: RECORD,
+        next: PAGES.next,
+    },
     writes: ApiWrites::Records(RecordWrites::Collection {
         path,
         create: record,
@@ -64,7 +69,8 @@ pub(super) const ROW: RestProvider = RestProvider {
 };
 
 /// Pages with the maximum size.
-const PAGES: Paging = Paging::by_number(("perPage", 1000), "page");
+const PAGES: Paging =
+    Paging::by_number(("perPage", 1000), "page").with_next(NextPage::InResponse(next));
 
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/fqdn"),
@@ -76,28 +82,20 @@ fn path(query: &RecordQuery<'_>) -> String {
     format!("/domains/{}/records", query.zone.id)
 }
 
-/// The items of a list, which the response omits if it is empty, and the number of the next page.
-fn listed<'a>(
-    response: &'a ApiResponse,
-    at: &str,
-) -> Result<(&'a [Value], Option<String>), InvalidResponse> {
-    let items = match response.pointer(at) {
-        None if response.status == 200 && response.json.is_object() => &[],
-        _ => response.items(at)?,
-    };
-    let next = response.number("/nextPage").filter(|page| *page > 0);
-    Ok((items, next.map(|page| page.to_string())))
+/// The items of a list, which the response omits if it is empty.
+fn listed<'a>(response: &'a ApiResponse, at: &str) -> Result<&'a [Value], InvalidResponse> {
+    match response.pointer(at) {
+        None if response.status == 200 && response.json.is_object() => Ok(&[]),
+        _ => response.items(at),
+    }
+}
+
+fn next(response: &ApiResponse) -> Option<String> {
+    response.number("/nextPage").filter(|page| *page > 0).map(|page| page.to_string())
 }
 
 fn record(new: &NewRecord<'_>) -> Value {
-    let host = new.relative_name("");
-    json!({ "host": host, "type": new.rtype(), "answer": new.value, "ttl": new.ttl })
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let (all, next) = listed(response, "/records")?;
-    let items = RECORD.read_records(all, query)?;
-    Ok(ListPage { items, next })
+    new.usual_body("answer").with("host", new.relative_name(""))
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -114,7 +112,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         ),
         // The record was not in the list, so it must be read again.
         FaultClass::Invalid if text.contains("duplicate record") => {
-            ApiRefusal { class: FaultClass::Unconfirmed, ..refusal }
+            refusal.with_class(FaultClass::Unconfirmed)
         }
         _ => refusal,
     })

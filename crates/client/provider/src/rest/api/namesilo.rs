@@ -36,7 +36,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| operation("listDomains").paged(PAGES, query.page),
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomPage(read_zones),
     }),
     list_records: |query| of_zone("dnsListRecords", query.zone),
     read_records: RecordListReader::Custom(read_records),
@@ -99,7 +99,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     ))
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(_page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let root = response.xml()?;
     let zones =
         json_list::named_zones(root.require("reply/domains")?.all("domain").map(Element::own_text));
@@ -111,10 +111,10 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
         }
         _ => None,
     };
-    Ok(ListPage { next, ..zones })
+    Ok(ListPage { items: zones, next })
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let root = response.xml()?;
     let mut items = Vec::new();
     for record in root.require("reply")?.all("resource_record") {
@@ -129,7 +129,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(ApiRecord { id, ttl, ..ApiRecord::new(value) });
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }
 
 fn with_record(request: ApiRequest, new: &NewRecord<'_>) -> ApiRequest {

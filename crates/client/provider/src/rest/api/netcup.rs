@@ -116,8 +116,8 @@ fn login_request(account: &ProviderAccount) -> LoginRequest {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    if response.optional_text("/status") == Some("success") {
-        let is_empty = response.optional_text("/action") == Some("infoDnsRecords")
+    if response.has_text("/status", "success") {
+        let is_empty = response.has_text("/action", "infoDnsRecords")
             && response.items("/responsedata/dnsrecords").is_ok_and(<[Value]>::is_empty);
         return is_empty.then(|| missing_zone(""));
     }
@@ -129,7 +129,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let class = match code {
         _ if output.contains("requests per minute") => FaultClass::RateLimited,
         4001 => FaultClass::Denied,
-        _ if response.optional_text("/action") == Some("login") => FaultClass::Denied,
+        _ if response.has_text("/action", "login") => FaultClass::Denied,
         _ if about_credentials.iter().any(|field| output.contains(field)) => FaultClass::Denied,
         5029 => FaultClass::NoSuchZone,
         5028 if output.contains("not") && output.contains("found") => FaultClass::NoSuchZone,

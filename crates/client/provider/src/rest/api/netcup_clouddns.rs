@@ -36,7 +36,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get("/domain").query("fqdn", name)),
         request: |query| paged("/domain".to_owned(), query.page.unwrap_or("1")),
-        read: ZoneListReader::Custom(|_, response| {
+        read: ZoneListReader::CustomPage(|_, response| {
             let uses_cloud_dns = |domain: &&Value| !domain.is_false("/isDnsManaged");
             let domains = response.items("/result")?.iter().filter(uses_cloud_dns);
             Ok(ListPage { items: json_list::zones(domains, "/id", "/fqdn")?, next: next(response) })
@@ -49,7 +49,7 @@ pub(super) const ROW: RestProvider = RestProvider {
             if serial.is_some() { revisions } else { format!("{revisions}/{revision}/record") };
         paged(path, page)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomPage(read_records),
     writes: ApiWrites::RrSets { replace: changeset, delete: changeset },
 };
 
@@ -77,7 +77,6 @@ fn next(response: &ApiResponse) -> Option<String> {
 
 /// A position in the two lists that contain the records: first all revisions, then the records of
 /// the newest one.
-#[derive(Clone, Copy, Debug)]
 struct Position<'a> {
     page: &'a str,
     /// The newest revision so far; empty at the beginning.

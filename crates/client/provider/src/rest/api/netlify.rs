@@ -47,10 +47,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::InLink("page") },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
-            let name = new.full_name();
-            let body = json!({
-                "type": new.rtype(), "hostname": name, "value": new.value, "ttl": new.ttl
-            });
+            let body = new.usual_body("value").with("hostname", new.full_name());
             ApiRequest::post(format!("/dns_zones/{}/dns_records", new.zone.id), body)
         },
         update: |_, _| None,

@@ -32,7 +32,7 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://api.nearlyfreespeech.net",
-    api: RestApi { auth: ApiAuth::Custom(authorize), ..RestApi::DEFAULT },
+    api: RestApi { auth: ApiAuth::Signature(sign, "login", "api_key"), ..RestApi::DEFAULT },
     zones: None,
     // An empty name matches all names.
     list_records: |query| call("listRRs", query),
@@ -70,11 +70,11 @@ fn call(action: &str, query: &RecordQuery<'_>) -> ApiRequest {
     request.field("name", query.relative_name("")).field("type", query.rtype())
 }
 
-fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
+fn sign(request: &mut ApiRequest, signing: &SigningContext<'_>, credentials: (&str, &str)) {
     let body = body_bytes(request);
     let uri = format!("{}{}", signing.base.prefix(), request.target());
     let salt = format!("{:016x}", getrandom::u64().unwrap_or(signing.now));
-    let credentials = (account.value("login"), account.value("api_key"));
+
     request
         .header("x-nfsn-authentication", signature(credentials, signing.now, &salt, (&uri, &body)));
 }

@@ -99,11 +99,10 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    let name = new.relative_name("@");
-    let params = json!({
-        "domain": new.zone.id, "name": name, "type": new.rtype(), "content": new.value,
-        "ttl": new.ttl,
-    });
+    let params = new
+        .usual_body("content")
+        .with("domain", &*new.zone.id)
+        .with("name", new.relative_name("@"));
     method("add-record", &params)
 }
 

@@ -57,10 +57,7 @@ const CLIENT_SELECTORS: [&str; 9] = [
 /// The clients that get an answer; `None` if it is for all.
 fn line(answer: &Value) -> Option<String> {
     let region = answer.non_empty_text("/region").map(str::to_owned);
-    let selectors = CLIENT_SELECTORS.iter().filter_map(|name| {
-        let value = answer.get("meta")?.get(*name).filter(|value| !value.is_null())?;
-        Some(format!("{name} {value}"))
-    });
+    let selectors = json_list::client_selectors(answer, &CLIENT_SELECTORS);
     let line = region.into_iter().chain(selectors).join(", ");
     (!line.is_empty()).then_some(line)
 }
@@ -69,23 +66,24 @@ fn path(query: &RecordQuery<'_>) -> String {
     format!("/zones/{}/{}/{}", query.zone.id, name_segment(query.full_name()), query.key.rtype)
 }
 
-fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.status == 404 && response.optional_text("/message") == Some("record not found") {
-        return Ok(ListPage::last(Vec::new()));
+fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
+    if response.status == 404 && response.has_text("/message", "record not found") {
+        return Ok(Vec::new());
     }
     if let Some(target) = response.non_empty_text("/link") {
-        return Ok(ListPage::last(vec![ApiRecord::exclusive(target)]));
+        return Ok(vec![ApiRecord::exclusive(target)]);
     }
     let ttl = response.ttl("/ttl");
     let is_used = |filter: &Value| filter["filter"] == "up" && filter["disabled"] != true;
-    let has_up_filter = response.items("/filters").unwrap_or_default().iter().any(is_used);
-    let answers = response.items("/answers")?.iter().map(|one| {
-        let value = one.text("/answer/0")?;
-        let item = ApiRecord { ttl, line: line(one), json: one.clone(), ..ApiRecord::new(value) };
-        Ok(item.disabled_if(has_up_filter && one.is_false("/meta/up")))
-    });
-    Ok(ApiRecord { ttl, ..ApiRecord::default() }
-        .with_records(answers.collect::<Result<_, InvalidResponse>>()?))
+    let has_up_filter = response.items_or_empty("/filters").iter().any(is_used);
+    let mut items = Vec::new();
+    for answer in response.items("/answers")? {
+        let value = answer.text("/answer/0")?;
+        let item =
+            ApiRecord { ttl, line: line(answer), json: answer.clone(), ..ApiRecord::new(value) };
+        items.push(item.disabled_if(has_up_filter && answer.is_false("/meta/up")));
+    }
+    Ok(ApiRecord { ttl, ..ApiRecord::default() }.with_records(items))
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -66,12 +66,12 @@ pub(super) const ROW: RestProvider = RestProvider {
                 .paged(PAGES, query.page)
         },
         // The response is either a list or a single zone.
-        read: ZoneListReader::Custom(|_, response| {
-            let one = std::slice::from_ref(&response.json);
-            let all = response.items("").unwrap_or(one);
-            let items = json_list::zones(all, "/name", "/name")?;
-            Ok(ListPage { items, next: next(response) })
-        }),
+        read: ZoneListReader::CustomArray {
+            list: |response| Ok(response.items("").unwrap_or(std::slice::from_ref(&response.json))),
+            id: "/name",
+            name: "/name",
+            next: PAGES.next,
+        },
     }),
     list_records: |query| {
         ApiRequest::get(domain(query)).query("rtype", query.key.rtype).paged(PAGES, query.page)

@@ -81,7 +81,7 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(ApiRefusal::new(class, output.unwrap_or_else(|| response.body_text())))
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for row in response.items("/rows")? {
         let (host, domain) = (row.text("/hostname")?, row.text("/domain")?);
@@ -89,11 +89,11 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         let rtype = row.text("/rr")?.split_whitespace().next().unwrap_or_default();
         if query.has_type(rtype) && query.has_name(&name) {
             let item = ApiRecord { id: row.id("/uuid")?, ..ApiRecord::new(row.text("/server")?) };
-            let is_disabled = row.optional_text("/enabled") == Some("0");
+            let is_disabled = row.has_text("/enabled", "0");
             items.push(item.disabled_if(is_disabled));
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

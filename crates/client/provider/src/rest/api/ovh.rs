@@ -67,7 +67,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         read: ZoneListReader::Names { list: "", name: "", next: NextPage::None },
     }),
     list_records: records_request,
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomPage(read_records),
     writes: ApiWrites::Records(RecordWrites::Collection {
         path,
         create: |new| body(new).with("fieldType", new.rtype()),
@@ -114,7 +114,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let signed_wrongly =
         code == "INVALID_SIGNATURE" || error_message(response).starts_with("Invalid signature");
     let class = if signed_wrongly { FaultClass::Denied } else { refusal.class };
-    let refusal = ApiRefusal { class, ..refusal }.with_code(code);
+    let refusal = refusal.with_class(class).with_code(code);
 
     Some(match refusal.message.as_str() {
         "This credential is not valid" => refusal.explained(
@@ -148,11 +148,7 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
     let Some(left) = query.page else {
-        let ids = response
-            .items("")?
-            .iter()
-            .map(|id| id.id(""))
-            .collect::<Result<Vec<_>, InvalidResponse>>()?;
+        let ids: Vec<String> = response.items("")?.iter().map(|id| id.id("")).try_collect()?;
         return Ok(ListPage {
             items: Vec::new(),
             next: Some(ids.join(",")).filter(|ids| !ids.is_empty()),

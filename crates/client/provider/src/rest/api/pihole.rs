@@ -87,10 +87,7 @@ fn entry(entry: &str) -> String {
 
 /// The aliases with this name. An entry consists of a name, its target and optionally a TTL,
 /// separated by commas.
-fn aliases(
-    query: &RecordQuery<'_>,
-    response: &ApiResponse,
-) -> Result<Vec<ApiRecord>, InvalidResponse> {
+fn aliases(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for entry in response.items(ALIASES)? {
         let (name, rest) = entry.text("")?.split_once(',').unwrap_or_default();
@@ -118,7 +115,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let hint = if reason.contains("app_sudo") {
         "app passwords can only change records if the Pi-hole setting `webserver.api.app_sudo` is \
          on: enable it under Settings, All settings"
-    } else if response.optional_text("/error/key") == Some("api_seats_exceeded") {
+    } else if response.has_text("/error/key", "api_seats_exceeded") {
         "Pi-hole has too many open sessions: wait half an hour, or increase its setting \
          `webserver.api.max_sessions`"
     } else {
@@ -127,9 +124,9 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(refusal.with_hint(hint))
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     if query.key.rtype == RecordType::Cname {
-        return aliases(query, response).map(ListPage::last);
+        return aliases(query, response);
     }
     let mut items = Vec::new();
     for entry in response.items("/config/dns/hosts")? {
@@ -154,7 +151,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         }
         items.push(ApiRecord { id: entry.to_owned(), ..ApiRecord::new(address.to_string()) });
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }
 
 struct Extras;

@@ -59,8 +59,5 @@ const RECORD: RecordPointers = RecordPointers {
 };
 
 fn record(new: &NewRecord<'_>) -> Value {
-    json!({
-        "type": new.rtype(), "host": new.absolute_name(), "value": new.value, "opt": "",
-        "ttl": new.ttl,
-    })
+    new.usual_body("value").with("host", new.absolute_name()).with("opt", "")
 }

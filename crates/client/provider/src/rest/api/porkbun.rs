@@ -75,17 +75,14 @@ pub(super) const ROW: RestProvider = RestProvider {
 /// The page size for zones.
 const PAGE: usize = 1000;
 
-const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
-
 fn record(new: &NewRecord<'_>) -> Value {
     let name = new.relative_name("");
     json!({ "name": name, "type": new.rtype(), "content": new.value, "ttl": new.ttl_text() })
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let all = response.items("/records")?;
-    let mut records = RECORD.read_records(all, query)?;
+    let mut records = RecordPointers::WITH_FULL_NAME.read_records(all, query)?;
     let is_alias = |item: &&Value| {
         item["type"] == "ALIAS"
             && item.optional_text("/name").is_some_and(|name| query.has_name(name))
@@ -97,7 +94,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     {
         records.push(ApiRecord::exclusive(alias.text("/content")?));
     }
-    Ok(ListPage::last(records))
+    Ok(records)
 }
 
 struct Extras;
@@ -152,11 +149,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     };
     let code = response.text_or_empty("/code");
     if let Some((cause, hint)) = restriction(code) {
-        return Some(
-            ApiRefusal { class: FaultClass::Denied, ..refusal }
-                .with_code(code)
-                .explained(cause, hint),
-        );
+        return Some(refusal.with_class(FaultClass::Denied).with_code(code).explained(cause, hint));
     }
 
     let class = match (code, response.optional_text("/next_action/type")) {
@@ -168,5 +161,5 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         (_, Some("authenticate" | "enable_setting")) => FaultClass::Denied,
         _ => refusal.class,
     };
-    Some(ApiRefusal { class, ..refusal }.with_code(code))
+    Some(refusal.with_class(class).with_code(code))
 }

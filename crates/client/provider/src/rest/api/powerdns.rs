@@ -56,10 +56,9 @@ pub(super) const ROW: RestProvider = RestProvider {
 
 pub(super) const RRSET: RecordPointers = RecordPointers {
     id: None,
-    name: JsonNamePointer::Absolute("/name"),
     records: Some("/records"),
     details: |record, json| record.disabled_if(json.is_true("/disabled")),
-    ..RecordPointers::DEFAULT
+    ..RecordPointers::WITH_FULL_NAME
 };
 
 fn zones_path(account: &ProviderAccount) -> String {

@@ -34,15 +34,23 @@ pub(super) const ROW: RestProvider = RestProvider {
         // The published schema allows this with HTTP status 200.
         refusal_in_body: |response| {
             let message = response.text_or_empty("/message");
-            (response.optional_text("/status") == Some("failed"))
-                .then(|| ApiRefusal::new(FaultClass::Invalid, message))
+            let has_failed = response.has_text("/status", "failed");
+            has_failed.then(|| ApiRefusal::new(FaultClass::Invalid, message))
         },
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/zones/{name}"))),
         request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomArray {
+            list: |response| {
+                let is_single = response.optional_text("/domain").is_some();
+                if is_single { Ok(from_ref(&response.json)) } else { response.items("/data") }
+            },
+            id: "/domain",
+            name: "/domain",
+            next: PAGES.next,
+        },
     }),
     list_records: |query| {
         ApiRequest::get(format!("/zones/{}/rrsets", query.zone.id)).paged(PAGES, query.page)
@@ -68,16 +76,4 @@ fn rrset_change(set: &NewRrSet<'_>) -> Value {
         (false, false) => "update",
     };
     whole_rrset(set, how)
-}
-
-fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let one = from_ref(&response.json);
-    let all =
-        if response.optional_text("/domain").is_some() { one } else { response.items("/data")? };
-    Ok(PAGES.next.page(
-        json_list::zones(all, "/domain", "/domain")?,
-        all.len(),
-        query.page,
-        response,
-    ))
 }

@@ -40,12 +40,11 @@ pub(super) const ROW: RestProvider = RestProvider {
 };
 
 const RECORD: RecordPointers = RecordPointers {
-    name: JsonNamePointer::Absolute("/name"),
     value: "/data",
     details: |record, json| record.disabled_if(json.is_false("/active")),
-    ..RecordPointers::DEFAULT
+    ..RecordPointers::WITH_FULL_NAME
 };
 
 fn record(new: &NewRecord<'_>) -> Value {
-    json!({ "type": new.rtype(), "name": new.absolute_name(), "data": new.value, "ttl": new.ttl })
+    new.usual_body("data").with("name", new.absolute_name())
 }

@@ -82,7 +82,7 @@ pub(super) const ROW: RestProvider = RestProvider {
             .query("maxitems", PAGE)
             .optional_query("identifier", query.page)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomPage(read_records),
     writes: ApiWrites::Changes(change),
 };
 
@@ -95,7 +95,7 @@ const ZONES: ZoneList = ZoneList {
             .query("maxitems", 100)
             .optional_query("marker", query.page)
     },
-    read: ZoneListReader::Custom(read_zones),
+    read: ZoneListReader::CustomPage(read_zones),
 };
 
 /// The number of RRsets per page. The list contains all RRsets from a name on, so it is short.
@@ -135,8 +135,7 @@ fn change(sets: &[NewRrSet<'_>]) -> ApiRequest {
 
 /// One change of a batch.
 fn set(action: &str, set: &NewRrSet<'_>, ttl: Option<u32>, values: &[&str]) -> String {
-    let other =
-        |at: &str| set.first().and_then(|item| item.json.optional_text(at)).unwrap_or_default();
+    let other = |at: &str| set.json().and_then(|json| json.optional_text(at)).unwrap_or_default();
     let (before, after, ttl) = (other("/before"), other("/after"), ttl.unwrap_or_default());
     let record = |value: &&str| {
         format!("<ResourceRecord><Value>{}</Value></ResourceRecord>", escaped(value))
@@ -164,11 +163,11 @@ fn xml(element: &Element) -> String {
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
     let region = account.find_value("region").unwrap_or("us-east-1");
-    let scope = sigv4::AwsSigningContext::of_account(account, region, "route53");
+
     // AWS only requires this header for S3, but moto does not verify queries without it.
     let hash = sha256_hex(&body_bytes(request));
     request.header("x-amz-content-sha256", hash);
-    sigv4::sign(request, &scope, signing);
+    sigv4::sign(request, signing, account, (region, "route53"));
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -214,13 +213,12 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(refusal)
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(_page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let root = response.xml()?;
     let mut zones = Vec::new();
     for zone in root.require("HostedZones")?.all("HostedZone") {
         let id = zone.text_at("Id")?.trim_start_matches("/hostedzone/").to_owned();
-        let is_private =
-            zone.find("Config/PrivateZone").is_some_and(|private| private.own_text() == "true");
+        let is_private = zone.text_at("Config/PrivateZone") == Ok("true");
         let name = parse_name(zone.text_at("Name")?).filter(|_| !is_private);
         zones.extend(name.map(|name| ProviderZone { name, id }));
     }
@@ -238,7 +236,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         if !is_here(Some(set.text_at("Name")?), Some(set.text_at("Type")?)) {
             continue;
         }
-        let line = set.find("SetIdentifier").map(Element::own_text);
+        let line = set.text_at("SetIdentifier").ok();
         let record = ApiRecord { id: line.unwrap_or_default().to_owned(), ..ApiRecord::default() };
         let record = record.on_line(line, "");
         let has_traffic_policy = set.find("TrafficPolicyInstanceId").is_some();
@@ -266,7 +264,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(ApiRecord { value, ttl, state, json, ..record.clone() });
         }
     }
-    let text = |at: &str| root.find(at).map(Element::own_text);
+    let text = |at: &str| root.text_at(at).ok();
     let is_more = text("IsTruncated") == Some("true")
         && is_here(text("NextRecordName"), text("NextRecordType"));
     let next = text("NextRecordIdentifier").filter(|_| is_more).map(str::to_owned);
@@ -282,11 +280,11 @@ const ONE_ZONE: RestProvider = RestProvider {
             ApiRequest::get(zone_sets_path(query.account.value("hosted_zone_id")))
                 .query("maxitems", 1)
         },
-        read: ZoneListReader::Custom(|_, response| {
+        read: ZoneListReader::Custom(|response| {
             let root = response.xml()?;
             let name = root.text_at("ResourceRecordSets/ResourceRecordSet/Name")?;
             let zone = parse_name(name).map(|name| ProviderZone::named(&name));
-            Ok(ListPage::last(Vec::from_iter(zone)))
+            Ok(Vec::from_iter(zone))
         }),
     }),
     ..ROW

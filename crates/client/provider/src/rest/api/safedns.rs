@@ -30,7 +30,11 @@ pub(super) const ROW: RestProvider = RestProvider {
         read: ZoneListReader::Names { list: "/data", name: "/name", next: PAGES.next },
     }),
     list_records: |query| ApiRequest::get(path(query)).paged(PAGES, query.page),
-    read_records: RecordListReader::Json { list: "/data", item: RECORD, next: PAGES.next },
+    read_records: RecordListReader::Json {
+        list: "/data",
+        item: RecordPointers::WITH_FULL_NAME,
+        next: PAGES.next,
+    },
     writes: ApiWrites::Records(RecordWrites::Collection {
         path,
         create: record,
@@ -43,15 +47,10 @@ pub(super) const ROW: RestProvider = RestProvider {
 const PAGES: Paging = Paging::by_number(("per_page", 100), "page")
     .with_next(NextPage::UpToLast("/meta/pagination/current_page", "/meta/pagination/total_pages"));
 
-const RECORD: RecordPointers =
-    RecordPointers { name: JsonNamePointer::Absolute("/name"), ..RecordPointers::DEFAULT };
-
 fn path(query: &RecordQuery<'_>) -> String {
     format!("/zones/{}/records", query.zone.id)
 }
 
 fn record(new: &NewRecord<'_>) -> Value {
-    json!({
-        "name": new.full_name(), "type": new.rtype(), "content": new.value, "ttl": new.ttl
-    })
+    new.usual_body("content").with("name", new.full_name())
 }

@@ -40,15 +40,13 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByName,
         request: |query| ApiRequest::get("/dns-zones").paged(PAGES, query.page),
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomPage(read_zones),
     }),
     list_records: records_request,
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::Json { list: "/records", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
-            let name = new.relative_name("");
-            let record =
-                json!({ "name": name, "type": new.rtype(), "data": new.value, "ttl": new.ttl });
+            let record = new.usual_body("data").with("name", new.relative_name(""));
             change(new.zone, &json!({ "add": { "records": [record] } }))
         },
         update: |new, item| Some(update_request(new, item)),
@@ -58,7 +56,8 @@ pub(super) const ROW: RestProvider = RestProvider {
 
 /// The page size.
 const PAGE: usize = 100;
-const PAGES: Paging = Paging::by_number(("page_size", PAGE), "page");
+const PAGES: Paging =
+    Paging::by_number(("page_size", PAGE), "page").with_next(NextPage::ByNumberIf(has_next));
 
 const RECORD: RecordPointers = RecordPointers {
     value: "/data",
@@ -84,8 +83,8 @@ fn replace_address(rules: &mut Value, old: &str, new: &str) {
 }
 
 /// Whether another page follows one with `shown` items, according to the total count.
-fn has_next(response: &ApiResponse, page: Option<&str>, shown: usize) -> bool {
-    let so_far = (page_number(page) - 1) * PAGE as u64 + shown as u64;
+fn has_next(response: &ApiResponse, page: u64, shown: usize) -> bool {
+    let so_far = (page - 1) * PAGE as u64 + shown as u64;
     shown > 0 && response.number("/total_count").is_some_and(|total| so_far < total)
 }
 
@@ -96,7 +95,7 @@ fn change(zone: &ProviderZone, change: &Value) -> ApiRequest {
     ApiRequest::patch(format!("/dns-zones/{}/records", zone.id), body)
 }
 
-fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
     let all = response.items("/dns_zones")?;
     let mut zones = Vec::new();
     for zone in all {
@@ -107,7 +106,7 @@ fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<P
         };
         zones.extend(parse_name(&id).map(|name| ProviderZone { name, id }));
     }
-    Ok(ListPage::numbered(zones, query.page, has_next(response, query.page, all.len())))
+    Ok(PAGES.next.page(zones, all.len(), page, response))
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
@@ -115,15 +114,6 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         .query("name", query.relative_name(""))
         .query("type", query.key.rtype)
         .paged(PAGES, query.page)
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let all = response.items("/records")?;
-    Ok(ListPage::numbered(
-        RECORD.read_records(all, query)?,
-        query.page,
-        has_next(response, query.page, all.len()),
-    ))
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {

@@ -5,6 +5,7 @@
 //! day. RRsets have IDs. Names are absolute with a trailing dot, and internationalized names are in
 //! Unicode.
 
+use crate::rest::auth::keystone_login;
 use crate::rest::prelude::*;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -53,7 +54,12 @@ pub(super) const ROW: RestProvider = RestProvider {
         read: ZoneListReader::Json { list: "/result", id: "/id", name: "/name", next: PAGES.next },
     }),
     list_records: records_request,
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomItems {
+        list: "/result",
+        name: JsonNamePointer::Absolute("/name"),
+        read: read_records,
+        next: PAGES.next,
+    },
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(format!("{}/{}", sets(set.zone), set.id())),
@@ -93,12 +99,7 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Log
     let user = json!({
         "name": account.value("username"), "domain": domain, "password": account.value("password")
     });
-    let body = json!({
-        "auth": {
-            "identity": { "methods": ["password"], "password": { "user": user } },
-            "scope": { "project": { "id": account.value("project_id") } },
-        },
-    });
+    let body = keystone_login(&user, account.value("project_id"));
     LoginRequest::at_url(LOGIN_BASE, ApiRequest::post("/auth/tokens", body), DEFAULT_BASE, signing)
 }
 
@@ -115,20 +116,16 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         .paged(PAGES, query.page)
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(_query: &RecordQuery<'_>, set: &Value) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
-    for set in
-        query.select(response.items("/result")?, "/type", JsonNamePointer::Absolute("/name"))?
-    {
-        for record in set.items("/records")? {
-            let id = set.id("/id")?;
-            let value = record.text("/content")?;
-            let json = json!({ "set": set, "record": record });
-            let item = ApiRecord { id, ttl: set.ttl("/ttl"), json, ..ApiRecord::new(value) };
-            items.push(item.disabled_if(record.is_true("/disabled")));
-        }
+    for record in set.items("/records")? {
+        let id = set.id("/id")?;
+        let value = record.text("/content")?;
+        let json = json!({ "set": set, "record": record });
+        let item = ApiRecord { id, ttl: set.ttl("/ttl"), json, ..ApiRecord::new(value) };
+        items.push(item.disabled_if(record.is_true("/disabled")));
     }
-    Ok(ListPage { items, next: next(response) })
+    Ok(items)
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -36,7 +36,12 @@ pub(super) const ROW: RestProvider = RestProvider {
     },
     zones: None,
     list_records: |query| ApiRequest::get(format!("/{}", query.zone.id)),
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomItems {
+        list: "",
+        name: JsonNamePointer::Relative("/name"),
+        read: read_records,
+        next: NextPage::None,
+    },
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| {
@@ -52,20 +57,13 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(ApiRefusal::new(if is_denied { FaultClass::Denied } else { FaultClass::Invalid }, output))
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let mut items = Vec::new();
-    for set in query.select(response.items("")?, "/type", JsonNamePointer::Relative("/name"))? {
-        let content = &set["content"];
-        let values = if content.is_string() {
-            std::slice::from_ref(content)
-        } else {
-            set.items("/content")?
-        };
-        for value in values {
-            items.push(ApiRecord { ttl: set.ttl("/ttl"), ..ApiRecord::new(value.text("")?) });
-        }
-    }
-    Ok(ListPage::last(items))
+fn read_records(_query: &RecordQuery<'_>, set: &Value) -> ListResult<ApiRecord> {
+    let content = &set["content"];
+    let values =
+        if content.is_string() { std::slice::from_ref(content) } else { set.items("/content")? };
+
+    let ttl = set.ttl("/ttl");
+    values.iter().map(|value| Ok(ApiRecord { ttl, ..ApiRecord::new(value.text("")?) })).collect()
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -59,8 +59,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
 }
 
 fn record(new: &NewRecord<'_>) -> Value {
-    let name = new.relative_name("@");
-    json!({ "name": name, "type": new.rtype(), "data": new.value, "ttl": new.ttl })
+    new.usual_body("data").with("name", new.relative_name("@"))
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {

@@ -46,7 +46,12 @@ pub(super) const ROW: RestProvider = RestProvider {
     list_records: |query| {
         ApiRequest::get(format!("/dns/records/{}", query.zone.id)).paged(RECORDS, query.page)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomItems {
+        list: "/items",
+        name: JsonNamePointer::Relative("/name"),
+        read: read_records,
+        next: RECORDS.next,
+    },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: save,
         update: |new, item| (item.value == new.value).then(|| save(new)),
@@ -83,14 +88,8 @@ fn save(new: &NewRecord<'_>) -> ApiRequest {
     ApiRequest::put(format!("/dns/records/{}", new.zone.id), json!({ "items": [record] }))
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let all = response.items("/items")?;
-    let at = format!("/{}", member(query.key.rtype));
-    let mut items = Vec::new();
-    for record in query.select(all, "/type", JsonNamePointer::Relative("/name"))? {
-        let item = ApiRecord { ttl: record.ttl("/ttl"), ..ApiRecord::new(record.text(&at)?) };
-        let group = record.optional_text("/group/type").unwrap_or("custom");
-        items.push(item.foreign_if(group != "custom"));
-    }
-    Ok(RECORDS.next.page(items, all.len(), query.page, response))
+fn read_records(query: &RecordQuery<'_>, record: &Value) -> ListResult<ApiRecord> {
+    let value = record.text(&format!("/{}", member(query.key.rtype)))?;
+    let group = record.optional_text("/group/type").unwrap_or("custom");
+    Ok(vec![ApiRecord::of_item(record, value).foreign_if(group != "custom")])
 }

@@ -5,7 +5,7 @@
 //! lists for a while. TXT records are not supported, because their quoting is not documented. The
 //! filter by name is not used, because the format of the name is not documented.
 
-use crate::rest::auth::jwt_grant;
+use crate::rest::auth::{jwt_grant, key_file};
 use crate::rest::prelude::*;
 use crate::rest::sign::{nonce, rsa};
 
@@ -35,7 +35,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     api: RestApi {
         texts: TextFormat::Unused,
         credential_error: |account| {
-            let key = file(account)
+            let key = key_file(account, "service_account")
                 .optional_text("/credentials/privateKey")
                 .and_then(rsa::parse_private_key);
             key.is_none().then_some(
@@ -53,18 +53,22 @@ pub(super) const ROW: RestProvider = RestProvider {
             active(ApiRequest::get(zones_path(account)).query("dnsName[eq]", name), None)
         }),
         request: |query| active(ApiRequest::get(zones_path(query.account)), query.page),
-        read: ZoneListReader::Custom(|query, response| {
-            Ok(list_page(
-                json_list::zones(response.items("/zones")?, "/id", "/dnsName")?,
-                query.page,
-                response,
-            ))
-        }),
+        read: ZoneListReader::Json {
+            list: "/zones",
+            id: "/id",
+            name: "/dnsName",
+            next: PAGES.next,
+        },
     }),
     list_records: |query| {
         active(ApiRequest::get(sets_path(query)).query("type[eq]", query.key.rtype), query.page)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomItems {
+        list: "/rrSets",
+        name: JsonNamePointer::Absolute("/name"),
+        read: read_records,
+        next: PAGES.next,
+    },
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::delete(set_path(set)),
@@ -79,11 +83,9 @@ const LOGIN_BASE: &str = "https://service-account.api.stackit.cloud";
 /// The validity of a token request in seconds.
 const TOKEN_LIFETIME: u64 = 10 * 60;
 
-const PAGES: Paging = Paging::by_number(("pageSize", 100), "page");
-
-fn file(account: &ProviderAccount) -> Value {
-    serde_json::from_str(account.value("service_account")).unwrap_or(Value::Null)
-}
+const PAGES: Paging = Paging::by_number(("pageSize", 100), "page").with_next(NextPage::ByNumberIf(
+    |response, page, _| response.number("/totalPages").is_some_and(|last| page < last),
+));
 
 fn zones_path(account: &ProviderAccount) -> String {
     format!("/v1/projects/{}/zones", account.value("project_id"))
@@ -102,17 +104,8 @@ fn active(request: ApiRequest, page: Option<&str>) -> ApiRequest {
     request.query("active[eq]", true).paged(PAGES, page)
 }
 
-/// A page with these items. The response contains the number of pages.
-fn list_page<T>(items: Vec<T>, page: Option<&str>, response: &ApiResponse) -> ListPage<T> {
-    ListPage::numbered(
-        items,
-        page,
-        response.number("/totalPages").is_some_and(|last| page_number(page) < last),
-    )
-}
-
 fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Option<LoginRequest> {
-    let file = file(account);
+    let file = key_file(account, "service_account");
     let of = file.get("credentials")?;
     let key = rsa::parse_private_key(of.optional_text("/privateKey")?)?;
     let claims = json!({
@@ -128,11 +121,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     if let Some(refusal) = ApiRefusal::from_status(response) {
         // A rejected login (RFC 6749 §5.2).
         let login = response.optional_text("/error").is_some() && response.status == 400;
-        return Some(if login {
-            ApiRefusal { class: FaultClass::Denied, ..refusal }
-        } else {
-            refusal
-        });
+        return Some(if login { refusal.with_class(FaultClass::Denied) } else { refusal });
     }
     let state =
         response.optional_text("/rrset/state").filter(|state| state.ends_with("_FAILED"))?;
@@ -158,27 +147,18 @@ fn progress_request(
     }
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(_query: &RecordQuery<'_>, set: &Value) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
-    for set in
-        query.select(response.items("/rrSets")?, "/type", JsonNamePointer::Absolute("/name"))?
-    {
-        let state = set.text_or_empty("/state");
-        if matches!(state, "DELETING" | "DELETE_SUCCEEDED" | "CREATE_FAILED") {
-            continue;
-        }
-        let id = set.id("/id")?;
-        for record in set.items("/records")? {
-            let value = record.text("/content")?.to_owned();
-            items.push(ApiRecord {
-                id: id.clone(),
-                value,
-                ttl: set.ttl("/ttl"),
-                ..ApiRecord::default()
-            });
-        }
+    if matches!(set.text_or_empty("/state"), "DELETING" | "DELETE_SUCCEEDED" | "CREATE_FAILED") {
+        return Ok(items);
     }
-    Ok(list_page(items, query.page, response))
+
+    let id = set.id("/id")?;
+    for record in set.items("/records")? {
+        let value = record.text("/content")?;
+        items.push(ApiRecord { id: id.clone(), ttl: set.ttl("/ttl"), ..ApiRecord::new(value) });
+    }
+    Ok(items)
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

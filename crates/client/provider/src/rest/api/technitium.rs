@@ -49,7 +49,12 @@ pub(super) const ROW: RestProvider = RestProvider {
         },
     }),
     list_records: |query| of_name("get", query).field("listZone", "false"),
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomItems {
+        list: "/response/records",
+        name: JsonNamePointer::Absolute("/name"),
+        read: read_records,
+        next: NextPage::None,
+    },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             write("add", new)
@@ -108,16 +113,9 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(ApiRefusal::new(class, output))
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    let mut items = Vec::new();
-    let all = response.items("/response/records")?;
-    for record in query.select(all, "/type", JsonNamePointer::Absolute("/name"))? {
-        let value = record.text(&format!("/rData/{}", value_field(query.key.rtype)))?;
-        let item =
-            ApiRecord { ttl: record.ttl("/ttl"), json: record.clone(), ..ApiRecord::new(value) };
-        items.push(item.disabled_if(record.is_true("/disabled")));
-    }
-    Ok(ListPage::last(items))
+fn read_records(query: &RecordQuery<'_>, record: &Value) -> ListResult<ApiRecord> {
+    let value = record.text(&format!("/rData/{}", value_field(query.key.rtype)))?;
+    Ok(vec![ApiRecord::of_item(record, value).disabled_if(record.is_true("/disabled"))])
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {

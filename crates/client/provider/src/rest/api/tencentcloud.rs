@@ -41,10 +41,19 @@ pub(super) const ROW: RestProvider = RestProvider {
                 json!({ "Offset": page_offset(query.page), "Limit": PAGE }),
             )
         },
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomArray {
+            list: |response| listed(response, "/Response/DomainList"),
+            id: "/Name",
+            name: "/Name",
+            next: NextPage::ByOffset(PAGE),
+        },
     }),
     list_records: records_request,
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomArray {
+        list: |response| listed(response, "/Response/RecordList"),
+        item: RECORD,
+        next: NextPage::ByOffset(PAGE),
+    },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| Some(update_request(new, item)),
@@ -82,7 +91,7 @@ const RECORD: RecordPointers = RecordPointers {
     value: "/Value",
     ttl: Some("/TTL"),
     details: |record, json| {
-        let is_disabled = json.optional_text("/Status") == Some("DISABLE");
+        let is_disabled = json.has_text("/Status", "DISABLE");
         record.on_line(json.optional_text("/LineId"), DEFAULT_LINE).disabled_if(is_disabled)
     },
     ..RecordPointers::DEFAULT
@@ -159,13 +168,12 @@ fn read_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     refusal(response, &zone, &["InvalidParameter.RecordIdInvalid", "ResourceNotFound"])
 }
 
-fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+/// The items of a list. The API reports an empty one as an error.
+fn listed<'a>(response: &'a ApiResponse, at: &str) -> Result<&'a [Value], InvalidResponse> {
     if response.optional_text("/Response/Error/Code").is_some() {
-        return Ok(ListPage::last(Vec::new()));
+        return Ok(&[]);
     }
-    let all = response.items("/Response/DomainList")?;
-    let zones = json_list::zones(all, "/Name", "/Name")?;
-    Ok(NextPage::ByOffset(PAGE).page(zones, all.len(), query.page, response))
+    response.items(at)
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
@@ -175,15 +183,6 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         "Offset": page_offset(query.page), "Limit": PAGE,
     });
     action("DescribeRecordList", body)
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if response.optional_text("/Response/Error/Code").is_some() {
-        return Ok(ListPage::last(Vec::new()));
-    }
-    let all = response.items("/Response/RecordList")?;
-    let items = RECORD.read_records(all, query)?;
-    Ok(NextPage::ByOffset(PAGE).page(items, all.len(), query.page, response))
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

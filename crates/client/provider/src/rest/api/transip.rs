@@ -98,7 +98,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
             "create a key pair without an IP whitelist, because your address can change",
         )
     } else if message.contains("api is not enabled") {
-        ApiRefusal { class: FaultClass::Denied, ..refusal }.explained(
+        refusal.with_class(FaultClass::Denied).explained(
             "the API is disabled for this TransIP account",
             "enable the API at https://www.transip.nl/cp/account/api/",
         )
@@ -108,7 +108,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         let cause = Some("TransIP is still saving another change to the zone");
         ApiRefusal { class: FaultClass::RateLimited, cause, ..refusal }
     } else if response.status == 409 {
-        ApiRefusal { class: FaultClass::Unavailable, ..refusal }
+        refusal.with_class(FaultClass::Unavailable)
     } else {
         refusal
     })

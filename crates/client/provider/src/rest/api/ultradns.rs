@@ -43,7 +43,19 @@ pub(super) const ROW: RestProvider = RestProvider {
         request: |query| {
             ApiRequest::get("/v3/zones").query("limit", PAGE).optional_query("cursor", query.page)
         },
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomArray {
+            list: |response| {
+                let is_single = response.pointer("/properties").is_some();
+                if is_single {
+                    Ok(std::slice::from_ref(&response.json))
+                } else {
+                    response.items("/zones")
+                }
+            },
+            id: "/properties/name",
+            name: "/properties/name",
+            next: NextPage::AtPointer("/cursorInfo/next"),
+        },
     }),
     list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::CustomIfFound(read_records),
@@ -95,21 +107,10 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         Some(70002 | 56001) => FaultClass::NoSuchName,
         _ => refusal.class,
     };
-    Some(ApiRefusal { class, ..refusal }.with_optional_code(code))
+    Some(refusal.with_class(class).with_optional_code(code))
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    let one = std::slice::from_ref(&response.json);
-    let all =
-        if response.pointer("/properties").is_some() { one } else { response.items("/zones")? };
-    let zones = json_list::zones(all, "/properties/name", "/properties/name")?;
-    Ok(ListPage {
-        items: zones,
-        next: response.optional_text("/cursorInfo/next").map(str::to_owned),
-    })
-}
-
-fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for set in response.items("/rrSets")? {
         for (index, value) in set.items("/rdata")?.iter().enumerate() {
@@ -118,7 +119,7 @@ fn read_records(_query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<
             items.push(record.on_line(line.as_deref(), ""));
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

@@ -43,20 +43,17 @@ pub(super) const ROW: RestProvider = RestProvider {
         ..RestApi::DEFAULT
     },
     zones: None,
-    list_records: |query| ApiRequest::get(records(query.account)),
+    list_records: |query| ApiRequest::get(path(query)),
     read_records: RecordListReader::Json { list: "", item: RECORD, next: NextPage::None },
-    writes: ApiWrites::Records(RecordWrites::Custom {
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
         create: |new| {
-            let record = json!({
-                "enabled": true, "key": new.full_name(), "record_type": new.rtype()
-            });
-            ApiRequest::post(records(new.account), changed(record, new))
+            let record =
+                json!({ "enabled": true, "key": new.full_name(), "record_type": new.rtype() });
+            changed(record, new)
         },
-        update: |new, item| {
-            let record = changed(item.json.clone(), new);
-            Some(ApiRequest::put(format!("{}/{}", records(new.account), item.id), record))
-        },
-        delete: |query, item| ApiRequest::delete(format!("{}/{}", records(query.account), item.id)),
+        update: |new| changed(new.json_or(Value::Null), new),
+        update_method: ApiRequest::put,
     }),
 };
 
@@ -80,9 +77,7 @@ fn changed(record: Value, new: &NewRecord<'_>) -> Value {
         .with_optional("ttl", new.ttl.filter(|_| new.key.rtype != RecordType::Txt))
 }
 
-fn records(account: &ProviderAccount) -> String {
-    format!(
-        "/v2/api/site/{}/static-dns",
-        percent_encode(account.find_value("site").unwrap_or("default"))
-    )
+fn path(query: &RecordQuery<'_>) -> String {
+    let site = query.account.find_value("site").unwrap_or("default");
+    format!("/v2/api/site/{}/static-dns", percent_encode(site))
 }

@@ -59,12 +59,10 @@ pub(super) const ROW: RestProvider = RestProvider {
     list_records: |query| {
         ApiRequest::get(format!("/v5/domains/{}/records", query.zone.id)).paged(PAGES, query.page)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomPage(read_records),
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
-            let name = new.relative_name("");
-            let body =
-                json!({ "name": name, "type": new.rtype(), "value": new.value, "ttl": new.ttl });
+            let body = new.usual_body("value").with("name", new.relative_name(""));
             ApiRequest::post(format!("/v2/domains/{}/records", new.zone.id), body)
         },
         update: |new, item| {
@@ -89,7 +87,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let mut items = Vec::new();
     for record in response.items("/records")? {
         let kind = record.optional_text("/type").unwrap_or(record.text_or_empty("/recordType"));
-        let is_system = record.optional_text("/creator") == Some("system");
+        let is_system = record.has_text("/creator", "system");
         // Vercel's own alias, such as that of `*`, does not prevent other records.
         if is_system && kind == "CNAME" {
             continue;

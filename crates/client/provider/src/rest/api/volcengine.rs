@@ -30,16 +30,29 @@ const INFO: ProviderInfo = ProviderInfo {
 pub(super) const ROW: RestProvider = RestProvider {
     info: &INFO,
     base: "https://open.volcengineapi.com",
-    api: RestApi { auth: ApiAuth::Custom(authorize), refusal, ..RestApi::DEFAULT },
+    api: RestApi {
+        auth: ApiAuth::Signature(volcengine::sign, "access_key", "secret_key"),
+        refusal,
+        ..RestApi::DEFAULT
+    },
     zones: Some(ZoneList {
         search: ZoneSearch::ByAsciiRequest(|_, name| {
             action(Method::GET, "ListZones").query("Key", name).query("SearchMode", "exact")
         }),
         request: |query| action(Method::GET, "ListZones").paged(PAGES, query.page),
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomArray {
+            list: |response| listed(response, "ResponseMetadata", "/Result/Zones"),
+            id: "/ZID",
+            name: "/ZoneName",
+            next: PAGES.next,
+        },
     }),
     list_records: records_request,
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomArray {
+        list: |response| listed(response, "Result", "/Result/Records"),
+        item: RECORD,
+        next: PAGES.next,
+    },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let body = record(new).with("ZID", number(new.zone)).with("Line", "default");
@@ -76,11 +89,6 @@ fn number(zone: &ProviderZone) -> Value {
     zone.id.parse::<u64>().map_or(Value::Null, Value::from)
 }
 
-fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {
-    let key = (account.value("access_key"), account.value("secret_key"));
-    volcengine::sign(request, signing, key, ("cn-north-1", "DNS"));
-}
-
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     let Some(code) = response.optional_text("/ResponseMetadata/Error/Code") else {
         return ApiRefusal::from_status(response);
@@ -101,14 +109,17 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     Some(ApiRefusal::new(class, output).with_code(code))
 }
 
-fn read_zones(query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    if !response.json.get("ResponseMetadata").is_some_and(Value::is_object) {
-        return Err("there is no `ResponseMetadata`".into());
+/// The items of a list, which is missing if nothing matches. The response must contain the object
+/// `required`.
+fn listed<'a>(
+    response: &'a ApiResponse,
+    required: &str,
+    at: &str,
+) -> Result<&'a [Value], InvalidResponse> {
+    if !response.json[required].is_object() {
+        return Err(InvalidResponse(format!("there is no `{required}`")));
     }
-    // The field is missing if no zone matches.
-    let all = response.items("/Result/Zones").unwrap_or_default();
-    let zones = json_list::zones(all, "/ZID", "/ZoneName")?;
-    Ok(PAGES.next.page(zones, all.len(), query.page, response))
+    Ok(response.items_or_empty(at))
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
@@ -118,15 +129,6 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
         .query("Type", query.key.rtype)
         .query("SearchMode", "exact")
         .paged(PAGES, query.page)
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
-    if !response.json.get("Result").is_some_and(Value::is_object) {
-        return Err("there is no `Result`".into());
-    }
-    let all = response.items("/Result/Records").unwrap_or_default();
-    let items = RECORD.read_records(all, query)?;
-    Ok(PAGES.next.page(items, all.len(), query.page, response))
 }
 
 fn record(new: &NewRecord<'_>) -> Value {

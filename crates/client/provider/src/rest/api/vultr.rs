@@ -45,10 +45,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Json { list: "/records", item: RECORD, next: PAGES.next },
     writes: ApiWrites::Records(RecordWrites::Collection {
         path,
-        create: |new| {
-            let name = new.relative_name("");
-            json!({ "type": new.rtype(), "name": name, "data": new.value, "ttl": new.ttl })
-        },
+        create: |new| new.usual_body("data").with("name", new.relative_name("")),
         update: |new| json!({ "data": new.value, "ttl": new.ttl }),
         update_method: ApiRequest::patch,
     }),

@@ -51,10 +51,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         }),
         prepare: |set| {
             Some(PreparedWrite {
-                request: post(
-                    "/adjustendpoints",
-                    &json!([endpoint(set, set.first().map(|item| &item.json))]),
-                ),
+                request: post("/adjustendpoints", &json!([endpoint(set, set.json())])),
                 replace: adjusted_request,
             })
         },
@@ -71,11 +68,9 @@ pub(super) const ROW: RestProvider = RestProvider {
         replace: |set| {
             // The adapter sends `adjusted_request` instead. This is the equivalent request without
             // adjustments.
-            apply(set, &[endpoint(set, set.first().map(|item| &item.json))])
+            apply(set, &[endpoint(set, set.json())])
         },
-        delete: |set| {
-            post("/records", &json!({ "delete": set.first().map(|item| vec![&item.json]) }))
-        },
+        delete: |set| post("/records", &json!({ "delete": set.json().map(|json| [json]) })),
     },
 };
 
@@ -93,21 +88,21 @@ pub(super) const TYPES: &[RecordType] = &[
 const MEDIA: &str = "application/external.dns.webhook+json;version=1";
 
 /// The records with this name and type in the list of all endpoints.
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     // Go encodes an empty list as `null`.
     let all = if response.body_text().trim() == "null" { &[] } else { response.items("")? };
     let on_its_line = |record: ApiRecord| {
         let id = record.json.text_or_empty("/setIdentifier").to_owned();
         ApiRecord { id: id.clone(), ..record }.on_line(Some(&id), "")
     };
-    Ok(ListPage::last(read_endpoints(query, all)?.into_iter().map(on_its_line).collect()))
+    Ok(read_endpoints(query, all)?.into_iter().map(on_its_line).collect())
 }
 
 /// The targets of the endpoints with this name and type, each with the JSON of its endpoint.
 pub(super) fn read_endpoints(
     query: &RecordQuery<'_>,
     endpoints: &[Value],
-) -> Result<Vec<ApiRecord>, InvalidResponse> {
+) -> ListResult<ApiRecord> {
     let mut records = Vec::new();
     for endpoint in endpoints {
         let has_name = endpoint.optional_text("/dnsName").is_some_and(|name| query.has_name(name));
@@ -176,7 +171,7 @@ fn adjusted_request(
     Ok(apply(set, adjusted))
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(response: &ApiResponse) -> ListResult<ProviderZone> {
     let media: String = response.header("content-type").unwrap_or_default().split(' ').collect();
     if !media.eq_ignore_ascii_case(MEDIA) {
         return Err(InvalidResponse(format!("the media type is `{media}` instead of `{MEDIA}`")));
@@ -185,5 +180,5 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
     let include = ["/include", "/filters"].iter().find_map(|at| response.pointer(at)?.as_array());
     let names = include.into_iter().flatten().filter_map(Value::as_str);
     let names = names.filter_map(|text| parse_name(text.trim_start_matches(['.', '*'])));
-    Ok(ListPage::last(names.map(|name| ProviderZone::named(&name)).collect()))
+    Ok(names.map(|name| ProviderZone::named(&name)).collect())
 }

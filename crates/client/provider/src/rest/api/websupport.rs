@@ -39,22 +39,18 @@ pub(super) const ROW: RestProvider = RestProvider {
         request: |_| ApiRequest::get("/v1/user/self/service"),
         read: ZoneListReader::Custom(read_zones),
     }),
-    list_records: |query| {
-        ApiRequest::get(path(query.zone)).query("page", query.page.unwrap_or("1"))
-    },
-    read_records: RecordListReader::Custom(read_records),
-    writes: ApiWrites::Records(RecordWrites::Custom {
-        create: |new| ApiRequest::post(path(new.zone), record(new).with("type", new.rtype())),
-        update: |new, item| {
-            let body = record(new).with_optional("note", item.json.clone());
-            Some(ApiRequest::put(format!("{}/{}", path(new.zone), item.id), body))
-        },
-        delete: |query, item| ApiRequest::delete(format!("{}/{}", path(query.zone), item.id)),
+    list_records: |query| ApiRequest::get(path(query)).query("page", page_number(query.page)),
+    read_records: RecordListReader::CustomPage(read_records),
+    writes: ApiWrites::Records(RecordWrites::Collection {
+        path,
+        create: |new| record(new).with("type", new.rtype()),
+        update: |new| record(new).with_optional("note", new.json_or(Value::Null)),
+        update_method: ApiRequest::put,
     }),
 };
 
-fn path(zone: &ProviderZone) -> String {
-    format!("/v2/service/{}/dns/record", zone.id)
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/v2/service/{}/dns/record", query.zone.id)
 }
 
 fn record(new: &NewRecord<'_>) -> Value {
@@ -70,10 +66,10 @@ fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &Sign
     request.basic(account.value("api_key"), &signature);
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(response: &ApiResponse) -> ListResult<ProviderZone> {
     let domains =
         response.items("/items")?.iter().filter(|service| service["serviceName"] == "domain");
-    json_list::zones(domains, "/id", "/name").map(ListPage::last)
+    json_list::zones(domains, "/id", "/name")
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {

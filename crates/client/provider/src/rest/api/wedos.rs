@@ -22,10 +22,8 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::secret(
             "wapi_password",
             "the WAPI password, which is different from the account password",
-        )
-        .also_from_env(&["WEDOS_WAPI_PASSWORD"]),
-        AccountField::plain("username", "the user name (an e-mail address)")
-            .also_from_env(&["WEDOS_USERNAME"]),
+        ),
+        AccountField::plain("username", "the user name (an e-mail address)"),
     ],
     evidence: ProviderTestEvidence::Recorded("2023"),
     ..ProviderInfo::DEFAULT
@@ -57,11 +55,10 @@ pub(super) const ROW: RestProvider = RestProvider {
     },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
-            let name = new.relative_name("");
-            let row = json!({
-                "domain": new.zone.id, "name": name, "ttl": new.ttl, "type": new.rtype(),
-                "rdata": new.value,
-            });
+            let row = new
+                .usual_body("rdata")
+                .with("domain", &*new.zone.id)
+                .with("name", new.relative_name(""));
             command("dns-row-add", &row)
         },
         update: |new, item| {

@@ -7,6 +7,7 @@
 //! public one is used.
 
 use crate::info::FieldChoice;
+use crate::rest::auth::key_file;
 use crate::rest::prelude::*;
 use crate::rest::sign::rsa;
 
@@ -55,7 +56,7 @@ pub(super) const ROW: RestProvider = RestProvider {
                 .query("pageSize", PAGE)
                 .optional_query("pageToken", query.page)
         },
-        read: ZoneListReader::Custom(read_zones),
+        read: ZoneListReader::CustomPage(read_zones),
     }),
     list_records: |query| {
         ApiRequest::get(format!("/dns/v1/zones/{}:getRecordSet", query.zone.id))
@@ -65,10 +66,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::RrSet { values: "/data", ttl: "/ttl" },
     writes: ApiWrites::RrSets {
         replace: replace_request,
-        delete: |set| {
-            let sets = set.first().map(|item| item.json.clone()).into_iter().collect_vec();
-            upsert(set.zone, json!({ "deletions": sets }))
-        },
+        delete: |set| upsert(set.zone, json!({ "deletions": set.json().as_slice() })),
     },
 };
 
@@ -82,10 +80,6 @@ const TOKEN_LIFETIME: u64 = 60 * 60;
 /// The page size for zones.
 const PAGE: usize = 1000;
 
-fn key(account: &ProviderAccount) -> Value {
-    serde_json::from_str(account.value("service_account_key")).unwrap_or(Value::Null)
-}
-
 fn upsert(zone: &ProviderZone, change: Value) -> ApiRequest {
     ApiRequest::post(format!("/dns/v1/zones/{}:upsertRecordSets", zone.id), change)
 }
@@ -95,14 +89,14 @@ fn credential_error(account: &ProviderAccount) -> Option<&'static str> {
         let missing = account.find_value("iam_token").is_none();
         return missing.then_some("`service_account_key` or `iam_token` is required");
     }
-    let key = key(account);
+    let key = key_file(account, "service_account_key");
     let is_valid = key.optional_text("/private_key").and_then(rsa::parse_private_key).is_some()
         && ["/id", "/service_account_id"].iter().all(|at| key.optional_text(at).is_some());
     (!is_valid).then_some("`service_account_key` is not an authorized key in JSON format")
 }
 
 fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Option<LoginRequest> {
-    let file = key(account);
+    let file = key_file(account, "service_account_key");
     let key = rsa::parse_private_key(file.optional_text("/private_key")?)?;
     let claims = json!({
         "iss": file["service_account_id"], "aud": AUDIENCE, "iat": signing.now,
@@ -122,12 +116,12 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     ApiRefusal::from_status(response)
 }
 
-fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<ProviderZone> {
+fn read_zones(_page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
     if !response.json.is_object() {
         return Err("the list of zones is not a JSON object".into());
     }
     // The field is missing if there are no zones.
-    let mut all: Vec<&Value> = response.items("/dnsZones").unwrap_or_default().iter().collect();
+    let mut all: Vec<&Value> = response.items_or_empty("/dnsZones").iter().collect();
     all.sort_by_key(|zone| zone.get("publicVisibility").is_none());
     let items = json_list::zones(all, "/id", "/zone")?;
     let next = response.non_empty_text("/nextPageToken");
@@ -136,10 +130,6 @@ fn read_zones(_query: &ZoneListQuery<'_>, response: &ApiResponse) -> PageResult<
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
     let new = json!({ "name": set.absolute_name(), "type": set.rtype() });
-    let new = set
-        .first()
-        .map_or(new, |item| item.json.clone())
-        .with("ttl", set.ttl)
-        .with("data", set.values());
+    let new = set.json().cloned().unwrap_or(new).with("ttl", set.ttl).with("data", set.values());
     upsert(set.zone, json!({ "replacements": [new] }))
 }

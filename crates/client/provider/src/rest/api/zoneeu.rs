@@ -46,7 +46,7 @@ fn body(new: &NewRecord<'_>) -> Value {
     json!({ "name": new.full_name(), "destination": new.value })
 }
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for record in response.items("")? {
         if query.has_name(record.text("/name")?) {
@@ -56,5 +56,5 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
             items.push(item.foreign_if(is_read_only));
         }
     }
-    Ok(ListPage::last(items))
+    Ok(items)
 }

@@ -34,27 +34,26 @@ fn text_to_sign(request: &mut ApiRequest, signing: &SigningContext<'_>) -> Strin
     let date = format_time(signing.now, "%a, %d %b %Y %H:%M:%S GMT");
     let target = format!("{}{}", signing.base.prefix(), request.target());
     let method = request.method.as_str().to_ascii_lowercase();
-    let mut text = format!(
+    let text = format!(
         "date: {date}\n(request-target): {method} {target}\nhost: {}",
         signing.base.authority()
     );
     request.header("date", date);
 
     // The body is only signed for methods that have one.
-    if matches!(method.as_str(), "put" | "post" | "patch") {
-        let body = body_bytes(request);
-        let digest = base64(digest::digest(&digest::SHA256, &body).as_ref());
-        let length = body.len();
-
-        let length_line = format!("\ncontent-length: {length}");
-        let type_line = "\ncontent-type: application/json";
-        let digest_line = format!("\nx-content-sha256: {digest}");
-        text.extend([length_line.as_str(), type_line, &digest_line]);
-
-        request.header("x-content-sha256", digest);
-        request.header("content-type", "application/json");
+    if !matches!(method.as_str(), "put" | "post" | "patch") {
+        return text;
     }
-    text
+
+    let body = body_bytes(request);
+    let digest = base64(digest::digest(&digest::SHA256, &body).as_ref());
+    let length = body.len();
+    request.header("x-content-sha256", &digest);
+    request.header("content-type", "application/json");
+    format!(
+        "{text}\ncontent-length: {length}\ncontent-type: application/json\n\
+         x-content-sha256: {digest}"
+    )
 }
 
 #[cfg(test)]

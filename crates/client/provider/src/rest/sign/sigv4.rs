@@ -6,39 +6,19 @@ use crate::rest::auth::SigningContext;
 use crate::rest::request::ApiRequest;
 use crate::rest::sign::{CanonicalRequest, canonical_request, format_time, scoped_signature};
 
-/// The credentials, region and service for a signature.
-#[derive(Clone, Copy, Debug)]
-pub(in crate::rest) struct AwsSigningContext<'a> {
-    pub(in crate::rest) key_id: &'a str,
-    pub(in crate::rest) secret: &'a str,
-    /// The token of temporary credentials.
-    pub(in crate::rest) token: Option<&'a str>,
-    pub(in crate::rest) region: &'a str,
-    pub(in crate::rest) service: &'a str,
-}
-
-impl<'a> AwsSigningContext<'a> {
-    /// Takes the credentials from the fields that all accounts at AWS have.
-    pub(in crate::rest) fn of_account(
-        account: &'a ProviderAccount,
-        region: &'a str,
-        service: &'a str,
-    ) -> Self {
-        let key_id = account.value("access_key_id");
-        let secret = account.value("secret_access_key");
-        Self { key_id, secret, token: account.find_value("session_token"), region, service }
-    }
-}
-
-/// Signs a request. Its path must already be encoded.
+/// Signs a request with the fields that all accounts at AWS have. Its path must already be encoded.
 pub(in crate::rest) fn sign(
     request: &mut ApiRequest,
-    scope: &AwsSigningContext<'_>,
     signing: &SigningContext<'_>,
+    account: &ProviderAccount,
+    (region, service): (&str, &str),
 ) {
+    let id = account.value("access_key_id");
+    let secret = account.value("secret_access_key");
+
     let time = format_time(signing.now, "%Y%m%dT%H%M%SZ");
     request.header("x-amz-date", time.clone());
-    if let Some(token) = scope.token {
+    if let Some(token) = account.find_value("session_token") {
         request.header("x-amz-security-token", token);
     }
 
@@ -46,11 +26,10 @@ pub(in crate::rest) fn sign(
     let CanonicalRequest { digest, headers } = canonical_request(request, &path, signing.base);
 
     let day = &time[..8];
-    let credential = format!("{day}/{}/{}/aws4_request", scope.region, scope.service);
+    let credential = format!("{day}/{region}/{service}/aws4_request");
     let text = format!("AWS4-HMAC-SHA256\n{time}\n{credential}\n{digest}");
-    let signature = scoped_signature(&format!("AWS4{}", scope.secret), &credential, &text);
+    let signature = scoped_signature(&format!("AWS4{secret}"), &credential, &text);
 
-    let id = scope.key_id;
     let header = format!(
         "AWS4-HMAC-SHA256 Credential={id}/{credential}, SignedHeaders={headers}, \
          Signature={signature}"
@@ -64,6 +43,7 @@ mod tests {
     use crate::rest::request::RequestBody;
     use dynflare_net::BaseUrl;
     use dynflare_net::http::Method;
+    use dynflare_net::secret::Secret;
 
     /// 2015-08-30 12:36:00 UTC, as in the published test suite.
     const TIME: u64 = 1_440_938_160;
@@ -71,14 +51,12 @@ mod tests {
     fn signature(mut request: ApiRequest, token: Option<&str>) -> String {
         let base: BaseUrl = "https://example.amazonaws.com".parse().expect("a base");
         let secret = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY";
-        let scope = AwsSigningContext {
-            key_id: "AKIDEXAMPLE",
-            secret,
-            token,
-            region: "us-east-1",
-            service: "service",
-        };
-        sign(&mut request, &scope, &SigningContext { now: TIME, base: &base, session: None });
+        let mut fields = vec![("access_key_id", "AKIDEXAMPLE"), ("secret_access_key", secret)];
+        fields.extend(token.map(|token| ("session_token", token)));
+        let fields = fields.into_iter().map(|(key, value)| (key, Secret::new(value))).collect();
+        let account = ProviderAccount { provider: crate::rest::ROWS[0].info, base: None, fields };
+        let signing = SigningContext { now: TIME, base: &base, session: None };
+        sign(&mut request, &signing, &account, ("us-east-1", "service"));
         let (_, value) = request.headers.pop().expect("the last header");
         let (before, signature) =
             value.rsplit_once("Signature=").expect("it ends with the signature");

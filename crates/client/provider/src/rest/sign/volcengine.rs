@@ -6,13 +6,14 @@ use crate::rest::sign::{
     CanonicalRequest, body_bytes, canonical_request, format_time, scoped_signature, sha256_hex,
 };
 
-/// Signs the request, including its host and all headers. The last pair contains region and
-/// service.
+/// The region and the name of the DNS service.
+const SERVICE: &str = "cn-north-1/DNS";
+
+/// Signs the request, including its host and all headers.
 pub(in crate::rest) fn sign(
     request: &mut ApiRequest,
     signing: &SigningContext<'_>,
     (id, secret): (&str, &str),
-    (region, service): (&str, &str),
 ) {
     let date = format_time(signing.now, "%Y%m%dT%H%M%SZ");
     let digest = sha256_hex(&body_bytes(request));
@@ -23,7 +24,7 @@ pub(in crate::rest) fn sign(
     let CanonicalRequest { digest, headers } =
         canonical_request(request, &request.path, signing.base);
     let day = format_time(signing.now, "%Y%m%d");
-    let scope = format!("{day}/{region}/{service}/request");
+    let scope = format!("{day}/{SERVICE}/request");
     let text = format!("HMAC-SHA256\n{date}\n{scope}\n{digest}");
     let signature = scoped_signature(secret, &scope, &text);
 
@@ -48,7 +49,7 @@ mod tests {
             .query("Version", "2018-08-01")
             .query("Action", "ListZones");
         let signing = SigningContext { now: 1_780_000_000, base: &base, session: None };
-        sign(&mut request, &signing, ("AKLTexample", "secret"), ("cn-north-1", "DNS"));
+        sign(&mut request, &signing, ("AKLTexample", "secret"));
         let (_, header) = request.headers.last().expect("a header");
         assert_eq!(
             header,

@@ -56,20 +56,20 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::List,
         request: |query| things(query, "/rules/lists"),
-        read: ZoneListReader::Custom(read_things),
+        read: ZoneListReader::CustomPage(read_things),
     }),
     list_records: |query| {
-        ApiRequest::get(path(query.account, &format!("/{}/items", query.zone.id)))
+        ApiRequest::get(items_path(query))
             .query("per_page", 500)
             .optional_query("cursor", query.page)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomPage(read_records),
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |_, _| None,
         delete: |query, item| {
             let body = json!({ "items": [{ "id": item.id }] });
-            ApiRequest::delete(path(query.account, &format!("/{}/items", query.zone.id))).json(body)
+            ApiRequest::delete(items_path(query)).json(body)
         },
     }),
 };
@@ -78,12 +78,16 @@ fn path(account: &ProviderAccount, rest: &str) -> String {
     format!("/accounts/{}/rules/lists{rest}", account.value("account_id"))
 }
 
+fn items_path(query: &RecordQuery<'_>) -> String {
+    path(query.account, &format!("/{}/items", query.zone.id))
+}
+
 fn comment(account: &ProviderAccount) -> &str {
     account.find_value("comment").unwrap_or("dynflare")
 }
 
 fn read_refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let failed = response.optional_text("/result/status") == Some("failed");
+    let failed = response.has_text("/result/status", "failed");
     refusal(response).or_else(|| {
         let output = response.optional_text("/result/error").unwrap_or("the operation failed");
         failed.then(|| ApiRefusal::new(FaultClass::Invalid, output))
@@ -109,7 +113,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
         let ip = item.text("/ip")?;
         // The item has another address family or prefix length.
         let Some(address) = address(ip, query.key, length(query.account)) else { continue };
-        let is_foreign = item.optional_text("/comment") != Some(comment(query.account));
+        let is_foreign = !item.has_text("/comment", comment(query.account));
         let record = ApiRecord { id: item.id("/id")?, ..ApiRecord::new(address.to_string()) };
         items.push(record.foreign_if(is_foreign));
     }
@@ -122,5 +126,5 @@ fn create_request(new: &NewRecord<'_>) -> ApiRequest {
     let is_whole = !new.value.contains(':') || length == 128;
     let ip = if is_whole { new.value.to_owned() } else { format!("{}/{length}", new.value) };
     let body = json!([{ "ip": ip, "comment": comment(new.account) }]);
-    ApiRequest::post(path(new.account, &format!("/{}/items", new.zone.id)), body)
+    ApiRequest::post(items_path(new), body)
 }

@@ -100,7 +100,7 @@ const fn row<R: Resource>(info: &'static ProviderInfo) -> RestProvider {
         zones: Some(ZoneList {
             search: ZoneSearch::List,
             request: |query| things(query, R::PATH),
-            read: ZoneListReader::Custom(read_things),
+            read: ZoneListReader::CustomPage(read_things),
         }),
         list_records: |query| ApiRequest::get(path::<R>(query.account, query.zone)),
         read_records: RecordListReader::Custom(read_records::<R>),
@@ -115,7 +115,7 @@ fn path<R: Resource>(account: &ProviderAccount, zone: &ProviderZone) -> String {
 fn read_records<R: Resource>(
     query: &RecordQuery<'_>,
     response: &ApiResponse,
-) -> PageResult<ApiRecord> {
+) -> ListResult<ApiRecord> {
     let resource = response.json.get("result").filter(|value| value.is_object());
     let resource = resource.ok_or("there is no `result`")?;
     let set = ApiRecord { json: resource.clone(), ..ApiRecord::default() };
@@ -127,7 +127,7 @@ fn read_records<R: Resource>(
 }
 
 fn replace_request<R: Resource>(set: &NewRrSet<'_>) -> ApiRequest {
-    R::write(set, set.first().map_or(&Value::Null, |item| &item.json))
+    R::write(set, set.json().unwrap_or(&Value::Null))
 }
 
 /// The address in a text, if it belongs to the requested type.
@@ -143,7 +143,7 @@ fn other_entries(set: &NewRrSet<'_>, resource: &Value, list: &str, at: &str) -> 
             .optional_text(at)
             .is_none_or(|text| address(text, set.key, length(set.account)).is_none())
     };
-    resource.items(list).unwrap_or_default().iter().filter(is_other).cloned().collect()
+    resource.items_or_empty(list).iter().filter(is_other).cloned().collect()
 }
 
 /// An object without the fields that only the API sets. All others are sent back, including future
@@ -180,7 +180,7 @@ impl Resource for Pool {
     }
 
     fn write(set: &NewRrSet<'_>, resource: &Value) -> ApiRequest {
-        let origins = resource.items("/origins").unwrap_or_default().iter();
+        let origins = resource.items_or_empty("/origins").iter();
         let mut origins: Vec<Value> =
             origins.map(|origin| settings(origin, &["disabled_at"])).collect();
         for origin in origins.iter_mut().filter(|origin| is_named(origin, set.relative_name("@"))) {
@@ -200,7 +200,7 @@ impl Resource for Location {
     const PATH: &str = "/gateway/locations";
 
     fn values(query: &RecordQuery<'_>, resource: &Value) -> Result<Vec<String>, InvalidResponse> {
-        let networks = resource.items("/networks").unwrap_or_default().iter();
+        let networks = resource.items_or_empty("/networks").iter();
         Ok(networks
             .filter_map(|network| requested_address(query, network.optional_text("/network")?))
             .collect())
