@@ -29,6 +29,9 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a response in bytes.
 const MAX_RESPONSE_SIZE: usize = 64 * 1024;
 
+/// The maximum length of a message in characters.
+const MAX_TEXT_LENGTH: usize = 1000;
+
 /// A minute, with a margin for the time on the way.
 const PING_PERIOD: Duration = Duration::from_secs(62);
 
@@ -119,18 +122,16 @@ impl HttpChannel {
         let text = match ping {
             Ping::Started => String::new(),
             Ping::Succeeded => "OK".to_owned(),
-            Ping::Failed(cause) => truncate(cause, self.row.max_length),
+            Ping::Failed(cause) => truncate(cause),
             Ping::Test => NotificationMessage::test(0).text,
         };
         let value = |name: &str| (name == "text").then(|| Substitution::Text(text.clone()));
         let (base, path) = BaseUrl::split(&self.setting("ping_url")?).map_err(invalid_request)?;
-        let (path, query) =
-            path.split_once('?').map_or((path.as_str(), None), |(path, query)| (path, Some(query)));
+        let (path, own_query) = path.split_at(path.find('?').unwrap_or(path.len()));
         let query = match suffix.query {
-            Some(query) => fill(query, EscapeFormat::Url, value),
-            None => query.map(str::to_owned),
+            Some(query) => fill(&format!("?{query}"), EscapeFormat::Url, value).unwrap_or_default(),
+            None => own_query.to_owned(),
         };
-        let query = query.map(|query| format!("?{query}")).unwrap_or_default();
         let path = format!("{}{}{query}", path.trim_end_matches('/'), suffix.path);
         let body = fill(self.row.body, EscapeFormat::None, value).unwrap_or_default();
         let headers = self.headers(value);
@@ -203,7 +204,7 @@ impl HttpChannel {
                 .unwrap_or_else(|| if message.is_urgent { urgent } else { normal }.into()),
             "msgtype" => if message.should_ring() { "m.text" } else { "m.notice" }.to_owned(),
             "cause" | "message" | "text" => {
-                self.escape_markup(&truncate(&message.placeholder(name)?, self.row.max_length))
+                self.escape_markup(&truncate(&message.placeholder(name)?))
             }
             "title" => self.escape_markup(&message.title),
             _ => message.placeholder(name).or_else(|| setting(name))?,
@@ -236,8 +237,8 @@ fn with_parameter(path: String, parameter: Option<(&str, &str)>) -> String {
     }
 }
 
-fn truncate(text: &str, max_length: usize) -> String {
-    match text.char_indices().nth(max_length) {
+fn truncate(text: &str) -> String {
+    match text.char_indices().nth(MAX_TEXT_LENGTH) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
     }

@@ -117,9 +117,8 @@ fn is_web_page(body: &[u8]) -> bool {
 
 /// The delay that the body requests.
 fn retry_delay(json: &Value, row: &HttpChannelRow) -> Option<Duration> {
-    let number = |pointer: Option<&str>| json.pointer(pointer?)?.as_f64();
-    let seconds = number(row.retry_seconds_pointer)
-        .or_else(|| Some(number(row.retry_milliseconds_pointer)? / 1000.0))?;
+    let (pointer, units_per_second) = row.retry_delay?;
+    let seconds = json.pointer(pointer)?.as_f64()? / units_per_second;
     Duration::try_from_secs_f64(seconds).ok()
 }
 

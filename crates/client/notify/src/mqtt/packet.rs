@@ -104,16 +104,13 @@ fn packet(packet_type: u8, body: &[u8]) -> Result<Vec<u8>, PacketTooLong> {
     }
     let mut packet = vec![packet_type];
     let mut remaining = body.len();
-    loop {
-        // Seven bits per byte, the lowest first. The eighth bit means that another byte follows
-        // (§2.2.3).
-        let low = u8::try_from(remaining % 128).expect("invariant: a remainder of 128 fits a byte");
+    // Seven bits per byte, the lowest first. The eighth bit means that another byte follows
+    // (§2.2.3).
+    while remaining >= 128 {
+        packet.push(remaining.to_le_bytes()[0] | 0x80);
         remaining /= 128;
-        packet.push(if remaining > 0 { low | 0x80 } else { low });
-        if remaining == 0 {
-            break;
-        }
     }
+    packet.push(remaining.to_le_bytes()[0]);
     packet.extend(body);
     Ok(packet)
 }

@@ -75,12 +75,12 @@ pub(super) fn check_not_empty(text: &str) -> Result<(), String> {
 
 /// Accepts a base URL.
 pub(super) fn check_base_url(text: &str) -> Result<(), String> {
-    text.parse::<BaseUrl>().map(|_| ()).map_err(|error| error.to_string())
+    text.parse::<BaseUrl>().map(drop).map_err(|error| error.to_string())
 }
 
 /// Accepts a complete URL.
 pub(super) fn check_url(text: &str) -> Result<(), String> {
-    BaseUrl::split(text).map(|_| ()).map_err(|error| error.to_string())
+    BaseUrl::split(text).map(drop).map_err(|error| error.to_string())
 }
 
 /// Accepts a complete URL that may have placeholders after the server's name.
@@ -116,12 +116,12 @@ pub(super) fn check_server(text: &str) -> Result<(), String> {
             .to_owned()
     };
     // The default port does not matter for this check.
-    Endpoint::parse(text, 1).map(|_| ()).map_err(error)
+    Endpoint::parse(text, 1).map(drop).map_err(error)
 }
 
 /// Checks that a text is `address` or `Name <address>`.
 pub(super) fn check_mailbox(text: &str) -> Result<(), String> {
-    parse_mailbox(text).map(|_| ()).ok_or_else(|| {
+    parse_mailbox(text).map(drop).ok_or_else(|| {
         "expected an e-mail address, such as `me@example.org` or `Me <me@example.org>`".to_owned()
     })
 }

@@ -27,14 +27,11 @@ pub struct HttpChannelRow {
     pub optional_members: &'static [&'static str],
     /// How the service formats text.
     pub markup: MessageMarkup,
-    /// The maximum length of a message in characters.
-    pub max_length: usize,
     /// The priority of a normal message, and of one after which the user has to act.
     pub priorities: (&'static str, &'static str),
-    /// A JSON pointer (RFC 6901) to the delay in seconds, in the response to too many requests.
-    pub retry_seconds_pointer: Option<&'static str>,
-    /// The same for a delay in milliseconds.
-    pub retry_milliseconds_pointer: Option<&'static str>,
+    /// A JSON pointer (RFC 6901) to the delay in the response to too many requests, and how many of
+    /// its units make a second.
+    pub retry_delay: Option<(&'static str, f64)>,
     /// Makes the fault for a refusal more precise. It gets the status, and the body if that is
     /// JSON.
     pub explain: fn(Fault, u16, &Value) -> Fault,

@@ -59,10 +59,8 @@ const DEFAULT_POST: HttpChannelRow = HttpChannelRow {
     body: "",
     optional_members: &[],
     markup: MessageMarkup::Plain,
-    max_length: 1000,
     priorities: ("", ""),
-    retry_seconds_pointer: None,
-    retry_milliseconds_pointer: None,
+    retry_delay: None,
     explain: |fault, _, _| fault,
     may_return_page: false,
     pings: None,
@@ -116,7 +114,7 @@ const DISCORD: ChannelKind = ChannelKind {
         }),
         // Otherwise, Discord also reports a success for a message that it has not saved.
         parameter: Some(("wait", "true")),
-        retry_seconds_pointer: Some("/retry_after"),
+        retry_delay: Some(("/retry_after", 1.0)),
         ..DEFAULT_POST
     }),
     ..DEFAULT_CHANNEL
@@ -267,7 +265,7 @@ const MATRIX: ChannelKind = ChannelKind {
         ),
         headers: &[("content-type", "application/json"), ("authorization", "Bearer {token}")],
         body: r#"{"msgtype":"{msgtype}","body":"{message}"}"#,
-        retry_milliseconds_pointer: Some("/retry_after_ms"),
+        retry_delay: Some(("/retry_after_ms", 1000.0)),
         explain: refusals::matrix,
         ..DEFAULT_POST
     }),
@@ -455,7 +453,7 @@ const TELEGRAM: ChannelKind = ChannelKind {
         url: HttpChannelUrl::Base("/bot{token}/sendMessage"),
         body: r#"{"chat_id":"{chat_id}","text":"{message}","link_preview_options":{"is_disabled":true}}"#,
         optional_members: &[r#""message_thread_id":{thread_id}"#],
-        retry_seconds_pointer: Some("/parameters/retry_after"),
+        retry_delay: Some(("/parameters/retry_after", 1.0)),
         explain: refusals::telegram,
         ..DEFAULT_POST
     }),
