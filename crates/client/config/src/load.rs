@@ -9,7 +9,7 @@ use crate::layers::Layers;
 use crate::origin::{ConfigInput, Setting};
 use crate::paths::{self, NamedFile};
 use crate::reader::{ConfigReader, SecretAccess};
-use crate::settings::{ConfigFileState, Settings};
+use crate::settings::Settings;
 use crate::{file, pasted, variables};
 use dynflare_net::secret::Secret;
 use std::path::{Path, PathBuf};
@@ -36,11 +36,10 @@ pub fn load(
     let mut layers = read_file(environment, arguments);
     layers.diagnostics.extend(service_notice(environment, arguments));
 
-    let config_file = match &layers.file {
-        Some(path) => ConfigFileState::Read(path.clone()),
-        None => ConfigFileState::Missing { tried: file::default_config_paths(environment) },
-    };
-    load_layers(layers, config_file, environment, arguments, secrets)
+    let config_file = layers.file.clone();
+    let (settings, notes) = load_layers(layers, environment, arguments, secrets)?;
+    let default_paths = file::default_config_paths(environment);
+    Ok((Settings { config_file, default_paths, ..settings }, notes))
 }
 
 /// The path of the configuration file that is in effect, if there is one.
@@ -93,7 +92,7 @@ pub fn load_text(
         environment,
         &mut layers,
     );
-    load_layers(layers, ConfigFileState::NotSearched, environment, arguments, secrets)
+    load_layers(layers, environment, arguments, secrets)
 }
 
 /// Reads only the state directory, and returns it with the errors in the layers. Commands use it to
@@ -104,9 +103,8 @@ pub fn state_dir(
 ) -> (Setting<Option<PathBuf>>, Vec<Diagnostic>) {
     let mut layers = read_file(environment, arguments);
     add_upper_layers(&mut layers, environment, arguments);
-    let diagnostics = std::mem::take(&mut layers.diagnostics);
 
-    let mut reader = ConfigReader::new(&layers, environment, diagnostics);
+    let mut reader = ConfigReader::new(&layers, environment);
     let directory = reader.state_dir();
     (directory, reader.diagnostics.into_iter().filter(Diagnostic::is_error).collect())
 }
@@ -132,7 +130,9 @@ pub fn page_password(environment: &Environment, arguments: &ConfigArguments) -> 
     }
     add_upper_layers(&mut layers, environment, arguments);
 
-    let mut reader = ConfigReader::new(&layers, environment, Vec::new());
+    // Only the errors of the password count.
+    layers.diagnostics.clear();
+    let mut reader = ConfigReader::new(&layers, environment);
     let password = reader.page_password(SecretAccess::Read)?;
     if reader.diagnostics.iter().any(Diagnostic::is_error) {
         return None;
@@ -165,7 +165,6 @@ fn add_upper_layers(
 /// Loads the configuration whose file is in `layers`.
 fn load_layers(
     mut layers: Layers,
-    config_file: ConfigFileState,
     environment: &Environment,
     arguments: &ConfigArguments,
     secrets: SecretsToRead,
@@ -179,9 +178,8 @@ fn load_layers(
         file::add_notification_tables(&mut layers, environment, secrets.skips_unreadable_targets());
     }
 
-    let diagnostics = std::mem::take(&mut layers.diagnostics);
-    let mut reader = ConfigReader::new(&layers, environment, diagnostics);
-    let settings = reader.settings(config_file, named_files, secrets);
+    let mut reader = ConfigReader::new(&layers, environment);
+    let settings = reader.settings(named_files, secrets);
 
     let (mut errors, notes): (Vec<_>, Vec<_>) =
         reader.diagnostics.into_iter().partition(Diagnostic::is_error);

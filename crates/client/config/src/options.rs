@@ -37,7 +37,7 @@ pub const OPTIONS: &[RecordOption] = &[
         key: "comment",
         description: "comment of the record (Cloudflare); must contain the owner mark: `dynflare`, \
                       or `dynflare:OWNER` if `owner` is set",
-        set: |options, value| store(&mut options.comment, parse_comment(value)),
+        set: |options, value| store(&mut options.attributes.comment, parse_comment(value)),
     },
     RecordOption {
         key: "confirm",
@@ -96,7 +96,7 @@ pub const OPTIONS: &[RecordOption] = &[
     RecordOption {
         key: "proxied",
         description: "`true` or `false`: whether Cloudflare's proxy is used",
-        set: |options, value| store(&mut options.proxied, value.boolean()),
+        set: |options, value| store(&mut options.attributes.proxied, value.boolean()),
     },
     RecordOption {
         key: "refresh_after",
@@ -116,7 +116,7 @@ pub const OPTIONS: &[RecordOption] = &[
         key: "tags",
         description: "tags of the record (Cloudflare), separated by commas; can be repeated",
         set: |options, value| {
-            let tags = options.tags.get_or_insert_default();
+            let tags = options.attributes.tags.get_or_insert_default();
             tags.extend(value.list(|item| non_empty(item).map(str::to_owned))?);
             tags.sort();
             tags.dedup();
@@ -131,7 +131,7 @@ pub const OPTIONS: &[RecordOption] = &[
             options.is_ttl_automatic =
                 value.text().is_ok_and(|text| text.trim().eq_ignore_ascii_case("auto"));
             let ttl = if options.is_ttl_automatic { Ok(AUTOMATIC_TTL) } else { parse_ttl(value) };
-            store(&mut options.ttl, ttl)
+            store(&mut options.attributes.ttl, ttl)
         },
     },
     RecordOption {
@@ -171,17 +171,14 @@ pub(super) struct RecordOptions {
     pub(super) on_no_address: Option<CleanupPolicy>,
     pub(super) on_stop: Option<CleanupPolicy>,
     pub(super) refresh_after: Option<u64>,
-    comment: Option<String>,
+    pub(super) attributes: RecordAttributes,
     pub(super) confirm: Option<bool>,
     content: Vec<(ContentTemplate, ConfigLocation)>,
     enforce: Option<bool>,
     host_id: Vec<HostId>,
     pub(super) paused: Option<bool>,
     prefix_len: Option<u8>,
-    proxied: Option<bool>,
     pub(super) source: Option<LocatedValue>,
-    tags: Option<Vec<String>>,
-    ttl: Option<u32>,
     pub(super) is_ttl_automatic: bool,
     pub(super) uplink_selection: UplinkSelection,
     /// The names of uplinks, as written.
@@ -317,11 +314,11 @@ impl RecordOptions {
         location: &ConfigLocation,
     ) -> Result<RecordTemplate, Diagnostic> {
         let location_of = |name: &str| self.location(name).unwrap_or(location);
-        let to_diagnostic = |error: &RecordTemplateError| {
+        let to_diagnostic = |error: RecordTemplateError| {
             let location = match error {
                 RecordTemplateError::NoContent(_) => location,
                 RecordTemplateError::NotAnAddress(index) | RecordTemplateError::OnlyOne(index) => {
-                    self.content.get(*index).map_or(location, |(_, location)| location)
+                    self.content.get(index).map_or(location, |(_, location)| location)
                 }
                 RecordTemplateError::HostsUnused => location_of("host_id"),
                 RecordTemplateError::CommentLacksMark(_) => location_of("comment"),
@@ -336,32 +333,23 @@ impl RecordOptions {
             converted.map_err(|error| Diagnostic::error(error, location))
         };
         let templates = self.content.iter().map(to_ascii).collect::<Result<_, _>>()?;
-        let mut template = RecordTemplate::new(key, owner.clone(), templates)
-            .map_err(|error| to_diagnostic(&error))?;
+        let mut template =
+            RecordTemplate::new(key, owner.clone(), templates).map_err(to_diagnostic)?;
 
         if !self.host_id.is_empty() && rtype != RecordType::A {
             let prefix_len = self.prefix_len.unwrap_or(DEFAULT_PREFIX_LEN);
             let hosts = HostIdSet::new(self.host_id.clone(), prefix_len)
                 .map_err(|error| Diagnostic::error(error, location_of("host_id")))?;
-            template = template.with_host_ids(hosts).map_err(|error| to_diagnostic(&error))?;
+            template = template.with_host_ids(hosts).map_err(to_diagnostic)?;
         }
 
         let on_drift =
             if self.enforce == Some(true) { DriftPolicy::Correct } else { DriftPolicy::Leave };
-        template.with_attributes(self.attributes(), on_drift).map_err(|error| to_diagnostic(&error))
+        template.with_attributes(self.attributes.clone(), on_drift).map_err(to_diagnostic)
     }
 
     fn has_option(&self, name: &str) -> bool {
         self.location(name).is_some()
-    }
-
-    pub(super) fn attributes(&self) -> RecordAttributes {
-        RecordAttributes {
-            ttl: self.ttl,
-            proxied: self.proxied,
-            comment: self.comment.clone(),
-            tags: self.tags.clone(),
-        }
     }
 }
 

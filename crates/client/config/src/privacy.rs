@@ -7,7 +7,7 @@
 use crate::diagnostic::{ConfigNotice, Diagnostic};
 use crate::general::AddressDisclosure;
 use crate::layers::Layers;
-use crate::origin::{ConfigLocation, Setting};
+use crate::origin::ConfigLocation;
 use crate::reader::ConfigReader;
 use crate::record::RecordSettings;
 use crate::value::LocatedValue;
@@ -78,7 +78,7 @@ impl AllowedOperators {
     /// Gives the router a vote, unless the user has set `trust`: it replaces the external sources.
     pub(super) fn trust_router(source: &mut Source, layers: &Layers) {
         let has_trust_setting =
-            layers.sources.get(&source.id).is_some_and(|table| table.get("trust").is_some());
+            layers.sources.get(&source.id).is_some_and(|table| table.has("trust"));
         if source.is_router() && !has_trust_setting {
             source.vote = VotingRight::Full;
         }
@@ -87,7 +87,7 @@ impl AllowedOperators {
     /// Reports an address family that records need, if no source in the pool votes on it.
     pub(super) fn check_families(
         &self,
-        pool: &Setting<Vec<Source>>,
+        pool: &[Source],
         records: &[RecordSettings],
         reader: &mut ConfigReader<'_>,
     ) {
@@ -96,7 +96,7 @@ impl AllowedOperators {
                 source.vote == VotingRight::Full && source.supports_family(family)
             };
             let is_needed = records.iter().any(|record| record.needs_pool_for(family));
-            if !is_needed || pool.value.iter().any(is_voting) {
+            if !is_needed || pool.iter().any(is_voting) {
                 continue;
             }
 

@@ -22,13 +22,13 @@ const HTTPS_VARIABLES: [&str; 4] = ["$HTTPS_PROXY", "$https_proxy", "$ALL_PROXY"
 const HTTP_VARIABLES: [&str; 4] = ["$HTTP_PROXY", "$http_proxy", "$ALL_PROXY", "$all_proxy"];
 
 /// The proxies of the configuration.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct ProxySettings {
     /// For accounts and notification targets without a `proxy` of their own.
     default: Arc<ProxyRules>,
     /// Where the default comes from, as users write it.
     name: Option<&'static str>,
-    origin: Option<Origin>,
+    origin: Origin,
     /// By account.
     accounts: BTreeMap<String, Arc<ProxyRules>>,
 }
@@ -52,18 +52,13 @@ impl ProxySettings {
             let name = proxy.is_some().then_some("the setting `proxy`");
             let default =
                 proxy.map(|proxy| ProxyRules::except(proxy, exceptions)).unwrap_or_default();
-            return Self {
-                default: default.into(),
-                name,
-                origin: Some(configured.origin),
-                accounts,
-            };
+            return Self { default: default.into(), name, origin: configured.origin, accounts };
         }
 
         let (https, https_name) = read_variables(HTTPS_VARIABLES, reader).unzip();
         let (http, http_name) = read_variables(HTTP_VARIABLES, reader).unzip();
         let name = https_name.or(http_name);
-        let origin = name.map(|shown| Origin::Variable(shown[1..].into()));
+        let origin = name.map_or(Origin::Default, |shown| Origin::Variable(shown[1..].into()));
         Self {
             default: ProxyRules::for_http(http, https, exceptions).into(),
             name,
@@ -101,7 +96,7 @@ impl ProxySettings {
     /// The row in the output of the command `config`.
     pub(super) fn effective(&self) -> EffectiveSetting {
         let proxy = self.default_proxy().map_or_else(|| "none".to_owned(), Proxy::url);
-        EffectiveSetting::new("proxy", proxy, self.origin.as_ref().unwrap_or(&Origin::Default))
+        EffectiveSetting::new("proxy", proxy, &self.origin)
     }
 }
 

@@ -173,7 +173,7 @@ pub(super) fn parse_record_settings(
                 zone_id: options.zone_id.clone(),
                 family_requirement,
                 template,
-                attributes: options.attributes(),
+                attributes: options.attributes.clone(),
                 text: text.to_owned(),
                 duplicate_texts: Vec::new(),
                 location: value.location.part(0..text.len()),

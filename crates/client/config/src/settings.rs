@@ -33,17 +33,6 @@ use std::sync::Arc;
 
 const DEFAULT_PAGE_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 9153);
 
-/// Whether the settings come from a file.
-#[derive(Clone, Debug)]
-pub(super) enum ConfigFileState {
-    Read(PathBuf),
-    Missing {
-        tried: Vec<PathBuf>,
-    },
-    /// The settings come from a text.
-    NotSearched,
-}
-
 /// The effective configuration.
 #[derive(Clone, Debug)]
 pub struct Settings {
@@ -104,7 +93,10 @@ pub struct Settings {
     pub page_password: Option<Setting<Secret>>,
     /// Whether the file has the list `records`, which can be empty.
     pub(super) has_record_list: bool,
-    pub(super) config_file: ConfigFileState,
+    /// `None` if there is no file, or if the settings come from a text.
+    pub(super) config_file: Option<PathBuf>,
+    /// Where a file is searched by default. Empty if the settings come from a text.
+    pub(super) default_paths: Vec<PathBuf>,
     /// The configuration file and the files with secrets, as far as they were read.
     pub loaded_files: FileVersions,
     /// The programs that have printed secrets.
@@ -144,10 +136,7 @@ impl Settings {
 
     /// The configuration file, if there is one.
     pub fn config_file(&self) -> Option<&Path> {
-        match &self.config_file {
-            ConfigFileState::Read(path) => Some(path),
-            ConfigFileState::Missing { .. } | ConfigFileState::NotSearched => None,
-        }
+        self.config_file.as_deref()
     }
 
     /// The files with the addresses of sources that records or labels name.
@@ -222,12 +211,12 @@ impl Settings {
             None => "add a name to the command, such as `home.example.org`, or set RECORDS",
         };
         let place = match &self.config_file {
-            ConfigFileState::Read(path) => format!(" in {}", path.display()),
-            ConfigFileState::Missing { tried } if !tried.is_empty() => {
-                let paths = tried.iter().map(|path| path.display()).join(", ");
+            Some(path) => format!(" in {}", path.display()),
+            None if self.default_paths.is_empty() => String::new(),
+            None => {
+                let paths = self.default_paths.iter().map(|path| path.display()).join(", ");
                 format!(", and there is no configuration file (tried {paths})")
             }
-            ConfigFileState::Missing { .. } | ConfigFileState::NotSearched => String::new(),
         };
         Diagnostic::without_location(format!("no records are configured{place}")).with_hint(hint)
     }

@@ -10,7 +10,6 @@ use croner::parser::{CronParser, Seconds, Year};
 use dynflare_net::suggest::did_you_mean;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use std::fmt;
 
 /// The fields of an expression, and their allowed values.
 const FIELDS: [(&str, &str); 5] = [
@@ -75,16 +74,10 @@ impl ScheduleTimeZone {
 }
 
 /// A parsed cron expression with its time zone.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub struct CronSchedule {
     cron: Cron,
     zone: TimeZone,
-}
-
-impl fmt::Debug for CronSchedule {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "CronSchedule({:?})", self.cron.pattern.as_str())
-    }
 }
 
 impl CronSchedule {

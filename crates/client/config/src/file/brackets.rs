@@ -5,26 +5,15 @@
 
 use std::ops::Range;
 
-/// A mistake with brackets.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct BracketError {
-    pub(super) message: &'static str,
-    pub(super) hint: &'static str,
-    pub(super) range: Range<usize>,
-}
-
 /// The message and the hint of a mistake.
 type Explanation = (&'static str, &'static str);
 
-impl BracketError {
-    fn new(explanation: Explanation, range: Range<usize>) -> Self {
-        let (message, hint) = explanation;
-        Self { message, hint, range }
-    }
-}
-
 /// Finds the first mistake with brackets up to the position where the parser has noticed an error.
-pub(super) fn find_bracket_error(text: &str, noticed: usize) -> Option<BracketError> {
+/// Also returns its range.
+pub(super) fn find_bracket_error(
+    text: &str,
+    noticed: usize,
+) -> Option<(Explanation, Range<usize>)> {
     // The brackets that are not closed yet, with their positions.
     let mut open: Vec<(char, usize)> = Vec::new();
     // The last character apart from spaces and comments.
@@ -50,14 +39,14 @@ pub(super) fn find_bracket_error(text: &str, noticed: usize) -> Option<BracketEr
         if is_header {
             let header = line().split('#').next().unwrap_or_default().trim_end();
             if let Some(error) = check_header(header) {
-                return Some(BracketError::new(error, position..position + header.len()));
+                return Some((error, position..position + header.len()));
             }
             length = header.len();
         } else if is_line_start
             && let Some((bracket, start)) = open.last()
             && begins_setting(line(), *bracket, previous)
         {
-            return Some(BracketError::new(unclosed(*bracket), *start..start + 1));
+            return Some((unclosed(*bracket), *start..start + 1));
         }
 
         match character {
@@ -67,7 +56,7 @@ pub(super) fn find_bracket_error(text: &str, noticed: usize) -> Option<BracketEr
                 None if rest.starts_with("\"\"\"") || rest.starts_with("'''") => {
                     let error =
                         ("the closing quotes are missing", "add three quotes after the text");
-                    return Some(BracketError::new(error, position..position + 3));
+                    return Some((error, position..position + 3));
                 }
                 // A single missing quote is a different error.
                 None => return None,
@@ -75,7 +64,7 @@ pub(super) fn find_bracket_error(text: &str, noticed: usize) -> Option<BracketEr
             '[' | '{' => open.push((character, position)),
             ']' | '}' => {
                 if let Err(error) = close(&mut open, character) {
-                    return Some(BracketError::new(error, position..position + 1));
+                    return Some((error, position..position + 1));
                 }
             }
             _ => {}
@@ -91,7 +80,7 @@ pub(super) fn find_bracket_error(text: &str, noticed: usize) -> Option<BracketEr
     }
 
     let (bracket, start) = open.pop()?;
-    Some(BracketError::new(unclosed(bracket), start..start + 1))
+    Some((unclosed(bracket), start..start + 1))
 }
 
 /// The length of the string at the start of this text, or `None` if it does not end.

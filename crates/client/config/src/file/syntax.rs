@@ -82,9 +82,9 @@ pub(super) fn to_diagnostic(
     // The parser only notices the missing quote where the rest of the text makes no sense.
     let open_text = unclosed_text(text).filter(|open| open.start <= position.start);
     if open_text.is_none()
-        && let Some(error) = find_bracket_error(text, position.start)
+        && let Some(((message, hint), range)) = find_bracket_error(text, position.start)
     {
-        return to_error(error.message, error.range).with_hint(error.hint);
+        return to_error(message, range).with_hint(hint);
     }
 
     let (line, range) = match &open_text {

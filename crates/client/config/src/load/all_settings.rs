@@ -16,7 +16,7 @@ use crate::reader::{ConfigReader, SecretAccess};
 use crate::record::RecordSettings;
 use crate::relative_path::{parse_path, relative_path_notice};
 use crate::serve::{self, ServeSettings};
-use crate::settings::{ConfigFileState, Settings};
+use crate::settings::Settings;
 use crate::value::{ConfigValue, LocatedValue};
 use crate::{
     default_paths, effective, leftover_variables, notify, record_policy, schedule, sources, uplinks,
@@ -37,16 +37,13 @@ const MAX_OPERATORS: usize = 99;
 pub const MIN_PASSWORD_LENGTH: usize = 8;
 
 impl<'a> ConfigReader<'a> {
-    pub(super) fn new(
-        layers: &'a Layers,
-        environment: &'a Environment,
-        diagnostics: Vec<Diagnostic>,
-    ) -> Self {
+    /// Starts with the errors and notes from creating the layers.
+    pub(super) fn new(layers: &'a Layers, environment: &'a Environment) -> Self {
         Self {
             layers,
             environment,
             known_keys: &KNOWN_KEYS,
-            diagnostics,
+            diagnostics: layers.diagnostics.clone(),
             secrets: Vec::new(),
             unreadable: 0,
         }
@@ -55,7 +52,6 @@ impl<'a> ConfigReader<'a> {
     /// Reads all settings. They are incomplete if there are errors.
     pub(super) fn settings(
         &mut self,
-        config_file: ConfigFileState,
         named_files: Vec<NamedFile>,
         secrets: SecretsToRead,
     ) -> Settings {
@@ -93,9 +89,9 @@ impl<'a> ConfigReader<'a> {
 
         // The vote, which the sources must be able to decide for each record.
         let rules = self.quorum_rules(panel.value, quorum.value, &general, privacy_limit.as_ref());
-        self.check_pool(&pool, &rules, &records, privacy_limit.as_ref());
+        self.check_pool(&pool.value, &rules, &records, privacy_limit.as_ref());
         if let Some(limit) = &privacy_limit {
-            limit.check_families(&pool, &records, self);
+            limit.check_families(&pool.value, &records, self);
             self.add(limit.notice(&pool.value, &rules));
         }
 
@@ -146,7 +142,8 @@ impl<'a> ConfigReader<'a> {
             router_events,
             page_password,
             has_record_list: layers.location("records").and_then(ConfigLocation::file).is_some(),
-            config_file,
+            config_file: None,
+            default_paths: Vec::new(),
             loaded_files,
             secret_programs,
             owner,

@@ -1,7 +1,6 @@
 //! Checks whether the pool can reach the quorum for the configured records.
 
 use crate::diagnostic::Diagnostic;
-use crate::origin::Setting;
 use crate::privacy::AllowedOperators;
 use crate::reader::ConfigReader;
 use crate::record::RecordSettings;
@@ -19,12 +18,12 @@ impl ConfigReader<'_> {
     /// Without records, a pool of witnesses is valid, because nothing is decided.
     pub(super) fn check_pool(
         &mut self,
-        pool: &Setting<Vec<Source>>,
+        pool: &[Source],
         rules: &QuorumRules,
         records: &[RecordSettings],
         allowed: Option<&AllowedOperators>,
     ) {
-        let only_witnesses = pool.value.iter().all(|source| source.vote == VotingRight::Witness);
+        let only_witnesses = pool.iter().all(|source| source.vote == VotingRight::Witness);
         if only_witnesses && self.layers.values("records").next().is_none() {
             return;
         }
@@ -33,8 +32,7 @@ impl ConfigReader<'_> {
             let is_voting = |source: &&Source| {
                 source.vote == VotingRight::Full && source.supports_family(family)
             };
-            let operators =
-                pool.value.iter().filter(is_voting).map(|source| source.operator.as_str());
+            let operators = pool.iter().filter(is_voting).map(|source| source.operator.as_str());
             operators.collect::<BTreeSet<_>>().len()
         };
 
