@@ -2,7 +2,6 @@
 
 use crate::accounts;
 use crate::diagnostic::ConfigNotice;
-use crate::general::find_setting;
 use crate::layers::Layers;
 use crate::origin::{ConfigInput, ConfigText};
 use crate::secret::SecretReference;
@@ -100,9 +99,7 @@ impl ConfigArguments {
     /// Adds the arguments to the layers.
     pub(super) fn add_to_layers(&self, layers: &mut Layers) {
         for (key, argument, values) in &self.values {
-            if let Some(setting) = find_setting(key) {
-                layers.values.push((setting.name, combine_values(key, argument, values)));
-            }
+            layers.values.push((key, combine_values(key, argument, values)));
         }
         for (argument, value) in &self.credentials {
             add_credential(argument, value, layers);
@@ -111,7 +108,7 @@ impl ConfigArguments {
         for argument in &self.replaced_lists {
             let message = format!("`{argument}` before the command is ignored");
             let hint = format!("to keep it, write each `{argument}` after the command");
-            let note = ConfigNotice::without_location(message).into_note();
+            let note = ConfigNotice::new_note(message, None);
             layers.diagnostics.push(note.with_hint(hint));
         }
     }

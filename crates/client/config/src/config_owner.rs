@@ -61,7 +61,7 @@ pub fn needless_handover_steps() -> Option<String> {
 
     let text = service_config_text()?;
     let document = toml::de::DeTable::parse(&text).ok()?;
-    let has_page = document.get_ref().keys().any(|key| key.get_ref() == "page_password");
+    let has_page = document.get_ref().contains_key("page_password");
     (!has_page).then(take_back_steps)
 }
 

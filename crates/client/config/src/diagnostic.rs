@@ -157,13 +157,14 @@ impl Diagnostic {
 
     /// The diagnostic as JSON.
     pub fn to_json(&self) -> Value {
+        let location = self.location.as_ref();
         json!({
             "severity": self.problem.level.to_string(),
             "message": self.message(),
-            "origin": self.location.as_ref().map(|location| location.origin().to_string()),
-            "line": self.location.as_ref().map(ConfigLocation::line),
-            "column": self.location.as_ref().map(ConfigLocation::column),
-            "text": self.location.as_ref().map(ConfigLocation::shown_text),
+            "origin": location.map(|location| location.origin().to_string()),
+            "line": location.map(ConfigLocation::line),
+            "column": location.map(ConfigLocation::column),
+            "text": location.map(ConfigLocation::shown_text),
             "label": null,
             "hint": self.hint(),
         })

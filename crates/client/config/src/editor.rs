@@ -64,11 +64,9 @@ impl ConfigEditor {
 
     /// Sets a value. A new key is the last of its table.
     pub fn set(&mut self, path: &[&str], value: impl Into<Value>) {
-        let mut value = value.into();
-        if let Some(previous) = self.get(path).and_then(Item::as_value) {
-            *value.decor_mut() = previous.decor().clone();
+        if let Some((table, key)) = self.parent(path) {
+            set_value(table, key, value.into());
         }
-        self.insert(path, Item::Value(value));
     }
 
     /// Adds an empty table at the end of the file.
@@ -159,7 +157,9 @@ impl ConfigEditor {
         table.set_dotted(false);
         table.set_implicit(false);
         self.move_to_end(&mut table);
-        self.insert(path, Item::Table(table));
+        if let Some((parent, key)) = self.parent(path) {
+            parent.insert(key, Item::Table(table));
+        }
     }
 
     fn move_to_end(&mut self, table: &mut Table) {
@@ -167,17 +167,6 @@ impl ConfigEditor {
         table.set_position(Some(self.end));
         for subtable in table.iter_mut().filter_map(|(_, item)| item.as_table_mut()) {
             self.move_to_end(subtable);
-        }
-    }
-
-    fn insert(&mut self, path: &[&str], item: Item) {
-        let Some((table, key)) = self.parent(path) else { return };
-        match table.get_mut(key) {
-            // Keeps the comments above the key.
-            Some(previous) if previous.is_value() && item.is_value() => *previous = item,
-            Some(_) | None => {
-                table.insert(key, item);
-            }
         }
     }
 
@@ -223,6 +212,15 @@ impl fmt::Display for ConfigEditor {
 
 fn text_of(raw: Option<&RawString>) -> &str {
     raw.and_then(RawString::as_str).unwrap_or_default()
+}
+
+/// Sets the value of a key. The comments above the key and around a previous value stay.
+fn set_value(table: &mut dyn TableLike, key: &str, new: Value) {
+    if let Some(value) = table.get_mut(key).and_then(Item::as_value_mut) {
+        replace_value(value, new);
+    } else {
+        table.insert(key, Item::Value(new));
+    }
 }
 
 fn replace_value(value: &mut Value, mut new: Value) {

@@ -133,15 +133,17 @@ fn add_table_rows(
 fn add_nested_rows(owner: &str, entries: &[TableEntry], rows: &mut Vec<EffectiveSetting>) {
     for TableEntry { key, value, .. } in entries {
         let name = format!("{owner}.{key}");
-        let origin = value.location.origin();
-        match &value.value {
-            ConfigValue::Table(entries) => add_nested_rows(&name, entries, rows),
-            ConfigValue::List(items) => {
-                let text = items.iter().map(|item| display_value(key, item)).join(", ");
-                rows.push(EffectiveSetting::new(name, text, &origin));
+        let text = match &value.value {
+            ConfigValue::Table(entries) => {
+                add_nested_rows(&name, entries, rows);
+                continue;
             }
-            _ => rows.push(EffectiveSetting::new(name, display_value(key, value), &origin)),
-        }
+            ConfigValue::List(items) => {
+                items.iter().map(|item| display_value(key, item)).join(", ")
+            }
+            _ => display_value(key, value),
+        };
+        rows.push(EffectiveSetting::new(name, text, &value.location.origin()));
     }
 }
 

@@ -117,5 +117,10 @@ pub(super) fn display_name(name: &str) -> &str {
 
 /// Whether a name only consists of letters, digits, `-` and `_`.
 pub(super) fn is_word(name: &str) -> bool {
-    !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
+    is_word_with(name, "-_")
+}
+
+/// Whether a name only consists of letters, digits and this punctuation.
+pub(super) fn is_word_with(name: &str, punctuation: &str) -> bool {
+    !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || punctuation.contains(c))
 }

@@ -27,20 +27,20 @@ fn refusals(record: &RecordSettings, info: &ProviderInfo) -> Vec<String> {
         messages.push(info.wildcard_refusal());
     }
 
-    let mut features = Vec::new();
+    let mut refuse =
+        |feature: &str| messages.push(format!("{} does not support {feature}", info.name));
     if is_unsupported_apex(record, info) {
-        features.push("records for the zone itself (`@`)".to_owned());
+        refuse("records for the zone itself (`@`)");
     }
     if record.zone.is_none() && !record.is_name_only() && requires_zone(info) {
-        features.push("the zone `auto`; write the name of the zone".to_owned());
+        refuse("the zone `auto`; write the name of the zone");
     }
     if record.template.value_count() > 1 && !info.capabilities.multiple_values {
-        features.push("several values per name".to_owned());
+        refuse("several values per name");
     }
-    features.extend(update_url::unsupported_name_reason(info.id, &key.name));
-
-    let describe = |feature: &String| format!("{} does not support {feature}", info.name);
-    messages.extend(features.iter().map(describe));
+    if let Some(reason) = update_url::unsupported_name_reason(info.id, &key.name) {
+        refuse(&reason);
+    }
     messages
 }
 

@@ -328,13 +328,10 @@ impl SecretReference {
             return Err(self.error(&message));
         }
 
-        let config = self.location.file();
-        let of_service = config
-            .is_some_and(|path| Installation::current().is_service_config(path))
-            .then_some(SERVICE_CREDENTIALS_DIR);
+        let of_service = self.is_in_service_config().then_some(SERVICE_CREDENTIALS_DIR);
         let directory = environment.get("CREDENTIALS_DIRECTORY").or(of_service);
         let passed = directory.map(|directory| Path::new(directory).join(name));
-        let beside = config.map(|config| config.with_file_name(name));
+        let beside = self.location.file().map(|config| config.with_file_name(name));
 
         // The daemon watches both.
         let existing: Vec<PathBuf> = beside
@@ -427,17 +424,19 @@ impl SecretReference {
         Ok(without_final_line_break(&text))
     }
 
+    fn is_in_service_config(&self) -> bool {
+        self.location.file().is_some_and(|path| Installation::current().is_service_config(path))
+    }
+
     /// The hint if this process may not read the file with a secret.
     fn permission_hint(&self, path: &Path, environment: &Environment) -> String {
-        let is_service_config = |path| Installation::current().is_service_config(path);
         let is_service = environment.is_for_service()
             || environment.get("USER") == Some("dynflare")
-            || (environment.get("NOTIFY_SOCKET").is_some()
-                && self.location.file().is_some_and(is_service_config));
+            || (environment.get("NOTIFY_SOCKET").is_some() && self.is_in_service_config());
 
         #[cfg(unix)]
         if is_service
-            && self.location.file().is_some_and(is_service_config)
+            && self.is_in_service_config()
             && let Some(steps) = crate::needless_handover_steps()
         {
             return format!(

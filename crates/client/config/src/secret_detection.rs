@@ -25,14 +25,14 @@ fn program_arguments(text: &str) -> Option<Range<usize>> {
 /// Sorts the ranges, and merges those that touch each other.
 fn merge_ranges(ranges: impl Iterator<Item = Range<usize>>) -> Vec<Range<usize>> {
     let sorted = ranges.filter(|range| !range.is_empty()).sorted_by_key(|range| range.start);
-    let mut merged: Vec<Range<usize>> = Vec::new();
-    for range in sorted {
-        match merged.last_mut() {
-            Some(last) if range.start <= last.end => last.end = last.end.max(range.end),
-            Some(_) | None => merged.push(range),
+    let merged = sorted.coalesce(|last, next| {
+        if next.start <= last.end {
+            Ok(last.start..last.end.max(next.end))
+        } else {
+            Err((last, next))
         }
-    }
-    merged
+    });
+    merged.collect()
 }
 
 /// The value of a harmless key, with its secrets masked.

@@ -26,7 +26,7 @@ pub fn secret_files(path: &Path, text: &str) -> BTreeSet<PathBuf> {
 /// no such table.
 pub fn server_files(path: &Path, text: &str) -> Option<BTreeSet<PathBuf>> {
     let (document, _) = DeTable::parse_recoverable(text);
-    let (_, table) = document.get_ref().iter().find(|(key, _)| key.get_ref() == "serve")?;
+    let table = document.get_ref().get("serve")?;
 
     let directory = path.parent().unwrap_or(path);
     let mut files = BTreeSet::new();

@@ -253,8 +253,7 @@ impl SecretSeparator<'_> {
 
 /// The value of `type` in a table.
 fn type_of<'v>(value: &'v DeValue<'_>) -> Option<&'v str> {
-    let DeValue::Table(table) = value else { return None };
-    table.get("type")?.get_ref().as_str()
+    value.get("type")?.get_ref().as_str()
 }
 
 /// Whether a string in a table is a secret or a reference to one that can be replaced with another

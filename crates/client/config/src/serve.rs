@@ -28,6 +28,7 @@ pub use zones::{LocalZoneSettings, ServeZoneSettings, ZoneBackend};
 
 use crate::diagnostic::Diagnostic;
 use crate::key::{ConfigKey, key_names};
+use crate::key_index::is_word_with;
 use crate::names;
 use crate::reader::{ConfigReader, SecretAccess};
 use crate::table::ConfigTable;
@@ -114,6 +115,5 @@ fn parse_name(value: &LocatedValue) -> Result<DomainName, Diagnostic> {
 
 /// A name for use in messages. If it contains other characters, it may be a secret.
 fn display_name(name: &str) -> &str {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '*');
-    if !name.is_empty() && name.chars().all(is_allowed) { name } else { "…" }
+    if is_word_with(name, "-_.*") { name } else { "…" }
 }

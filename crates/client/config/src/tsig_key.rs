@@ -11,11 +11,6 @@ use dynflare_record_data::TsigAlgorithm;
 /// The name of a key in messages.
 pub(super) const KEY_NOUN: &str = "the TSIG key";
 
-/// Parses a key in a single text, and checks that it is usable.
-pub(super) fn parse_key(text: &str, location: &ConfigLocation) -> Result<TsigKey, Diagnostic> {
-    parse_key_text(text, location).and_then(|key| check_key(key, location))
-}
-
 /// Returns algorithm, name and secret of a key in the format of `tsig-keygen` and BIND: `key "NAME"
 /// { algorithm ALGORITHM; secret "SECRET"; };`, which may span several lines.
 fn parse_key_clause(text: &str) -> Option<[&str; 3]> {
@@ -29,8 +24,9 @@ fn parse_key_clause(text: &str) -> Option<[&str; 3]> {
     matches!(suffix.trim(), "" | ";").then_some(fields)
 }
 
-/// Parses the output of `tsig-keygen`, or `[ALGORITHM:]NAME:SECRET`.
-fn parse_key_text(text: &str, location: &ConfigLocation) -> Result<TsigKey, Diagnostic> {
+/// Parses the output of `tsig-keygen`, or `[ALGORITHM:]NAME:SECRET`, and checks that the key is
+/// usable.
+pub(super) fn parse_key(text: &str, location: &ConfigLocation) -> Result<TsigKey, Diagnostic> {
     let error = |message: &str| {
         Diagnostic::error(format!("{KEY_NOUN} {message}"), location).with_hint(
             "copy the output of `tsig-keygen`, or write ALGORITHM:NAME:SECRET, such as \
@@ -65,7 +61,7 @@ fn parse_key_text(text: &str, location: &ConfigLocation) -> Result<TsigKey, Diag
         }
     };
     let name = names::parse_absolute(name).map_err(|_| error("has an invalid name"))?;
-    Ok(TsigKey { name: name.to_string(), algorithm, secret: Secret::new(secret) })
+    check_key(TsigKey { name: name.to_string(), algorithm, secret: Secret::new(secret) }, location)
 }
 
 /// Checks that a key is usable.

@@ -61,11 +61,10 @@ fn read_setting(setting: &ConfigKey, environment: &Environment, layers: &mut Lay
         let Some(text) = text else { continue };
 
         let input = ConfigInput::Variable(name.into());
-        let value = match setting.visibility {
-            FieldVisibility::Plain => LocatedValue::from_input(input, text),
-            FieldVisibility::Secret => {
-                LocatedValue::new_untyped(text, ConfigText::secret_location(input))
-            }
+        let value = if is_plain {
+            LocatedValue::from_input(input, text)
+        } else {
+            LocatedValue::new_untyped(text, ConfigText::secret_location(input))
         };
 
         if has_single_value && let Some(previous) = previous {

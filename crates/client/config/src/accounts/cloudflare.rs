@@ -185,10 +185,8 @@ fn read_from_table(values: &CloudflareTable, account: &mut AccountReader<'_, '_>
 }
 
 fn read_from_variables(account: &mut AccountReader<'_, '_>) -> Result<Parts, Diagnostic> {
-    let token = read_part(account.variable("token"), account);
-    let email = read_part(account.variable("email"), account);
-    let key = read_part(account.variable("key"), account);
-    let secret = read_part(account.variable("secret"), account);
+    let [token, email, key, secret] =
+        ["token", "email", "key", "secret"].map(|key| read_part(account.variable(key), account));
 
     let (email, key) = pair_email_and_key(email, key, secret)?;
     Ok(Parts { token, email, key })
@@ -196,12 +194,9 @@ fn read_from_variables(account: &mut AccountReader<'_, '_>) -> Result<Parts, Dia
 
 fn read_from_arguments(account: &mut AccountReader<'_, '_>) -> Parts {
     let credentials = account.credentials();
-    let argument = |key: &str| credentials?.arguments.get(key);
-    Parts {
-        token: read_part(argument("token"), account),
-        email: read_part(argument("email"), account),
-        key: read_part(argument("key"), account),
-    }
+    let [token, email, key] =
+        ["token", "email", "key"].map(|key| read_part(credentials?.arguments.get(key), account));
+    Parts { token, email, key }
 }
 
 /// `None` if the credential is not set, or cannot be read.

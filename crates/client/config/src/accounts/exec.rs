@@ -91,15 +91,12 @@ fn parse_command(value: &LocatedValue) -> Result<Vec<String>, Diagnostic> {
 /// Parses the value of a variable: a JSON array of strings, or words.
 fn parse_command_text(text: &str, location: &ConfigLocation) -> Result<Vec<String>, Diagnostic> {
     let text = text.trim();
-    if !text.starts_with('[') {
-        return check_command(text.split_whitespace().map(str::to_owned).collect(), location);
-    }
-    let command = serde_json::from_str::<Vec<String>>(text).map_err(|_| {
-        Diagnostic::error(
-            "expected a JSON array of strings, or words separated by spaces",
-            location,
-        )
-    })?;
+    let command = if text.starts_with('[') {
+        let message = "expected a JSON array of strings, or words separated by spaces";
+        serde_json::from_str(text).map_err(|_| Diagnostic::error(message, location))?
+    } else {
+        text.split_whitespace().map(str::to_owned).collect()
+    };
     check_command(command, location)
 }
 

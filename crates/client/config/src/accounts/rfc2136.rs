@@ -151,7 +151,7 @@ fn check_server(
 ) -> Result<String, Diagnostic> {
     let server =
         text.parse::<Rfc2136Server>().map_err(|error| Diagnostic::error(error, location))?;
-    match server.certificate_name {
+    match &server.certificate_name {
         // Without TLS, nothing would verify the name.
         Some(name) if transport != Rfc2136Transport::Tls => {
             let message = format!("`server`: the certificate name `{name}` requires TLS");

@@ -202,7 +202,7 @@ fn intern(key: &str) -> &'static str {
     if let Some(key) = interned.get(key) {
         return key;
     }
-    let key: &'static str = Box::leak(key.to_owned().into_boxed_str());
+    let key: &'static str = key.to_owned().leak();
     interned.insert(key);
     key
 }

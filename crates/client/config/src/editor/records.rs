@@ -1,6 +1,6 @@
 //! Changes the list `records`. An item is a text, or a table whose key `record` has the text.
 
-use crate::editor::{ConfigEditor, comments, replace_value, text_of};
+use crate::editor::{ConfigEditor, comments, replace_value, set_value, text_of};
 use crate::record::{option_pairs, removes_option, with_options};
 use dynflare_net::encoding::from_form;
 use itertools::Itertools;
@@ -178,11 +178,7 @@ fn set_key(table: &mut dyn TableLike, key: &str, values: &[&str]) {
         (_, items) => items.iter().collect(),
     };
 
-    if let Some(value) = table.get_mut(key).and_then(Item::as_value_mut) {
-        replace_value(value, new);
-    } else {
-        table.insert(key, Item::Value(new));
-    }
+    set_value(table, key, new);
 }
 
 fn record_text(item: &Value) -> Option<&str> {

@@ -104,10 +104,10 @@ pub(super) fn parse_document(
     layers: &mut Layers,
 ) -> Option<ConfigLocation> {
     let (document, errors) = DeTable::parse_recoverable(text);
-    let first_error =
-        errors.first().and_then(toml::de::Error::span).map(|span| span.start.min(text.len()));
-    let unreadable = match first_error {
-        Some(position) => unreadable_position_in_line(text, position),
+    let error_span = errors.first().and_then(toml::de::Error::span);
+    let error_span = error_span.map(|span| span.start.min(text.len())..span.end.min(text.len()));
+    let unreadable = match &error_span {
+        Some(span) => unreadable_position_in_line(text, span.start),
         None => unreadable_position(text, document.get_ref()),
     };
 
@@ -118,15 +118,9 @@ pub(super) fn parse_document(
         layers.diagnostics.push(error.with_hint("save the file as UTF-8"));
         layers.has_syntax_error = true;
     } else if let Some(error) = errors.first() {
-        let span = error.span().unwrap_or(0..0);
-        let (start, end) = (span.start.min(text.len()), span.end.min(text.len()));
+        let span = error_span.unwrap_or(0..0);
         let to_location = |range| source.literal_location(range);
-        layers.diagnostics.push(syntax::to_diagnostic(
-            error.message(),
-            text,
-            start..end,
-            to_location,
-        ));
+        layers.diagnostics.push(syntax::to_diagnostic(error.message(), text, span, to_location));
         layers.has_syntax_error = true;
     }
 
@@ -222,13 +216,12 @@ impl DocumentReader<'_> {
 
     fn check_version(&mut self, value: &Spanned<DeValue<'_>>) {
         let value = self.value(value, true);
-        if !matches!(value.value, ConfigValue::Integer(1)) {
-            let message = match value.value {
-                ConfigValue::Integer(_) => "`version`: only version 1 is supported",
-                _ => "`version`: expected a whole number without quotes",
-            };
-            self.diagnostics.push(value.error(message).with_hint("set `version = 1`"));
-        }
+        let message = match value.value {
+            ConfigValue::Integer(1) => return,
+            ConfigValue::Integer(_) => "`version`: only version 1 is supported",
+            _ => "`version`: expected a whole number without quotes",
+        };
+        self.diagnostics.push(value.error(message).with_hint("set `version = 1`"));
     }
 
     /// Reads a table such as `[serve]`.

@@ -3,6 +3,7 @@
 
 use crate::diagnostic::Diagnostic;
 use crate::key::declare_keys;
+use crate::key_index::is_word_with;
 use crate::names;
 use crate::origin::ConfigLocation;
 use crate::reader::{ConfigReader, SecretAccess};
@@ -237,14 +238,15 @@ fn parse_key_name(
     keys: Option<&BTreeMap<String, DnsKeyOptions>>,
 ) -> Result<String, Diagnostic> {
     let text = value.trimmed_text()?;
-    let Some(keys) = keys else { return Ok(text.to_owned()) };
-    if keys.contains_key(text) {
-        return Ok(text.to_owned());
+    if let Some(keys) = keys
+        && !keys.contains_key(text)
+    {
+        let hint =
+            format!("add a table `[serve.keys.{}]` with `transfer = true`", display_name(text));
+        let error = value.error(format!("unknown key `{text}`")).with_hint(hint);
+        return Err(error.with_suggestion(text, keys.keys().map(String::as_str)));
     }
-
-    let hint = format!("add a table `[serve.keys.{}]` with `transfer = true`", display_name(text));
-    let error = value.error(format!("unknown key `{text}`")).with_hint(hint);
-    Err(error.with_suggestion(text, keys.keys().map(String::as_str)))
+    Ok(text.to_owned())
 }
 
 /// Parses an address with an optional port; the default is 53.
@@ -266,22 +268,22 @@ enum DevicePolicy {
 
 fn parse_pattern(item: &LocatedValue, devices: DevicePolicy) -> Result<NamePattern, Diagnostic> {
     let text = item.trimmed_text()?;
-    let to_error = |message: String| item.error(message);
+    let parse_name = |name| names::parse_absolute(name).map_err(|message| item.error(message));
     if let Some((name, option)) = text.split_once('?') {
         let (Some(host_id), DevicePolicy::Allowed) = (option.strip_prefix("host_id="), devices)
         else {
-            return Err(to_error(format!("unknown option `{option}`")));
+            return Err(item.error(format!("unknown option `{option}`")));
         };
         let host_id = host_id.parse().map_err(|error| item.error(error))?;
-        return match names::parse_absolute(name).map_err(to_error)? {
+        return match parse_name(name)? {
             name if name.is_wildcard() => Err(item.error("a wildcard cannot have a host ID")),
             name => Ok(NamePattern::Device(name, host_id)),
         };
     }
 
     match text.strip_prefix("*.") {
-        Some(base) => names::parse_absolute(base).map(NamePattern::Subdomains).map_err(to_error),
-        None => match names::parse_absolute(text).map_err(to_error)? {
+        Some(base) => parse_name(base).map(NamePattern::Subdomains),
+        None => match parse_name(text)? {
             name if name.is_wildcard() => Err(item.error("a wildcard must have the form `*.NAME`")),
             name => Ok(NamePattern::Exact(name)),
         },
@@ -305,8 +307,7 @@ fn check_name(
     table: &ConfigTable,
     reader: &mut ConfigReader<'_>,
 ) -> bool {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '@');
-    if !name.is_empty() && name.len() <= 64 && name.chars().all(is_allowed) {
+    if name.len() <= 64 && is_word_with(name, "-_.@") {
         return true;
     }
     let message = format!(

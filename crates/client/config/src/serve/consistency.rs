@@ -4,7 +4,7 @@ use crate::diagnostic::Diagnostic;
 use crate::reader::ConfigReader;
 use crate::serve::access::ServeAccountSettings;
 use crate::serve::settings::ServeSettings;
-use crate::serve::zones::ServeZoneSettings;
+use crate::serve::zones::{ServeZoneSettings, ZoneBackend};
 use crate::table::ConfigTable;
 use dynflare_core::name::DomainName;
 use dynflare_server_settings::{NamePattern, ServeTlsSettings};
@@ -97,10 +97,9 @@ fn check_permitted_names(
         }
     }
 
-    let local_zones: Vec<&DomainName> = serve.local_zones().map(|(zone, _, _)| zone).collect();
     for (name, key) in &serve.keys {
         for pattern in &key.names {
-            if pattern.base().longest_zone(local_zones.iter().copied()).is_none() {
+            if !serve.local_zones().any(|(zone, ..)| pattern.base().is_within(zone)) {
                 let message = outside_zones_message(pattern, &format!("the key `{name}`"));
                 reader.add(table.error(message, "use names in zones with `provider = \"local\"`"));
             }
@@ -113,8 +112,9 @@ impl ServeSettings {
     /// server works without these addresses, so only `dynflare check` reports the errors.
     pub fn missing_addresses(&self) -> Vec<Diagnostic> {
         let own_hosts = self.hosts_with_own_addresses();
-        let is_local =
-            |host: &DomainName| self.zone_of(host).is_some_and(|zone| self.is_local_zone(zone));
+        let is_local_zone =
+            |zone: &DomainName| matches!(self.zones[zone].provider, ZoneBackend::Local(_));
+        let is_local = |host: &DomainName| self.zone_of(host).is_some_and(is_local_zone);
 
         let mut errors = Vec::new();
         for (zone, settings, local) in self.local_zones() {
@@ -140,10 +140,6 @@ impl ServeSettings {
         of_accounts
             .chain(of_keys)
             .any(|pattern| !matches!(pattern, NamePattern::Subdomains(_)) && pattern.base() == host)
-    }
-
-    fn is_local_zone(&self, zone: &DomainName) -> bool {
-        self.local_zones().any(|(local_zone, _, _)| local_zone == zone)
     }
 }
 
