@@ -128,14 +128,15 @@ fn run_for(owner: ProcessOwner, words: &[OsString], environment: &Environment) -
     let format = args::requested_format(words);
     match args::parse(words.to_vec()) {
         Ok(ParsedArguments { command, invocation }) => {
+            let is_result = command_inputs::has_output_as_result(&command);
             #[cfg(all(feature = "setup", target_os = "linux"))]
             if owner == ProcessOwner::Dynflare
                 && let Some(exit) = run_in_unit(words, &command, &invocation, environment)
             {
-                return check_output(exit, command_inputs::has_output_as_result(&command));
+                return check_output(exit, is_result);
             }
             let exit = start(owner, &command, &invocation, environment);
-            check_output(exit, command_inputs::has_output_as_result(&command))
+            check_output(exit, is_result)
         }
         Err(early_exit) => check_output(report_early_exit(&early_exit, format), true),
     }
@@ -379,7 +380,7 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
                 }),
                 None => {
                     context.with_settings(SecretsToRead::Serve, &|settings, notices, output| {
-                        run_until_stopped(notices, output, async |output| {
+                        run_until_stopped(&notices, output, async |output| {
                             serve(settings, output).await
                         })
                     })
@@ -477,8 +478,7 @@ fn run_daemon(arguments: &run::Args, context: &CommandContext<'_>, plain: &Outpu
         return exit;
     }
 
-    context.with_settings(SecretsToRead::Run, &|settings, notices, output| {
-        let mut notices = notices.to_vec();
+    context.with_settings(SecretsToRead::Run, &|settings, mut notices, output| {
         let sandbox = match context.confine(settings, SandboxUse::Daemon) {
             Ok(sandbox) => sandbox,
             Err(notice) => {
@@ -548,7 +548,7 @@ impl CommandContext<'_> {
     ) -> Exit {
         self.with_settings(secrets, &|settings, notices, output| {
             let exit = command(settings, output);
-            print_notices(notices, output);
+            print_notices(&notices, output);
             exit
         })
     }
@@ -582,8 +582,7 @@ impl CommandContext<'_> {
         let is_update = command == RoundCommand::Update;
         let secrets = if is_update { SecretsToRead::Update } else { SecretsToRead::ReadRecords };
 
-        self.with_settings(secrets, &|settings, notices, output| {
-            let mut notices = notices.to_vec();
+        self.with_settings(secrets, &|settings, mut notices, output| {
             // Tells a user who has typed a name that nothing keeps it up to date.
             #[cfg(feature = "setup")]
             if is_update
@@ -606,7 +605,7 @@ impl CommandContext<'_> {
     fn with_settings(
         &self,
         secrets: SecretsToRead,
-        command: &dyn Fn(&Settings, &[ConfigNotice], &Output) -> Exit,
+        command: &dyn Fn(&Settings, Vec<ConfigNotice>, &Output) -> Exit,
     ) -> Exit {
         let Invocation { ref arguments, output: format, verbosity, .. } = *self.invocation;
         let (settings, mut notices) = match config::load(self.environment, arguments, secrets) {
@@ -629,6 +628,6 @@ impl CommandContext<'_> {
             return report_errors(&[settings.no_records()], format);
         }
 
-        command(&settings, &notices, &output)
+        command(&settings, notices, &output)
     }
 }

@@ -8,11 +8,10 @@ use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
 use dynflare_command::table::table;
 use dynflare_config::{RecordSelector, Settings};
-use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::suggest::nearest;
-use dynflare_report::history::{self};
+use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::status::text::record_problems;
 use dynflare_report::time_format::TimeFormatter;
@@ -183,8 +182,8 @@ impl EventPrinter<'_> {
             OutputFormat::Text => {
                 let sentence = output.cleaner.clean(&event.sentence());
                 output.line(&format!("{}  {sentence}", self.formatter.format(event.at)));
-                for ballot in ballot_lines(event, self.verbosity, &output.cleaner) {
-                    output.line(&format!("  {ballot}"));
+                if self.verbosity >= Verbosity::Verbose {
+                    print_ballots(event, output);
                 }
             }
         }
@@ -197,17 +196,12 @@ impl EventPrinter<'_> {
     }
 }
 
-/// The answers of the services that led to an event. They are only shown with `-v`.
-fn ballot_lines(event: &HistoryEvent, verbosity: Verbosity, cleaner: &Cleaner) -> Vec<String> {
-    if verbosity < Verbosity::Verbose {
-        return Vec::new();
+/// Prints the answers of the services that led to an event.
+fn print_ballots(event: &HistoryEvent, output: &Output) {
+    for ballot in &event.ballots {
+        let text = format!("{} (IPv{}): {}", ballot.source, ballot.family, ballot.said);
+        output.line(&format!("  {}", output.cleaner.clean(&text)));
     }
-
-    let texts = event
-        .ballots
-        .iter()
-        .map(|ballot| format!("{} (IPv{}): {}", ballot.source, ballot.family, ballot.said));
-    texts.map(|text| cleaner.clean(&text)).collect()
 }
 
 /// An event without its account, and a failure without its number of attempts.

@@ -24,9 +24,10 @@ pub(super) fn list(settings: &Settings, output: &Output) -> Exit {
             Some(Resource::Host(text) | Resource::Program(text)) => output.cleaner.clean(&text),
             Some(_) | None => String::new(),
         };
-        let events = target.event_kinds.iter().map(|kind| kind.as_str()).collect::<Vec<_>>();
-        let events =
-            if target.kind.purpose == ChannelPurpose::Pings { vec!["every check"] } else { events };
+        let events = match target.kind.purpose {
+            ChannelPurpose::Events => target.event_kinds.iter().map(|kind| kind.as_str()).collect(),
+            ChannelPurpose::Pings => vec!["every check"],
+        };
         (name, target.kind.name, destination, events)
     });
 
@@ -131,7 +132,7 @@ fn row(name: &str, result: &Result<(), Fault>, settings: &Settings, output: &Out
     let fault = result.as_ref().err();
     json!({
         "name": name,
-        "type": settings.notify.get(name).map(|target| target.kind.name),
+        "type": settings.notify[name].kind.name,
         "delivered": result.is_ok(),
         "class": fault.map(|fault| fault.class.as_str()),
         "cause": fault.map(|fault| fault_cause(fault, &output.cleaner)),
