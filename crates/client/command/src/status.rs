@@ -169,7 +169,8 @@ pub async fn run(
     };
     let no_directory =
         || "no state directory is set: set `state_dir` or the variable HOME".to_owned();
-    let reason = if folders.hide_running_service() {
+    let has_hidden_daemon = folders.hide_running_service();
+    let reason = if has_hidden_daemon {
         "the service is running, but only root can ask it".to_owned()
     } else {
         reasons.first().cloned().unwrap_or_else(no_directory)
@@ -183,8 +184,7 @@ pub async fn run(
     if arguments.check {
         match output.format {
             OutputFormat::Text => {
-                let state =
-                    if folders.hide_running_service() { "unknown:" } else { "not healthy:" };
+                let state = if has_hidden_daemon { "unknown:" } else { "not healthy:" };
                 output.line(&format!("{} {reason}", Style::Bad.paint(state)));
                 folders.show_service_hint("status --check", output);
             }
@@ -202,7 +202,7 @@ pub async fn run(
     // If there is none, the configured directory counts, which is the first one.
     let latest = last_runs.rev().max_by_key(|(last_run, _)| last_run.at);
     let (last_run, reason) = match latest {
-        Some((last_run, _)) if folders.hide_running_service() => (last_run, reason),
+        Some((last_run, _)) if has_hidden_daemon => (last_run, reason),
         Some(latest) => latest,
         None => (LastRun::default(), reason),
     };
@@ -215,7 +215,7 @@ pub async fn run(
             }
             // The service may be in order although a run of this user has failed.
             show_hint();
-            if folders.hide_running_service() && output.detail < DetailLevel::Verbose {
+            if has_hidden_daemon && output.detail < DetailLevel::Verbose {
                 return Exit::Success;
             }
             match arguments.select(last_run.status(), output) {
@@ -231,16 +231,9 @@ pub async fn run(
             }
         }
         OutputFormat::Json => {
-            let mut records = last_run.records.to_json();
-            if let Some(records) = records.as_array_mut() {
-                let is_included = arguments.filter();
-                records.retain(|record| {
-                    serde_json::from_value(record.clone()).is_ok_and(|record| is_included(&record))
-                });
-            }
             output.json(&json!({
-                "running": folders.hide_running_service(), "why": reason,
-                "last_run": last_run.at, "records": records,
+                "running": has_hidden_daemon, "why": reason,
+                "last_run": last_run.at, "records": last_run.records.to_json(arguments.filter()),
                 "problems": last_run.problems,
                 "exit": Exit::Success.code(),
             }));
@@ -314,7 +307,7 @@ fn show(
                 "config_problem": config.problem().map(|(message, _)| message),
             });
             if !check {
-                value["status"] = serde_json::to_value(status).expect("a status can be serialized");
+                value["status"] = json!(status);
             }
             output.json(&value);
         }

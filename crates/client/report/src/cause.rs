@@ -355,8 +355,7 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<Hint> {
         return failures[0].1.hint.clone().map(Hint::from);
     }
 
-    let names =
-        join_some(&failures.iter().map(|(source, _)| source.id.as_str()).collect::<Vec<_>>());
+    let names = join_some(&failures.iter().map(|(source, _)| source.id.as_str()).collect_vec());
     if detection.is_silent() {
         let detail = format!("if your network blocks {names}, add other services to `pool`");
         return Some(Hint::from("check the Internet connection").with_detail(detail));

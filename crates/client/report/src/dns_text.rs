@@ -91,8 +91,8 @@ fn explain_warning(
     let force = force_advice(record);
 
     // The page only gets a button where the option is the likely solution.
-    let (cause, hint): (String, Hint) = match kind {
-        DnsWarningKind::NeverSeen => (
+    match kind {
+        DnsWarningKind::NeverSeen => Explanation::new(
             format!(
                 "the public name servers return {found} instead of {expected}, and Dynflare has \
                  not seen your address there yet"
@@ -106,7 +106,7 @@ fn explain_warning(
                 HintAction::set(name, "confirm", "false"),
             ),
         ),
-        DnsWarningKind::OnlyIpv4Seen => (
+        DnsWarningKind::OnlyIpv4Seen => Explanation::new(
             format!(
                 "the public name servers have your IPv4 address, but no AAAA record with {expected}"
             ),
@@ -118,12 +118,11 @@ fn explain_warning(
                 HintAction::set(name, "type", "A"),
             ),
         ),
-        DnsWarningKind::UnknownProxyAddress => (
+        DnsWarningKind::UnknownProxyAddress => Explanation::new(
             format!("the name servers return {found}, which is not a known address of the proxy"),
-            format!("{CHECK_DOMAIN}; if the proxy uses addresses of your own, {stop_comparing}")
-                .into(),
+            format!("{CHECK_DOMAIN}; if the proxy uses addresses of your own, {stop_comparing}"),
         ),
-        DnsWarningKind::UnknownAge => (
+        DnsWarningKind::UnknownAge => Explanation::new(
             format!(
                 "a name server returns {found} instead of {expected}, and no saved state shows \
                  when the record was changed"
@@ -131,18 +130,15 @@ fn explain_warning(
             format!(
                 "wait if the change is recent; otherwise, {CHECK_DOMAIN}; if public DNS should not \
                  show this record, {stop_comparing}"
-            )
-            .into(),
+            ),
         ),
-        DnsWarningKind::SomeAnswers => (
+        DnsWarningKind::SomeAnswers => Explanation::new(
             format!("some name servers return {found} instead of {expected}"),
             format!(
                 "ask the provider to check its name servers; to end this warning, {stop_comparing}"
-            )
-            .into(),
+            ),
         ),
-    };
-    Explanation::new(cause, hint)
+    }
 }
 
 /// How to send the update again once the cause is fixed.

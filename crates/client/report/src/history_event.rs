@@ -57,9 +57,9 @@ impl HistoryEvent {
         if effect.removed.is_empty() && effect.added.is_empty() {
             return None;
         }
-        let clean = |values: &[String]| values.iter().map(|value| cleaner.clean(value)).collect();
-        let from = steps.knows_previous().then(|| clean(&effect.removed));
-        let details = HistoryEventDetails::Changed { from, to: clean(&effect.added) };
+        let from = steps.knows_previous().then(|| words::clean_all(&effect.removed, cleaner));
+        let to = words::clean_all(&effect.added, cleaner);
+        let details = HistoryEventDetails::Changed { from, to };
         let ballots = StoredBallot::for_event(event, cleaner);
         Some(Self { at, record: Some(event.identity()), details, ballots })
     }
@@ -68,11 +68,8 @@ impl HistoryEvent {
     pub fn of_options(event: &RecordEvent, at: u64, cleaner: &Cleaner) -> Option<Self> {
         let RecordOutcome::Changed(steps, _) = &event.outcome else { return None };
         let change = words::attribute_change(&changed_attributes(steps)?, cleaner);
-        let to = event
-            .desired
-            .iter()
-            .flat_map(|desired| &desired.values)
-            .map(|value| cleaner.clean(value));
+        let to =
+            event.desired.iter().flat_map(|desired| words::clean_all(&desired.values, cleaner));
         let details = HistoryEventDetails::Options { change, to: to.collect() };
         Some(Self::new(at, event.identity(), details))
     }

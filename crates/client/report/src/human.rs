@@ -15,6 +15,7 @@ use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::GraceState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::hint_line;
+use itertools::Itertools;
 
 /// The amount of output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -162,28 +163,25 @@ fn agreement(record: &RecordEvent) -> String {
     if let Some(source) = &record.named_source {
         return format!(" (from {source})");
     }
+    if record.detections.is_empty() {
+        return String::new();
+    }
+
     let describe = |detection: &DetectionReport| {
         let is_ambiguous = record.detections.len() > 1 || detection.uplink.is_some();
         let family = if is_ambiguous { format!("{}: ", detection.label()) } else { String::new() };
+        let agreeing = join_and(&detection.agreeing_operators());
         match (detection.verdict().outcome.agreed(), detection.agreed_networks().first()) {
             (None, Some((network, operators))) => {
                 format!("{family}{network} reported by {}", join_and(operators))
             }
-            (Some(Opinion::Address(_)), _) => {
-                format!("{family}reported by {}", join_and(&detection.agreeing_operators()))
-            }
-            (Some(Opinion::NoAddress), _) => {
-                format!(
-                    "{family}no address, reported by {}",
-                    join_and(&detection.agreeing_operators())
-                )
-            }
+            (Some(Opinion::Address(_)), _) => format!("{family}reported by {agreeing}"),
+            (Some(Opinion::NoAddress), _) => format!("{family}no address, reported by {agreeing}"),
             (None, None) => format!("{family}unknown, not changed"),
         }
     };
-    let agreements: Vec<String> =
-        record.detections.iter().map(|detection| describe(detection)).collect();
-    if agreements.is_empty() { String::new() } else { format!(" ({})", agreements.join("; ")) }
+    let agreements = record.detections.iter().map(|detection| describe(detection)).join("; ");
+    format!(" ({agreements})")
 }
 
 /// The answers of all sources, one line for each.

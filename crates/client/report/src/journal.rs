@@ -19,7 +19,6 @@ const MAX_MESSAGE: usize = 48 * 1024;
 const MAX_RECORDS: usize = 100;
 
 /// The priority of an entry (syslog(3)).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Priority {
     Error = 3,
     Warning = 4,
@@ -72,15 +71,15 @@ fn record_fields(record: &RecordEvent) -> Vec<(&'static str, String)> {
 fn datagram(fields: &[(&str, String)]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for (name, value) in fields {
+        bytes.extend(name.as_bytes());
         if value.contains('\n') {
-            bytes.extend_from_slice(name.as_bytes());
             bytes.push(b'\n');
-            bytes.extend_from_slice(&(value.len() as u64).to_le_bytes());
-            bytes.extend_from_slice(value.as_bytes());
-            bytes.push(b'\n');
+            bytes.extend((value.len() as u64).to_le_bytes());
         } else {
-            bytes.extend_from_slice(format!("{name}={value}\n").as_bytes());
+            bytes.push(b'=');
         }
+        bytes.extend(value.as_bytes());
+        bytes.push(b'\n');
     }
     bytes
 }

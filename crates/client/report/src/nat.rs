@@ -6,7 +6,7 @@
 
 use dynflare_core::address::{Family, Prefix};
 use std::fmt;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr};
 
 /// The known addresses of one family.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,7 +75,9 @@ enum AddressScope {
 fn address_scope(address: IpAddr) -> AddressScope {
     match address {
         IpAddr::V4(address) => ipv4_scope(address),
-        IpAddr::V6(address) => ipv6_scope(address),
+        IpAddr::V6(address) if address.is_unique_local() => AddressScope::Private,
+        IpAddr::V6(address) if address.segments()[0] & 0xe000 == 0x2000 => AddressScope::Global,
+        IpAddr::V6(_) => AddressScope::NotRoutable,
     }
 }
 
@@ -91,16 +93,6 @@ fn ipv4_scope(address: Ipv4Addr) -> AddressScope {
         AddressScope::NotRoutable
     } else {
         AddressScope::Global
-    }
-}
-
-fn ipv6_scope(address: Ipv6Addr) -> AddressScope {
-    if address.is_unique_local() {
-        AddressScope::Private
-    } else if address.segments()[0] & 0xe000 == 0x2000 {
-        AddressScope::Global
-    } else {
-        AddressScope::NotRoutable
     }
 }
 
@@ -192,36 +184,36 @@ impl NatReport {
 
     /// A suggestion, if something can be improved.
     pub fn advice(&self) -> Option<&'static str> {
-        match self.reachability {
-            Reachability::Public | Reachability::None => None,
-            Reachability::BehindNat => Some(
-                "to reach services on this machine from outside, forward their ports on the router",
-            ),
-            Reachability::Translated => Some(
+        Some(match self.reachability {
+            Reachability::Public | Reachability::None => return None,
+            Reachability::BehindNat => {
+                "to reach services on this machine from outside, forward their ports on the router"
+            }
+            Reachability::Translated => {
                 "to reach services on this machine from outside, forward their ports on the \
-                 router; with `--router`, this command also detects double NAT",
-            ),
-            Reachability::DoubleNat => Some(
+                 router; with `--router`, this command also detects double NAT"
+            }
+            Reachability::DoubleNat => {
                 "forward the ports on both routers, or switch one of them to bridge mode; if the \
-                 outer one belongs to your Internet provider, ask for a public address",
-            ),
-            Reachability::CarrierGrade => Some(
+                 outer one belongs to your Internet provider, ask for a public address"
+            }
+            Reachability::CarrierGrade => {
                 "ask your Internet provider for a public IPv4 address, publish AAAA records, or \
-                 use a tunnel",
-            ),
-            Reachability::NoPublicAddress => Some(
+                 use a tunnel"
+            }
+            Reachability::NoPublicAddress => {
                 "ask your Internet provider for a public IPv4 address; if you have a second \
-                 router, switch it to bridge mode instead",
-            ),
-            Reachability::VpnOrProxy => Some(
+                 router, switch it to bridge mode instead"
+            }
+            Reachability::VpnOrProxy => {
                 "exclude Dynflare from the VPN or proxy (for example with an uplink for the \
-                 interface), so that the services see your own address",
-            ),
-            Reachability::Unknown => Some(
+                 interface), so that the services see your own address"
+            }
+            Reachability::Unknown => {
                 "check for a firewall, or whether your Internet provider supports this address \
-                 family",
-            ),
-        }
+                 family"
+            }
+        })
     }
 
     /// The result in one line, without the address family.

@@ -184,7 +184,7 @@ impl<'a> RoundWriter<'a> {
         let name = |record: &RecordIdentity| {
             if self.has_several_accounts { record.to_string() } else { record.name_and_type() }
         };
-        self.list_length().join(&records.iter().map(name).collect::<Vec<_>>())
+        self.list_length().join(&records.iter().map(name).collect_vec())
     }
 
     fn line(&self, records: &[RecordIdentity], text: &str) -> Block {
@@ -241,19 +241,17 @@ impl<'a> RoundWriter<'a> {
             Some((problem, record.identity()))
         });
 
-        let errors = group(errors).into_iter();
-        let errors =
-            errors.map(|(problem, records)| problem.for_records(&records, self.list_length()));
-        errors.chain(self.dns_errors()).map(Block::Problem).collect()
-    }
-
-    /// The errors about records that have not failed, but that visitors do not get.
-    fn dns_errors(&self) -> Vec<Problem> {
-        let mut errors = Vec::new();
-        for (problem, names) in self.dns_problems(|record| record.dns_error().is_some()) {
-            errors.push(difference_error(&names, &problem.cause, problem.hint.as_deref()));
+        let mut blocks = Vec::new();
+        for (problem, records) in group(errors) {
+            blocks.push(Block::Problem(problem.for_records(&records, self.list_length())));
         }
-        errors
+
+        // These records have not failed, but visitors do not get them.
+        for (problem, names) in self.dns_problems(|record| record.dns_error().is_some()) {
+            let error = difference_error(&names, &problem.cause, problem.hint.as_deref());
+            blocks.push(Block::Problem(error));
+        }
+        blocks
     }
 
     /// The warnings about what DNS shows. Runs from cron only print each of them once.

@@ -99,7 +99,6 @@ pub struct ConfigStatus {
     /// For each account, the variable or argument that sets its credentials instead of the file.
     pub credential_overrides: BTreeMap<String, String>,
     /// Why the daemon can only use all of it after a restart.
-    #[serde(default)]
     pub restart_reason: Option<String>,
     /// All files that were read, including those with secrets.
     #[serde(skip)]
@@ -211,9 +210,7 @@ impl DaemonStatus {
     pub fn shown_records(&self) -> Vec<&RecordStatus> {
         let is_active = |record: &&RecordStatus| match record.condition() {
             RecordCondition::Skipped => false,
-            RecordCondition::Paused => {
-                record.values.as_ref().is_some_and(|values| !values.is_empty())
-            }
+            RecordCondition::Paused => record.has_values(),
             _ => true,
         };
         let names: BTreeSet<&String> =
@@ -421,7 +418,6 @@ pub struct RecordStatus {
     pub waits_for_user: bool,
     /// Since when the provider's response is overdue. It is unknown whether the last update was
     /// applied.
-    #[serde(default)]
     pub unanswered: Option<u64>,
     /// The last change by this process or, according to the history, by an earlier one.
     pub changed: Option<u64>,
@@ -469,6 +465,11 @@ impl RecordStatus {
     fn is_hidden_by_proxy(&self) -> bool {
         self.condition().is_accepted()
             && self.dns == Some(dynflare_core::dns_finding::DnsObstacle::Proxy.into())
+    }
+
+    /// Whether the record is known to have a value.
+    pub fn has_values(&self) -> bool {
+        self.values.as_ref().is_some_and(|values| !values.is_empty())
     }
 
     /// What this status means for the user.

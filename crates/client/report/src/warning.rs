@@ -51,7 +51,7 @@ fn non_address_warning(value: &str, cleaner: &Cleaner) -> Explanation {
     let cause = format!(
         "the value \"{value}\" is not an address, so it is kept; visitors may reach another server"
     );
-    Explanation::new(cause, Hint::from("delete this value at the provider"))
+    Explanation::new(cause, "delete this value at the provider")
 }
 
 fn address_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> {
@@ -156,10 +156,10 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
         ("comment", comment.clone()),
         ("tags", tags.as_ref().map(|tags| tags.join(","))),
     ];
-    let differing = || options.iter().filter_map(|(key, value)| Some((key, value.as_ref()?)));
-    let words = differing().map(|(key, value)| format!("{key}={}", shell::quote(value))).join(" ");
-    let options: Vec<String> = differing().map(|(key, _)| format!("`{key}`")).collect();
-
+    let options = options.into_iter().filter_map(|(key, value)| Some((key, value?))).collect_vec();
+    let words =
+        options.iter().map(|(key, value)| format!("{key}={}", shell::quote(value))).join(" ");
+    let keys = options.iter().map(|(key, _)| format!("`{key}`")).collect_vec();
     let to_apply = |step: &str| format!("to apply the configuration, {step}");
     let apply: Hint = match (&event.service, &event.record_text) {
         (Some(request), _) => {
@@ -173,12 +173,11 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
                 "run `dynflare set {name} {words}`, or write the record as `{}`",
                 with_enforce(text)
             );
-            let options = differing().map(|(key, value)| (*key, value.clone())).collect();
             Hint::command(to_apply(&step), HintAction::SetOptions { selector, options })
         }
         (None, None) => to_apply("add the option `enforce=true`").into(),
     };
-    apply.and(format!("to keep the record as it is, remove {}", join_and(&options)))
+    apply.and(format!("to keep the record as it is, remove {}", join_and(&keys)))
 }
 
 /// The same record with `enforce=true`.

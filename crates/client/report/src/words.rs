@@ -76,8 +76,17 @@ pub fn change(change: &RecordChange, cleaner: &Cleaner) -> String {
 
 /// Joins values from external sources: `a`, `a and b`, `a, b and c`.
 pub fn values<T: AsRef<str>>(items: &[T], cleaner: &Cleaner) -> String {
-    let clean: Vec<String> = items.iter().map(|item| cleaner.clean(item.as_ref())).collect();
-    join_and(&clean)
+    join_and(&clean_all(items, cleaner))
+}
+
+/// Cleans each of these values from external sources.
+pub fn clean_all<T: AsRef<str>>(items: &[T], cleaner: &Cleaner) -> Vec<String> {
+    items.iter().map(|item| cleaner.clean(item.as_ref())).collect()
+}
+
+/// Formats a counter: `1 check`, `2611 checks`.
+pub fn format_count(number: u64, noun: &str) -> String {
+    pluralize(usize::try_from(number).unwrap_or(usize::MAX), noun)
 }
 
 /// Describes new attributes of an existing record: `set TTL 120 s and proxy off`.
@@ -93,7 +102,7 @@ fn attribute_list(attributes: &RecordAttributes, cleaner: &Cleaner) -> String {
         comment.as_ref().map(|comment| format!("comment \"{}\"", cleaner.excerpt(comment))),
         tags.as_ref().map(|tags| format!("tags {}", cleaner.excerpt(&tags.join(" ")))),
     ];
-    join_and(&parts.into_iter().flatten().collect::<Vec<_>>())
+    join_and(&parts.into_iter().flatten().collect_vec())
 }
 
 /// Describes a remark from planning. `None` if nothing is unusual.
@@ -181,8 +190,7 @@ pub(super) fn options_cause(
 /// Explains why the existing records do not allow an update.
 pub fn refusal_cause(refusal: &PlanRefusal, cleaner: &Cleaner) -> String {
     let content = |observed: &ObservedValue| cleaner.excerpt(&observed.content);
-    let list =
-        |observed: &[ObservedValue]| join_and(&observed.iter().map(content).collect::<Vec<_>>());
+    let list = |observed: &[ObservedValue]| join_and(&observed.iter().map(content).collect_vec());
     match refusal {
         PlanRefusal::NoneOurs(observed) => {
             format!("it is unclear which of the existing records to update: {}", list(observed))

@@ -3,6 +3,7 @@
 
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
+use crate::words::clean_all;
 use dynflare_core::saved_state::{PastChange, SavedState};
 use dynflare_messages::clean::Cleaner;
 
@@ -31,8 +32,8 @@ pub fn unreported_changes(
 }
 
 fn event_for(change: PastChange, event: &RecordEvent, cleaner: &Cleaner) -> HistoryEvent {
-    let clean = |values: Vec<String>| values.iter().map(|value| cleaner.clean(value)).collect();
     let PastChange { at, from, to } = change;
-    let from = Some(from).filter(|from| !from.is_empty()).map(clean);
-    HistoryEvent::new(at, event.identity(), HistoryEventDetails::Changed { from, to: clean(to) })
+    let from = (!from.is_empty()).then(|| clean_all(&from, cleaner));
+    let details = HistoryEventDetails::Changed { from, to: clean_all(&to, cleaner) };
+    HistoryEvent::new(at, event.identity(), details)
 }

@@ -51,9 +51,7 @@ impl RecordCondition {
             RecordState::Pending if !record.right => Self::AwaitsWriter,
             RecordState::LeftOver if !record.right => Self::Outdated,
             _ if !record.right => Self::Failing,
-            RecordState::Absent if record.values.as_ref().is_none_or(Vec::is_empty) => {
-                Self::Skipped
-            }
+            RecordState::Absent if !record.has_values() => Self::Skipped,
             RecordState::Absent => Self::AddressGone,
             RecordState::Grace => Self::EndsSoon,
             RecordState::Paused => Self::Paused,

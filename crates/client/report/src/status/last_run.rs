@@ -140,9 +140,10 @@ impl LastRunRecords {
         }
     }
 
-    /// The records for `--json`.
-    pub fn to_json(&self) -> Value {
-        self.0.iter().map(|(record, known)| known.to_json(record)).collect()
+    /// The included records for `--json`.
+    pub fn to_json(&self, is_included: impl Fn(&RecordIdentity) -> bool) -> Value {
+        let records = self.0.iter().filter(|(record, _)| is_included(record));
+        records.map(|(record, known)| known.to_json(record)).collect()
     }
 }
 

@@ -45,7 +45,7 @@ impl DaemonProblem {
         let title = cleaner.clean(&self.title);
         let hint = self.hint.as_ref().map(|hint| cleaner.clean(hint));
         let problem = if self.is_warning { Problem::warning(title) } else { Problem::error(title) };
-        problem.with_cause(cleaner.clean(&self.cause)).with_optional_hint(hint.as_deref())
+        problem.with_cause(cleaner.clean(&self.cause)).with_optional_hint(hint)
     }
 
     /// The same as text.

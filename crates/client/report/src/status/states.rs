@@ -11,9 +11,8 @@ use dynflare_core::record_policy::GraceState;
 use serde::{Deserialize, Serialize};
 
 /// The outcome of the last round for a record, or why there is none.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[strum(serialize_all = "kebab-case")]
 pub enum RecordState {
     /// It was not checked yet.
     New,
@@ -45,7 +44,6 @@ pub enum RecordState {
     Unconfirmed,
     /// A state from a daemon of another version. Empty if none is set.
     #[serde(untagged)]
-    #[strum(transparent)]
     Other(String),
 }
 

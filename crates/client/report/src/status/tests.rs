@@ -140,9 +140,6 @@ fn states_of_another_version_are_kept() {
     assert_json_name(&AddressVerdict::Other(name.to_owned()), name);
     assert_json_name(&ReplicaRole::Other(name.to_owned()), name);
     assert_json_name(&ConfirmationState::Other(name.to_owned()), name);
-
-    assert_eq!(RecordState::Other(name.to_owned()).to_string(), name);
-    assert_eq!(RecordState::LeftOver.to_string(), "left-over");
 }
 
 #[test]

@@ -13,7 +13,7 @@ use crate::status::{
 use crate::style::Style;
 use crate::time_format::{format_ago, format_until};
 use crate::warning::record_warning;
-use crate::words::{group, pluralize};
+use crate::words::{format_count, group, pluralize};
 use dynflare_core::dns_finding::DnsObstacle;
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::scheduler::RoundCause;
@@ -43,7 +43,6 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
         blocks.push(Block::Text(daemon_text(status, now)));
     } else {
         blocks.extend(record_list(status, now));
-        blocks.extend(proxy_footnote(status).map(|text| Block::Text(text.to_owned())));
     }
 
     let addresses =
@@ -72,7 +71,6 @@ pub fn last_run_blocks(
     let mut blocks = vec![Block::Text(headline)];
     blocks.extend(problem_block(status, status.problems.clone(), now, detail));
     blocks.extend(record_list(status, now));
-    blocks.extend(proxy_footnote(status).map(|text| Block::Text(text.to_owned())));
 
     for (rtype, text) in [("A", "no IPv4"), ("AAAA", "no IPv6")] {
         let mut of_type = status
@@ -141,40 +139,33 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
         return "there are no names to update".to_owned();
     }
 
-    let names = |number| {
-        if number == total {
-            pluralize(total, "name")
-        } else {
-            format!("{number} of {total} names")
-        }
+    let names = |counted: &[RecordCondition]| match count(counted) {
+        0 => None,
+        number if number == total => Some(pluralize(total, "name")),
+        number => Some(format!("{number} of {total} names")),
     };
-    let failing = count(&[RecordCondition::Failing]);
-    if failing > 0 {
-        return Style::Bad.paint(format!("{} failing", names(failing)));
+    if let Some(names) = names(&[RecordCondition::Failing]) {
+        return Style::Bad.paint(format!("{names} failing"));
     }
 
-    let wrong = count(&[RecordCondition::WrongInDns]);
-    if wrong > 0 {
-        return Style::Bad.paint(format!("{} wrong in DNS", names(wrong)));
+    if let Some(names) = names(&[RecordCondition::WrongInDns]) {
+        return Style::Bad.paint(format!("{names} wrong in DNS"));
     }
 
-    let different = count(&[RecordCondition::Different, RecordCondition::Outdated]);
-    if different > 0 {
-        return Style::Warning.paint(format!("{} not up to date", names(different)));
+    if let Some(names) = names(&[RecordCondition::Different, RecordCondition::Outdated]) {
+        return Style::Warning.paint(format!("{names} not up to date"));
     }
 
-    let waiting = count(&[RecordCondition::NotChecked, RecordCondition::AwaitsProvider]);
-    if waiting > 0 {
-        return format!("waiting for {}", names(waiting));
+    if let Some(names) = names(&[RecordCondition::NotChecked, RecordCondition::AwaitsProvider]) {
+        return format!("waiting for {names}");
     }
 
     if status.health(now).is_err() {
         return Style::Bad.paint(status.last_success(now));
     }
 
-    let unconfirmed = count(&[RecordCondition::AwaitsDns]);
-    if unconfirmed > 0 {
-        return Style::Warning.paint(format!("{} not confirmed by DNS", names(unconfirmed)));
+    if let Some(names) = names(&[RecordCondition::AwaitsDns]) {
+        return Style::Warning.paint(format!("{names} not confirmed by DNS"));
     }
 
     let others = [
@@ -302,8 +293,9 @@ pub fn next_step(
     }
 }
 
-/// The records as a short list without headings. It only contains accounts if there are several.
-fn record_list(status: &DaemonStatus, now: u64) -> Option<Block> {
+/// The records as a short list without headings, and its footnote. It only contains accounts if
+/// there are several.
+fn record_list(status: &DaemonStatus, now: u64) -> Vec<Block> {
     let records = name_rows(status, |record| evidence_text(status, record, now).is_some());
     let has_several_accounts = !records.iter().map(|record| &record.record.account).all_equal();
 
@@ -319,7 +311,9 @@ fn record_list(status: &DaemonStatus, now: u64) -> Option<Block> {
         ]);
         cells
     };
-    Block::table(Vec::new(), records.iter().map(row).collect())
+    let list = Block::table(Vec::new(), records.iter().map(row).collect());
+    let footnote = proxy_footnote(status).map(|text| Block::Text(text.to_owned()));
+    list.into_iter().chain(footnote).collect()
 }
 
 /// The last column of that list.
@@ -476,21 +470,21 @@ fn record_table(status: &DaemonStatus, now: u64) -> Option<Block> {
 
 /// The answers of the services in the last detection.
 fn answer_table(status: &DaemonStatus) -> Option<Block> {
-    let rows = status.addresses.iter().flat_map(|address| {
-        let label = address.label();
-        address.ballots.iter().map(move |ballot| {
+    let mut rows = Vec::new();
+    for address in &status.addresses {
+        for ballot in &address.ballots {
             let duration =
                 ballot.took_ms.map(|duration| format!("{duration} ms")).unwrap_or_default();
-            vec![
-                label.clone(),
+            rows.push(vec![
+                address.label(),
                 clean(&ballot.source),
                 clean(&ballot.operator),
                 duration,
                 clean(&ballot.said),
-            ]
-        })
-    });
-    Block::table(vec!["family", "service", "operator", "time", "answer"], rows.collect())
+            ]);
+        }
+    }
+    Block::table(vec!["family", "service", "operator", "time", "answer"], rows)
 }
 
 /// What starts a check, apart from the schedule.
@@ -518,14 +512,13 @@ fn trigger_table(status: &DaemonStatus, now: u64) -> Option<Block> {
 /// The version of the daemon, and how many checks it has made.
 fn daemon_text(status: &DaemonStatus, now: u64) -> String {
     let DaemonStatus { version, pid, started, counters, .. } = status;
-    let number = |count: u64, noun| pluralize(usize::try_from(count).unwrap_or(usize::MAX), noun);
     format!(
         "dynflare {}, running for {} (process {pid}): {}, {} with errors, {}",
         clean(version),
         format_rounded_duration(now.saturating_sub(*started)),
-        number(counters.rounds, "check"),
+        format_count(counters.rounds, "check"),
         counters.rounds_failed,
-        number(counters.changes, "change"),
+        format_count(counters.changes, "change"),
     )
 }
 
