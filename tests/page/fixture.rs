@@ -428,7 +428,12 @@ impl Stage {
             recent_events.add(one);
         }
         let listener = std::net::TcpListener::bind(at).expect("the socket can be bound");
-        let data = StatusPageData { recent_events, ..StatusPageData::from(seen) };
+        let data = StatusPageData {
+            status: seen,
+            recent_events,
+            allowed_hosts: status_pages::AllowedHostHeaders::default(),
+            tasks: None,
+        };
         let server = status_pages::serve_on_listener(listener, data).expect("the server starts");
         Self { server, status }
     }

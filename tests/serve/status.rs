@@ -95,12 +95,22 @@ struct Stage {
     status: watch::Sender<Arc<DaemonStatus>>,
 }
 
+/// Pages without a history, further host names or tasks.
+fn page_data(status: watch::Receiver<Arc<DaemonStatus>>) -> status_pages::StatusPageData {
+    status_pages::StatusPageData {
+        status,
+        recent_events: Arc::default(),
+        allowed_hosts: status_pages::AllowedHostHeaders::default(),
+        tasks: None,
+    }
+}
+
 impl Stage {
     fn new(at: &str) -> Self {
         let (status, seen) = watch::channel(Arc::new(snapshot(now())));
         let listener = std::net::TcpListener::bind(at).expect("the socket can be bound");
         let server =
-            status_pages::serve_on_listener(listener, seen.into()).expect("the server starts");
+            status_pages::serve_on_listener(listener, page_data(seen)).expect("the server starts");
         Self { server, status }
     }
 
@@ -295,7 +305,7 @@ async fn on_loopback_accepts_only_host_names_that_cannot_be_rebound() {
 #[tokio::test]
 async fn on_other_addresses_accepts_only_configured_host_names() {
     let (_status, seen) = watch::channel(Arc::new(snapshot(now())));
-    let shown = status_pages::StatusPageData::from(seen);
+    let shown = page_data(seen);
     let names = shown.allowed_hosts.clone();
     let listener = std::net::TcpListener::bind("0.0.0.0:0").expect("the socket can be bound");
     let server = status_pages::serve_on_listener(listener, shown).expect("the server starts");
@@ -332,7 +342,8 @@ async fn refuses_post_requests_and_large_headers() {
 async fn serves_the_pages_on_an_inherited_listener() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("loopback has free ports");
     let (_status, seen) = watch::channel(Arc::new(snapshot(now())));
-    let server = status_pages::serve_on_listener(listener, seen.into()).expect("the server starts");
+    let server =
+        status_pages::serve_on_listener(listener, page_data(seen)).expect("the server starts");
     assert!(get(server.address(), "/healthz", "").await.starts_with("HTTP/1.1 200 "));
 }
 

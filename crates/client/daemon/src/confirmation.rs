@@ -95,21 +95,19 @@ pub fn confirmation_request(
     event: &RecordEvent,
 ) -> Option<Result<ConfirmationRequest, Confirmation>> {
     let RecordOutcome::Changed(_, effect) = &event.outcome else { return None };
-    let zone = event.zone.as_ref()?;
+    let zone = event.zone.clone()?;
     let account = settings.accounts.get(&event.account);
     let is_dns = account.is_none_or(AccountSettings::has_dns_records);
     // Name servers return the addresses of the proxy.
     if event.is_proxied() == Some(true) || !is_dns {
         return Some(Err(Confirmation::by_api()));
     }
-    let desired = event.desired.as_ref().map(|desired| desired.values.clone());
-    let values = desired.unwrap_or_else(|| effect.added.clone());
+    let values = event.desired.as_ref().map_or(&effect.added, |desired| &desired.values).clone();
     let removed_values =
         effect.removed.iter().filter(|value| !values.contains(value)).cloned().collect();
     // The server that received the update may not be listed in the zone's NS records.
     let extra_servers =
         account.and_then(|account| account.name_server()?.address()).into_iter().collect();
-    let zone = zone.clone();
     let key = event.key.clone();
     Some(Ok(ConfirmationRequest { zone, key, values, removed_values, extra_servers }))
 }

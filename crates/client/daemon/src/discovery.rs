@@ -175,9 +175,9 @@ pub(crate) fn note_listings(
             let mut names =
                 requested_names(discovery, services, &mut answer.inactive, &mut problems);
             names.retain(|request| !redirected.contains(&request.name));
-            answer.lists.extend(
-                (!listing.is_outdated).then(|| ServiceNameList { part: part.clone(), names }),
-            );
+            if !listing.is_outdated {
+                answer.lists.push(ServiceNameList { part: part.clone(), names });
+            }
         }
         answer.has_all_groups = listing.has_all_groups && !listing.is_outdated;
         answer.process.may_have_restarted |= listing.is_outdated && listing.process.start.is_none();
@@ -193,10 +193,10 @@ pub(crate) fn note_listings(
             configured.contains(name) || requested.contains_key(name)
         });
     }
-    for (name, request) in
-        requested.iter().filter(|(_, request)| request.need == ServiceNeed::Stopped)
-    {
-        if before.get(name).is_some_and(|before| before.need == ServiceNeed::Running) {
+    for (name, request) in &requested {
+        let was_running =
+            before.get(name).is_some_and(|before| before.need == ServiceNeed::Running);
+        if was_running && request.need == ServiceNeed::Stopped {
             let wait = format_wait(state.services.grace_period(name, discovery.grace));
             let end = if discovery.can_delete(name) {
                 format!("deleted in {wait} unless it does so again")
@@ -227,8 +227,8 @@ fn requested_names(
         for text in &service.names {
             let problem = match (allowed_name(settings, text), &service.obstacle) {
                 (Ok(name), None) => {
-                    let (service, options) = (title.clone(), service.options.clone());
-                    names.push(RequestedName { name, service, options });
+                    let options = service.options.clone();
+                    names.push(RequestedName { name, service: title.clone(), options });
                     continue;
                 }
                 (Ok(name), Some(ServiceObstacle::Inactive(reason))) => {

@@ -32,7 +32,6 @@ pub use recent_events::RecentEvents;
 pub use records::name_address;
 pub use route::PageRoute;
 
-use dynflare_core::quantity::pluralize;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::adapt_commands;
@@ -140,20 +139,18 @@ fn section(id: &str, title: &str, content: &Markup) -> Markup {
 
 /// A point in time, in the daemon's time zone, which the browser may not have.
 fn time(page: PageContent<'_>, at: u64) -> Markup {
-    html! {
-        time datetime=(TimeFormatter::format_rfc3339(at)) title=(page.clock.format(at)) {
-            (page.clock.format_minute(at)) " " (page.clock.format_zone(at))
-        }
-    }
+    let label = format!("{} {}", page.clock.format_minute(at), page.clock.format_zone(at));
+    time_element(page, at, &label)
 }
 
 /// The time since an event. A tooltip shows the point in time.
 fn ago(page: PageContent<'_>, at: u64) -> Markup {
-    let elapsed = format_ago(at, page.now);
+    time_element(page, at, &format_ago(at, page.now))
+}
+
+fn time_element(page: PageContent<'_>, at: u64, label: &str) -> Markup {
     html! {
-        time datetime=(
-            TimeFormatter::format_rfc3339(at)
-        ) title=(page.clock.format(at)) { (elapsed) }
+        time datetime=(TimeFormatter::format_rfc3339(at)) title=(page.clock.format(at)) { (label) }
     }
 }
 
@@ -217,9 +214,4 @@ fn links(text: &str) -> Markup {
             (word[end..])
         }
     }
-}
-
-/// Formats a counter: `1 check`, `2611 checks`.
-fn count(number: u64, thing: &str) -> String {
-    pluralize(usize::try_from(number).unwrap_or(usize::MAX), thing)
 }

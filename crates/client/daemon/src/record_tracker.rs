@@ -30,6 +30,7 @@ use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, Reco
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
 use dynflare_report::status::{RecordCondition, RecordState, RecordStatus, ServiceStatus};
 use dynflare_report::warning::{correction_warning, explain_warnings, warnings};
+use dynflare_report::words::clean_all;
 
 /// How many seconds must be between two notifications that a change waits. An address can alternate
 /// for hours.
@@ -241,12 +242,9 @@ impl RecordTracker {
             self.status.values = state.published(&record_key).map(<[String]>::to_vec);
         }
         self.saved = SavedWrite::of(state, &record_key);
-        self.status.read = match event.knowledge_origin {
-            KnowledgeOrigin::Provider if event.desired.is_some() => Some(now),
-            KnowledgeOrigin::Provider | KnowledgeOrigin::EarlierRound => {
-                self.status.read.or(self.saved.at)
-            }
-        };
+        let was_read =
+            event.knowledge_origin == KnowledgeOrigin::Provider && event.desired.is_some();
+        self.status.read = if was_read { Some(now) } else { self.status.read.or(self.saved.at) };
 
         let is_held = matches!(event.outcome, RecordOutcome::NotAgreed(_))
             && event.detections.iter().any(|report| report.is_held());
@@ -268,9 +266,7 @@ impl RecordTracker {
         details.hint = self.advice();
         details.values = match (event.outcome.severity(), &event.existing) {
             (OutcomeSeverity::UpToDate | OutcomeSeverity::Updated, _) => None,
-            (_, Some(existing)) => {
-                Some(existing.values.iter().map(|value| cleaner.clean(value)).collect())
-            }
+            (_, Some(existing)) => Some(clean_all(&existing.values, cleaner)),
             (_, None) => details.values.take(),
         };
         let mut news = note_warnings(event, correction, details, cleaner);
@@ -351,12 +347,17 @@ impl RecordTracker {
     }
 }
 
-/// The values that a record had when it was read, or else those of the last update.
-fn current_values<'a>(event: &'a RecordEvent, state: &'a SavedState) -> Option<&'a [String]> {
-    match &event.existing {
-        Some(existing) => Some(&existing.values),
-        None => state.published(&event.account_rrset_key()),
-    }
+/// What a record should have, and the values that it had when it was read, or else those of the
+/// last update.
+fn desired_and_current<'a>(
+    event: &'a RecordEvent,
+    state: &'a SavedState,
+) -> Option<(&'a DesiredRrSet, &'a [String])> {
+    let current = match &event.existing {
+        Some(existing) => &existing.values,
+        None => state.published(&event.account_rrset_key())?,
+    };
+    Some((event.desired.as_ref()?, current))
 }
 
 /// Whether the record has an incident of which the user was notified.
@@ -366,25 +367,21 @@ pub(super) fn has_notified_incident(state: &SavedState, key: &AccountRrSetKey) -
 
 /// Whether a failure is temporary, and the record has the address.
 pub(super) fn is_harmless_failure(event: &RecordEvent, state: &SavedState) -> bool {
-    let (Some(desired), Some(current)) = (&event.desired, current_values(event, state)) else {
-        return false;
-    };
+    let Some((desired, current)) = desired_and_current(event, state) else { return false };
     event.outcome.severity() == OutcomeSeverity::FailedTemporarily
         && desired.values.iter().all(|value| current.contains(value))
 }
 
 /// Whether an update has failed that visitors need, and not only a read.
 fn lacks_values(event: &RecordEvent, state: &SavedState) -> bool {
+    let Some((desired, current)) = desired_and_current(event, state) else { return false };
     let has_failed = matches!(
         event.outcome.severity(),
         OutcomeSeverity::Failed | OutcomeSeverity::FailedTemporarily
     );
-    let current = current_values(event, state);
-
-    let (true, Some(desired), Some(current)) = (has_failed, &event.desired, current) else {
-        return false;
-    };
-    !desired.values.is_empty() && !current.iter().any(|value| desired.contains_value(value))
+    has_failed
+        && !desired.values.is_empty()
+        && !current.iter().any(|value| desired.contains_value(value))
 }
 
 /// Replaces the warnings about which the check has learned something. Returns the new ones.

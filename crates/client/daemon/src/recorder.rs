@@ -154,16 +154,17 @@ impl Recorder {
         if let Some(fault) = event.outcome.fault() {
             *counters.failures.entry(fault.class.as_str().to_owned()).or_default() += 1;
         }
+        let tracker = &mut self.records[index];
         let has_proxy_changed =
-            event.is_proxied().is_some_and(|now| now != self.records[index].details.proxied);
+            event.is_proxied().is_some_and(|now| now != tracker.details.proxied);
         if has_proxy_changed || matches!(event.outcome, RecordOutcome::Changed(..)) {
             self.sightings.lock().entry(event.account_rrset_key()).or_default().reset();
         }
 
-        let is_new = self.records[index].note_outcome(event, now, cleaner);
+        let is_new = tracker.note_outcome(event, now, cleaner);
         let changes = history::unreported_changes(event, state, now, cleaner);
-        let warnings = self.records[index].note_details(event, state, now, cleaner);
-        let dns = self.records[index].note_dns(event, state, now, cleaner);
+        let warnings = tracker.note_details(event, state, now, cleaner);
+        let dns = tracker.note_dns(event, state, now, cleaner);
         RecordNews { is_new, changes, warnings, dns }
     }
 
@@ -294,7 +295,6 @@ impl Recorder {
     /// Creates the status report.
     pub(super) fn status(&self, now: CurrentTime) -> Arc<DaemonStatus> {
         let scheduler = &self.scheduler;
-        let to_wall_clock = |moment| DaemonClock::wall_of(now, moment);
         let record = |(index, record): (usize, &RecordTracker)| RecordStatus {
             failures: scheduler.failures(index),
             next_try: self.next_try(index, now),
@@ -313,7 +313,7 @@ impl Recorder {
                 .fold(scheduler.healthy_until(), u64::min),
             failure_ping_at: self.failure_ping_at(),
             next: next.map(|(at, cause)| NextRound {
-                at: to_wall_clock(at),
+                at: DaemonClock::wall_of(now, at),
                 cause: cause.as_str().into(),
             }),
             addresses: self.addresses.values().cloned().collect(),

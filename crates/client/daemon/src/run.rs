@@ -23,7 +23,7 @@ use crate::lease::{LeaseStateWriter, Replica};
 use crate::record_tracker::SavedWrite;
 use crate::recorder::{RecordNews, Recorder};
 use crate::translate;
-use crate::trigger::{self, Sentinel};
+use crate::trigger::{self, Sentinel, Trigger};
 use dynflare_config::Settings;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{
@@ -49,7 +49,6 @@ use services::ServiceReports;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
-use std::slice;
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinError, JoinHandle, JoinSet};
@@ -154,7 +153,7 @@ impl Daemon {
         let recorder =
             Recorder::new(&settings, &setup, &state.lock(), clock.now(), dependencies.seed);
         let (late_sender, late_results) = mpsc::unbounded_channel();
-        let (snapshot, receiver) = watch::channel(recorder.status(clock.now()));
+        let (snapshot, receiver) = watch::channel(Arc::default());
         let confirmer =
             || Confirmer::new(setup.network().clone(), dependencies.confirmation_settings.clone());
         let confirmations = Confirmations::new(confirmer());
@@ -201,7 +200,9 @@ impl Daemon {
         let names: BTreeSet<_> =
             self.settings.records.iter().map(|record| &record.key().name).collect();
         let (version, names) = (env!("CARGO_PKG_VERSION"), pluralize(names.len(), "name"));
-        self.report(&LogEvent::Lifecycle(format!("dynflare {version} started, managing {names}")));
+        self.log_events(&[LogEvent::Lifecycle(format!(
+            "dynflare {version} started, managing {names}"
+        ))]);
         self.detect_for_first_screen();
         loop {
             let reported = matches!(event, DaemonEvent::RoundEnded(_) | DaemonEvent::Answered(_));
@@ -276,7 +277,8 @@ impl Daemon {
                     None
                 }
                 trigger = self.dependencies.triggers.recv() => {
-                    Some(self.triggered(trigger.as_ref()))
+                    // If no trigger can arrive any more, the daemon could not be stopped.
+                    Some(self.triggered(trigger.unwrap_or(Trigger::Stop)))
                 }
                 // A task that has panicked has no result.
                 Some(ended) = self.background.join_next() => {
@@ -573,12 +575,12 @@ impl Daemon {
         }
         let log_events: Vec<LogEvent> =
             events.iter().map(|event| LogEvent::Incident(Box::new(event.clone()))).collect();
-        self.dependencies.host.borrow().log_events(&log_events, &self.cleaner);
+        self.log_events(&log_events);
         self.publish_events(events);
     }
 
-    fn report(&self, event: &LogEvent) {
-        self.dependencies.host.borrow().log_events(slice::from_ref(event), &self.cleaner);
+    fn log_events(&self, events: &[LogEvent]) {
+        self.dependencies.host.borrow().log_events(events, &self.cleaner);
     }
 
     fn report_records(&mut self) {
@@ -591,11 +593,11 @@ impl Daemon {
             }
             log_events.push(log_event);
         }
-        self.dependencies.host.borrow().log_events(&log_events, &self.cleaner);
+        self.log_events(&log_events);
     }
 
     fn log_notice(&self, text: String) {
-        self.report(&LogEvent::Notice(text));
+        self.log_events(&[LogEvent::Notice(text)]);
     }
 
     fn publish_events(&mut self, events: &[HistoryEvent]) {

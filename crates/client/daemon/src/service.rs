@@ -163,7 +163,9 @@ pub fn status_line(status: &DaemonStatus) -> String {
         parts.push(format!("{}: {cause}", record.record.name_and_type()));
     }
     let addresses = status.addresses.iter().filter_map(|one| one.address).join(", ");
-    parts.extend(Some(addresses).filter(|addresses| !addresses.is_empty()));
+    if !addresses.is_empty() {
+        parts.push(addresses);
+    }
     // A newline would start another variable of the protocol.
     parts
         .join("; ")

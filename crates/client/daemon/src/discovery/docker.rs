@@ -119,6 +119,6 @@ impl Container {
             .map_or(self.id.as_str(), |name| name.trim_start_matches('/'));
         let labels =
             self.labels.iter().flatten().map(|(key, value)| (key.as_str(), value.as_str()));
-        labels::read(format!("container {name}"), labels)
+        labels::read(&format!("container {name}"), labels)
     }
 }

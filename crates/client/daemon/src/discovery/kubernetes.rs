@@ -93,7 +93,8 @@ impl Kubernetes {
         let (mut groups, mut problems) = (Vec::new(), Vec::new());
         let states = self.states.borrow_and_update();
         let gateways = states.get(GATEWAYS.plural)?;
-        self.has_read_gateways |= matches!(gateways, KindState::Known(_));
+        let known = if let KindState::Known(known) = gateways { Some(known) } else { None };
+        self.has_read_gateways |= known.is_some();
 
         for kind in KINDS {
             let part = kind.plural;
@@ -116,13 +117,9 @@ impl Kubernetes {
                     problems.push(format!("cannot read the gateways of {part}: {reason}"));
                     continue;
                 }
-                KindState::Known(known) => objects
-                    .values()
-                    .flat_map(|object| gateways::services(kind, object, Some(known)))
-                    .collect(),
                 _ => objects
                     .values()
-                    .flat_map(|object| gateways::services(kind, object, None))
+                    .flat_map(|object| gateways::services(kind, object, known))
                     .collect(),
             };
             groups.push(ServiceGroup { part: part.to_owned(), services });

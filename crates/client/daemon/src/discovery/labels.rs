@@ -31,40 +31,22 @@ pub fn is_relevant(key: &str) -> bool {
 
 /// Reads the labels of a service. `None` if it requests no name and has no invalid label.
 pub fn read<'l>(
-    title: String,
+    title: &str,
     labels: impl IntoIterator<Item = (&'l str, &'l str)>,
 ) -> Option<Service> {
-    let (service, _) = read_with_hosts(title, labels, Vec::new());
-    requests_any(&service).then_some(service)
+    read_object(title, labels, Vec::new()).pop()
 }
 
 /// Reads the annotations of a Kubernetes object that also has hosts of its own, such as an Ingress.
 /// The hosts are a service of their own, because they may also be outside of the allowed domains.
 pub fn read_object<'l>(
     title: &str,
-    annotations: impl IntoIterator<Item = (&'l str, &'l str)>,
-    hosts: Vec<String>,
-) -> Vec<Service> {
-    let (service, hosts) = read_with_hosts(title.to_owned(), annotations, hosts);
-    let of_hosts =
-        Service { names: hosts, is_explicit: false, problems: Vec::new(), ..service.clone() };
-    [service, of_hosts].into_iter().filter(requests_any).collect()
-}
-
-/// Whether a service requests a name or has an invalid label.
-fn requests_any(service: &Service) -> bool {
-    !service.names.is_empty() || !service.problems.is_empty()
-}
-
-/// Reads the labels, and removes the hosts that get no records because of them.
-fn read_with_hosts<'l>(
-    title: String,
     labels: impl IntoIterator<Item = (&'l str, &'l str)>,
     mut hosts: Vec<String>,
-) -> (Service, Vec<String>) {
+) -> Vec<Service> {
     let labels: BTreeMap<&str, &str> =
         labels.into_iter().map(|(key, value)| (key, value.trim())).collect();
-    let mut service = Service { title, is_explicit: true, ..Service::default() };
+    let mut service = Service { title: title.to_owned(), is_explicit: true, ..Service::default() };
     read_external_dns(&labels, &mut hosts, &mut service);
     for (key, value) in &labels {
         let Some(option) = key.strip_prefix(OWN) else { continue };
@@ -76,8 +58,7 @@ fn read_with_hosts<'l>(
         } else if OPTIONS.contains(&option) {
             service.options.insert(option.to_owned(), shorten(value));
         } else {
-            let known = || OPTIONS.into_iter().chain(["name"]);
-            let hint = match suggest::nearest(option, known()) {
+            let hint = match suggest::nearest(option, OPTIONS.into_iter().chain(["name"])) {
                 Some(word) => format!("did you mean `{OWN}{word}`?"),
                 None => "the labels are `dynflare.name`, `dynflare.proxied`, `dynflare.source`, \
                          `dynflare.ttl`, `dynflare.enforce` and `dynflare.confirm`"
@@ -86,7 +67,12 @@ fn read_with_hosts<'l>(
             service.problems.push(format!("unknown label `{}`; {hint}", shorten(key)));
         }
     }
-    (service, hosts)
+
+    let of_hosts =
+        Service { names: hosts, is_explicit: false, problems: Vec::new(), ..service.clone() };
+    let mut services = vec![service, of_hosts];
+    services.retain(|service| !service.names.is_empty() || !service.problems.is_empty());
+    services
 }
 
 fn read_external_dns(
@@ -140,7 +126,7 @@ mod tests {
     use super::*;
 
     fn service(labels: &[(&str, &str)]) -> Service {
-        read("container web".to_owned(), labels.iter().copied()).expect("a service")
+        read("container web", labels.iter().copied()).expect("a service")
     }
 
     fn option<'s>(service: &'s Service, key: &str) -> Option<&'s str> {
@@ -181,7 +167,7 @@ mod tests {
         assert_eq!(option(&plain, "ttl"), Some("300"));
         let controller = |name| {
             let labels = [hostname, ("external-dns.alpha.kubernetes.io/controller", name)];
-            read(String::new(), labels).is_some()
+            read("", labels).is_some()
         };
         assert_eq!(["dns-controller", "dynflare", "other"].map(controller), [true, true, false]);
         let elsewhere =
@@ -265,10 +251,7 @@ mod tests {
             ["the label `dynflare.name` is empty"]
         );
         assert_eq!(
-            read(
-                String::new(),
-                [("com.docker.compose.project", "web"), ("traefik.enable", "true")]
-            ),
+            read("", [("com.docker.compose.project", "web"), ("traefik.enable", "true")]),
             None
         );
     }

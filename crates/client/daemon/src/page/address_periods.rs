@@ -124,15 +124,12 @@ impl<'a> AddressTimeline<'a> {
 
     /// Notes that a record no longer has its address. A period ends with its last record.
     fn note_removal(&mut self, record: &'a RecordIdentity, at: u64) {
-        let Some(key) = self.written.remove(record).map(|address| (record.rtype.as_str(), address))
-        else {
-            return;
-        };
-        let Some(period) = self.open.get(&key).map(|index| &mut self.periods[*index]) else {
-            return;
-        };
+        let Some(address) = self.written.remove(record) else { return };
+        let key = (record.rtype.as_str(), address);
+        let Some(&index) = self.open.get(&key) else { return };
 
-        if period.records.remove(record) && period.records.is_empty() {
+        let records = &mut self.periods[index].records;
+        if records.remove(record) && records.is_empty() {
             self.end(key, at);
         }
     }

@@ -6,20 +6,14 @@ use crate::page::{PageContent, table, text, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_report::history_event::StoredBallot;
 use dynflare_report::status::{AddressStatus, AddressVerdict, DaemonStatus, DetectionSummary};
+use itertools::Itertools;
 use maud::{Markup, html};
 
 /// Whether the connection does not have this address family. Either a source has reported that, or
 /// no service could be reached and no record fails because of it.
 pub(super) fn is_missing(status: &DaemonStatus, address: &AddressStatus) -> bool {
-    match address.verdict {
-        AddressVerdict::NoAddress => true,
-        AddressVerdict::Unknown => !status.expects(address),
-        AddressVerdict::Agreed
-        | AddressVerdict::Split
-        | AddressVerdict::TooFew
-        | AddressVerdict::Detour
-        | AddressVerdict::Other(_) => false,
-    }
+    address.verdict == AddressVerdict::NoAddress
+        || (address.verdict == AddressVerdict::Unknown && !status.expects(address))
 }
 
 /// The answers and durations for one address, the one with this index.
@@ -34,8 +28,8 @@ pub(super) fn render_detection(
     let id = format!("detection-{index}");
     let title = format!("{id}-title");
     let columns = [("service", "Service"), ("answer", "Answer"), ("number", "Duration")];
-    let mut ballots: Vec<&StoredBallot> = address.ballots.iter().collect();
-    ballots.sort_by_key(|ballot| (!ballot.is_opinion(), ballot.took_ms));
+    let ballots =
+        address.ballots.iter().sorted_by_key(|ballot| (!ballot.is_opinion(), ballot.took_ms));
     let rows = html! { @for ballot in ballots { (render_answer(ballot)) } };
     html! {
         details id=(id) open[address.verdict != AddressVerdict::Agreed] {
@@ -77,12 +71,8 @@ fn render_answer(ballot: &StoredBallot) -> Markup {
 
 /// The durations of the last detections in figures.
 fn render_durations(recent: &[DetectionSummary]) -> Markup {
-    let mut durations: Vec<u64> = recent
-        .iter()
-        .filter(|detection| detection.agreed)
-        .map(|detection| detection.took_ms)
-        .collect();
-    durations.sort_unstable();
+    let agreed = recent.iter().filter(|detection| detection.agreed);
+    let durations = agreed.map(|detection| detection.took_ms).sorted().collect_vec();
     let failed = recent.len() - durations.len();
     html! {
         @if let (Some(median), Some(slowest)) = (

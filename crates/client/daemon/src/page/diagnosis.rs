@@ -1,9 +1,10 @@
 //! The internal figures, for troubleshooting.
 
 use crate::page::detection::{format_millis, render_detection};
-use crate::page::{PageButton, PageContent, PageRoute, ago, capitalize, count, section, text};
+use crate::page::{PageButton, PageContent, PageRoute, ago, capitalize, section, text};
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_report::status::{DaemonStatus, TriggerStatus, confirmation_text};
+use dynflare_report::words::format_count;
 use maud::{Markup, html};
 
 /// The complete page.
@@ -73,8 +74,8 @@ fn render_services(page: PageContent<'_>) -> Markup {
     let rows =
         page.status.counters.sources.iter().map(|(source, [answers, failures, dissents])| {
             let counts = html! {
-                (count(*answers, "answer"))
-                @if *failures > 0 { ", " (count(*failures, "failure")) }
+                (format_count(*answers, "answer"))
+                @if *failures > 0 { ", " (format_count(*failures, "failure")) }
                 @if *dissents > 0 { ", " (dissents) " different from the others" }
             };
             (source.clone(), counts)
@@ -106,7 +107,9 @@ fn render_trigger(page: PageContent<'_>, trigger: &TriggerStatus) -> Markup {
             (false, _) => {
                 "Inactive" @if let Some(reason) = &trigger.why { ": " (text(reason)) }
             },
-            (true, Some(last)) => { (count(trigger.fired, "time")) ", last " (ago(page, last)) },
+            (true, Some(last)) => {
+                (format_count(trigger.fired, "time")) ", last " (ago(page, last))
+            },
             (true, None) => "Active",
         }
     }
@@ -114,22 +117,24 @@ fn render_trigger(page: PageContent<'_>, trigger: &TriggerStatus) -> Markup {
 
 fn render_counters(page: PageContent<'_>) -> Markup {
     let counters = &page.status.counters;
-    let rows = [
+    let totals = [
         ("Checks", counters.rounds),
         ("Checks with errors", counters.rounds_failed),
         ("Changed records", counters.changes),
         ("Notifications sent", counters.notifications[0]),
         ("Notifications failed", counters.notifications[1]),
     ];
-    let rows = rows.into_iter().map(|(label, count)| (label.to_owned(), count));
-    let requests =
-        counters.requests.iter().map(|(account, count)| (format!("Requests to {account}"), *count));
-    let failures =
-        counters.failures.iter().map(|(class, count)| (format!("Errors: {class}"), *count));
-    let rows =
-        rows.chain(requests).chain(failures).map(|(label, count)| (label, html! { (count) }));
-    let duration = page.status.round.as_ref().map(|round| html! { (format_millis(round.took_ms)) });
-    let rows =
-        rows.chain(duration.map(|duration| ("Duration of the last check".to_owned(), duration)));
-    render_list("counters", "Counters", Some("since Dynflare started"), rows)
+    let mut rows = Vec::from(totals.map(|(label, count)| (label.to_owned(), html! { (count) })));
+    for (account, count) in &counters.requests {
+        rows.push((format!("Requests to {account}"), html! { (count) }));
+    }
+    for (class, count) in &counters.failures {
+        rows.push((format!("Errors: {class}"), html! { (count) }));
+    }
+    if let Some(round) = &page.status.round {
+        let duration = html! { (format_millis(round.took_ms)) };
+        rows.push(("Duration of the last check".to_owned(), duration));
+    }
+
+    render_list("counters", "Counters", Some("since Dynflare started"), rows.into_iter())
 }

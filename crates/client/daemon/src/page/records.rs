@@ -33,7 +33,9 @@ pub(super) fn render_names(page: PageContent<'_>) -> Markup {
     }
 
     let mut columns = vec![("name", "Name"), ("values", "Address")];
-    columns.extend(has_several_accounts.then_some(("account", "Account")));
+    if has_several_accounts {
+        columns.push(("account", "Account"));
+    }
     columns.extend([("status", "Status"), ("changed", "Last change")]);
     let render = |title, rows: &[NameRow<'_>]| {
         table(
@@ -92,10 +94,8 @@ fn natural_order(name: &str) -> String {
     let mut key = String::new();
     for (is_number, characters) in &to_unicode(name).chars().chunk_by(char::is_ascii_digit) {
         let part: String = characters.collect();
-        if is_number {
-            key.push_str(&"0".repeat(20_usize.saturating_sub(part.len())));
-        }
-        key.push_str(&part);
+        let padded = if is_number { format!("{part:0>20}") } else { part };
+        key.push_str(&padded);
     }
     key
 }
@@ -120,14 +120,15 @@ impl<'a> NameRow<'a> {
 
     fn render(&self, page: PageContent<'_>, has_account: bool) -> Markup {
         let RecordStatus { record, service, .. } = self.worst();
+        let name = text(&to_unicode(&record.name));
         html! {
             tr role="row" {
                 th.name role="rowheader" scope="row" {
                     @if page.frame.is_for_owner() && service.is_none() {
-                        a href=(name_address(&record.account, &record.name)) {
-                            (text(&to_unicode(&record.name)))
-                        }
-                    } @else { (text(&to_unicode(&record.name))) }
+                        a href=(name_address(&record.account, &record.name)) { (name) }
+                    } @else {
+                        (name)
+                    }
                     @if let Some(service) = service { " " small.quiet { (text(&service.title)) } }
                 }
                 td.values role="cell" { (self.render_values()) }
@@ -139,10 +140,7 @@ impl<'a> NameRow<'a> {
     }
 
     fn render_values(&self) -> Markup {
-        let has_values = |record: &&&RecordStatus| {
-            record.values.as_ref().is_some_and(|values| !values.is_empty())
-        };
-        let published = self.0.iter().filter(has_values).collect_vec();
+        let published = self.0.iter().filter(|record| record.has_values()).collect_vec();
 
         html! {
             @if published.is_empty() { span.quiet { "none" } }

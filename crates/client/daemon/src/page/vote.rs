@@ -76,7 +76,7 @@ impl<'a> Vote<'a> {
         }
 
         if status.verdict == AddressVerdict::Agreed && !operators.is_empty() && open_seats > 0 {
-            operators.insert(Part::NotNeeded, (0..open_seats).map(|_| "").collect());
+            operators.insert(Part::NotNeeded, vec![""; open_seats as usize]);
         }
         Self(operators)
     }

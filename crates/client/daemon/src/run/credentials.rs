@@ -75,7 +75,7 @@ impl Daemon {
             if is_new {
                 self.notify_incidents(&[event]);
             } else {
-                self.report(&LogEvent::Incident(Box::new(event)));
+                self.log_events(&[LogEvent::Incident(Box::new(event))]);
             }
         }
     }

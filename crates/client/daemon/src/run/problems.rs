@@ -25,23 +25,17 @@ impl Daemon {
     /// The current problems.
     pub(super) fn problems(&self) -> Vec<DaemonProblem> {
         let restart_hint = Installation::current().restart_hint();
-        let restart = self.settings.restart_reason.as_ref().map(|reason| {
-            DaemonProblem::new(
-                "a part of the configuration is not active",
-                reason,
-                Some(restart_hint),
-            )
-        });
-        let state = self.state.failure().map(|cause| {
+        let mut problems = self.silent_platforms();
+        if let Some(reason) = &self.settings.restart_reason {
+            let title = "a part of the configuration is not active";
+            problems.push(DaemonProblem::new(title, reason, Some(restart_hint)));
+        }
+        if let Some(cause) = self.state.failure() {
             let hint = format!(
                 "check the disk and the state directory; if that was deleted, {restart_hint}"
             );
-            DaemonProblem::new("the state is not saved", cause, Some(&hint))
-        });
-
-        let mut problems = self.silent_platforms();
-        problems.extend(restart);
-        problems.extend(state);
+            problems.push(DaemonProblem::new("the state is not saved", cause, Some(&hint)));
+        }
         problems.extend(self.refused_service_names());
         problems
     }

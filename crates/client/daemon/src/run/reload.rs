@@ -62,7 +62,9 @@ impl Daemon {
                 self.note_config_status();
                 self.sentinel = Arc::new(sentinel(&self.settings, &self.setup));
                 self.detect_for_first_screen();
-                self.report(&LogEvent::Lifecycle("the configuration was reloaded".to_owned()));
+                self.log_events(&[LogEvent::Lifecycle(
+                    "the configuration was reloaded".to_owned(),
+                )]);
                 DaemonEvent::Loaded(Ok(Box::new(translate::scheduler_settings(
                     &self.settings,
                     &self.setup,

@@ -37,7 +37,7 @@ impl Daemon {
     /// Reacts to a change of the lease.
     pub(super) fn note_replica_change(&mut self) -> Option<DaemonEvent> {
         if let Some(change) = self.dependencies.replica.as_mut()?.adopt_update() {
-            self.report(&LogEvent::Lifecycle(change.text));
+            self.log_events(&[LogEvent::Lifecycle(change.text)]);
             if let Some(lease) = change.new_term {
                 self.begin_term(lease);
             }
@@ -65,7 +65,9 @@ impl Daemon {
         let now = self.clock.now();
         self.recorder.scheduler.take_over(&self.state.lock().troubles, now);
         // Another replica may have changed the records.
-        self.recorder.records.iter_mut().for_each(|record| record.up_to_date_values = None);
+        for record in &mut self.recorder.records {
+            record.up_to_date_values = None;
+        }
         if self.settings.discovery.is_some() {
             self.recorder.scheduler.note_services_changed(now);
         }

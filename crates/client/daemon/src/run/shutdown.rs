@@ -36,9 +36,11 @@ impl Daemon {
         if self.is_standby() {
             return;
         }
-        let open = (0..self.setup.records.len())
-            .filter(|record| self.recorder.scheduler.is_awaiting_answer(*record));
-        self.unconfirmed.extend(open.map(|record| self.setup.records[record].clone()));
+        for (index, record) in self.setup.records.iter().enumerate() {
+            if self.recorder.scheduler.is_awaiting_answer(index) {
+                self.unconfirmed.push(record.clone());
+            }
+        }
     }
 
     /// Starts the round that deletes managed records.
@@ -76,7 +78,7 @@ impl Daemon {
             for text in undeleted_values(&event, &self.cleaner) {
                 self.log_notice(text);
             }
-            self.report(&LogEvent::Record(Box::new(event)));
+            self.log_events(&[LogEvent::Record(Box::new(event))]);
         }
         self.publish_events(&changes);
     }
@@ -139,6 +141,6 @@ impl Daemon {
             hint: None,
         };
         self.publish_events(&[HistoryEvent::new(at, event.identity(), details)]);
-        self.report(&LogEvent::Record(Box::new(RecordEvent { zone: managed.zone, ..event })));
+        self.log_events(&[LogEvent::Record(Box::new(RecordEvent { zone: managed.zone, ..event }))]);
     }
 }

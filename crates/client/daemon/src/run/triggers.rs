@@ -7,37 +7,36 @@ use dynflare_report::event::LogEvent;
 use dynflare_report::status::TriggerStatus;
 
 impl Daemon {
-    pub(super) fn triggered(&mut self, trigger: Option<&Trigger>) -> DaemonEvent {
-        if let Some(kind) = trigger.and_then(Trigger::kind) {
+    pub(super) fn triggered(&mut self, trigger: Trigger) -> DaemonEvent {
+        if let Some(kind) = trigger.kind() {
             self.count_trigger(kind);
         }
         match trigger {
             // Like an interface, a file often changes in several steps.
-            Some(Trigger::Interfaces | Trigger::SourceFile) => {
+            Trigger::Interfaces | Trigger::SourceFile => {
                 DaemonEvent::Noticed(RoundTrigger::Interfaces)
             }
-            Some(Trigger::Router(address)) => DaemonEvent::Noticed(RoundTrigger::Router(*address)),
-            Some(Trigger::Resumed) => DaemonEvent::Noticed(RoundTrigger::Resumed),
-            Some(Trigger::ClockSet) => DaemonEvent::Noticed(RoundTrigger::ClockSet),
-            Some(Trigger::Kick) => DaemonEvent::Noticed(RoundTrigger::Kick),
-            Some(Trigger::Reload(reason)) => {
+            Trigger::Router(address) => DaemonEvent::Noticed(RoundTrigger::Router(address)),
+            Trigger::Resumed => DaemonEvent::Noticed(RoundTrigger::Resumed),
+            Trigger::ClockSet => DaemonEvent::Noticed(RoundTrigger::ClockSet),
+            Trigger::Kick => DaemonEvent::Noticed(RoundTrigger::Kick),
+            Trigger::Reload(reason) => {
                 // A changed file is no request by the user.
-                self.lift_suspensions |= *reason == ReloadCause::Requested;
-                self.reload.is_requested |= *reason == ReloadCause::Requested;
+                self.lift_suspensions |= reason == ReloadCause::Requested;
+                self.reload.is_requested |= reason == ReloadCause::Requested;
                 self.reload.is_config_changed = true;
                 DaemonEvent::ConfigChanged
             }
-            Some(Trigger::Services(report)) => {
-                if self.note_services(report) {
+            Trigger::Services(report) => {
+                if self.note_services(&report) {
                     self.count_trigger(report.kind);
                 }
                 DaemonEvent::Tick
             }
-            Some(Trigger::HostStatus) => DaemonEvent::Tick,
-            // If no trigger can arrive any more, the daemon could not be stopped.
-            Some(Trigger::Stop) | None => {
+            Trigger::HostStatus => DaemonEvent::Tick,
+            Trigger::Stop => {
                 self.dependencies.service.stopping();
-                self.report(&LogEvent::Lifecycle("stopping".to_owned()));
+                self.log_events(&[LogEvent::Lifecycle("stopping".to_owned())]);
                 DaemonEvent::Stop
             }
         }
@@ -46,7 +45,8 @@ impl Daemon {
     fn count_trigger(&mut self, kind: TriggerKind) {
         let now = self.clock.now().wall;
         let status = self.trigger_status(kind);
-        (status.fired, status.last) = (status.fired + 1, Some(now));
+        status.fired += 1;
+        status.last = Some(now);
     }
 
     fn trigger_status(&mut self, kind: TriggerKind) -> &mut TriggerStatus {
@@ -60,10 +60,10 @@ impl Daemon {
         let states = self.dependencies.watcher_states.borrow_and_update().clone();
         for (kind, state) in states {
             let status = self.trigger_status(kind);
-            let was_inactive = status.why.is_some();
+            let answers_again = status.why.is_some() && state.is_ok();
             status.watching = state.is_ok();
-            status.why = state.clone().err();
-            if kind.is_platform() && was_inactive && state.is_ok() {
+            status.why = state.err();
+            if kind.is_platform() && answers_again {
                 self.log_notice(format!("{kind} answers again"));
             }
         }

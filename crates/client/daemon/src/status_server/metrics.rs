@@ -278,10 +278,12 @@ fn address_labels(item: &AddressStatus) -> Vec<String> {
 }
 
 fn addresses(status: &DaemonStatus) -> Vec<Sample> {
-    let labels = |item: &AddressStatus| {
-        Some([address_labels(item), vec![item.address?.to_string()]].concat())
+    let sample = |item: &AddressStatus| {
+        let mut labels = address_labels(item);
+        labels.push(item.address?.to_string());
+        Some((labels, 1.0))
     };
-    status.addresses.iter().filter_map(labels).map(|labels| (labels, 1.0)).collect()
+    status.addresses.iter().filter_map(sample).collect()
 }
 
 fn lease_role(status: &DaemonStatus) -> Vec<Sample> {

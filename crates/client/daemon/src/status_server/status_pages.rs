@@ -61,11 +61,9 @@ impl StatusPageData {
 /// The limits for pages with forms, whose response can wait for a detection and several requests to
 /// a provider.
 pub fn form_limits() -> HttpServerLimits {
-    let (response_timeout, connection_timeout) =
-        (Duration::from_secs(150), Duration::from_secs(180));
     HttpServerLimits {
-        response_timeout,
-        connection_timeout,
+        response_timeout: Duration::from_secs(150),
+        connection_timeout: Duration::from_secs(180),
         ..HttpServerLimits::for_status_pages()
     }
 }
@@ -106,17 +104,6 @@ impl AllowedHostHeaders {
 
     fn contains(&self, host: &str) -> bool {
         self.0.read().contains(&host_name(host))
-    }
-}
-
-impl From<watch::Receiver<Arc<DaemonStatus>>> for StatusPageData {
-    fn from(status: watch::Receiver<Arc<DaemonStatus>>) -> Self {
-        Self {
-            status,
-            recent_events: Arc::default(),
-            allowed_hosts: AllowedHostHeaders::default(),
-            tasks: None,
-        }
     }
 }
 

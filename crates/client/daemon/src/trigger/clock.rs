@@ -31,21 +31,16 @@ const MIN_SUSPEND: i64 = 10_000;
 impl ClockReadings {
     /// What happened between this moment and a later one.
     pub fn triggers_until(self, later: Self) -> Vec<Trigger> {
-        let [wall, awake] = [
-            later.wall.saturating_sub(self.wall),
-            later.without_suspend.saturating_sub(self.without_suspend),
-        ];
-        let Some(all) = self
-            .with_suspend
-            .zip(later.with_suspend)
-            .map(|(earlier, later)| later.saturating_sub(earlier))
-        else {
+        let wall = later.wall.saturating_sub(self.wall);
+        let awake = later.without_suspend.saturating_sub(self.without_suspend);
+        let Some((start, end)) = self.with_suspend.zip(later.with_suspend) else {
             return match wall.saturating_sub(awake) {
                 ahead if ahead >= MIN_SUSPEND => vec![Trigger::Resumed],
                 moved if moved.saturating_abs() >= MIN_CHANGE => vec![Trigger::ClockSet],
                 _ => Vec::new(),
             };
         };
+        let all = end.saturating_sub(start);
         let slept = (all.saturating_sub(awake) >= MIN_CHANGE).then_some(Trigger::Resumed);
         let set =
             (wall.saturating_sub(all).saturating_abs() >= MIN_CHANGE).then_some(Trigger::ClockSet);

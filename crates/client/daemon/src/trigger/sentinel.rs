@@ -230,14 +230,11 @@ impl Sentinel {
             SourceQuestion { family, route, network, timeout, filters, details: &details };
         // Enforces the time limit even if the source does not.
         let result = network.timeout(timeout, source.ask(question)).await;
-        match result {
-            Ok(Ok(Opinion::Address(address))) => {
-                let has_family = Family::of(address) == family;
-                let is_allowed = check_address(address, &filters.allow, &filters.deny).is_ok();
-                (has_family && is_allowed).then_some(address)
-            }
-            Ok(Ok(Opinion::NoAddress) | Err(_)) | Err(_) => None,
-        }
+        let Ok(Ok(Opinion::Address(address))) = result else { return None };
+
+        let has_family = Family::of(address) == family;
+        let is_allowed = check_address(address, &filters.allow, &filters.deny).is_ok();
+        (has_family && is_allowed).then_some(address)
     }
 }
 

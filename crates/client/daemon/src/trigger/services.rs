@@ -72,15 +72,24 @@ impl TriggerWatchers {
         for kind in previous.keys().filter(|kind| !targets.contains_key(kind)) {
             self.remove(*kind);
         }
-        for (kind, target) in
-            targets.into_iter().filter(|(kind, target)| previous.get(kind) != Some(target))
-        {
-            let (network, queue) =
-                (self.targets.network.clone(), Arc::clone(&self.service_reports));
+        for (kind, target) in targets {
+            if previous.get(&kind) == Some(&target) {
+                continue;
+            }
+
+            let (settings, interval) = target;
+            let network = self.targets.network.clone();
+            let queue = Arc::clone(&self.service_reports);
             self.run(kind, move |reporter| {
-                let ((settings, interval), network, queue) =
-                    (target.clone(), network.clone(), Arc::clone(&queue));
-                PlatformWatcher { reporter, settings, network, interval, queue, last: None }.run()
+                let watcher = PlatformWatcher {
+                    reporter,
+                    settings: settings.clone(),
+                    network: network.clone(),
+                    interval,
+                    queue: Arc::clone(&queue),
+                    last: None,
+                };
+                watcher.run()
             });
         }
     }

@@ -98,15 +98,15 @@ where
         let mut task = JoinSet::new();
         let started = Instant::now();
         task.spawn(watcher(reporter.clone()));
-        match task.join_next().await {
+        let reason = match task.join_next().await {
             Some(Ok(Err(WatcherExit::NotNeeded(reason)))) => {
                 return reporter.report_not_watching(reason);
             }
-            Some(Ok(Err(WatcherExit::Failed(reason)))) => reporter.report_not_watching(reason),
-            Some(Err(_)) | None => {
-                reporter.report_not_watching("an internal error interrupted it".to_owned());
-            }
-        }
+            Some(Ok(Err(WatcherExit::Failed(reason)))) => reason,
+            Some(Err(_)) | None => "an internal error interrupted it".to_owned(),
+        };
+        reporter.report_not_watching(reason);
+
         if started.elapsed() > LONGEST_WAIT {
             wait = FIRST_WAIT;
         }

@@ -38,7 +38,7 @@ pub(super) enum EventNotice {
 /// first event.
 pub(super) struct ContainerEvents {
     notices: mpsc::Receiver<EventNotice>,
-    _task: JoinSet<()>,
+    _task: JoinSet<Result<(), NetError>>,
 }
 
 impl ContainerEvents {
@@ -47,12 +47,7 @@ impl ContainerEvents {
         let path = format!("{prefix}/events?filters={}", percent(FILTERS));
         // Events in quick succession need a single notice.
         let (sender, notices) = mpsc::channel(1);
-        let task = async move {
-            if read(&api, &path, &sender).await == Ok(EventNotice::Refused) {
-                let _ended = sender.send(EventNotice::Refused).await;
-            }
-        };
-        Self { notices, _task: JoinSet::from_iter([task]) }
+        Self { notices, _task: JoinSet::from_iter([read(api, path, sender)]) }
     }
 
     pub(super) async fn next(&mut self) -> EventNotice {
@@ -62,13 +57,14 @@ impl ContainerEvents {
 
 /// Reads the events until the end of the stream.
 async fn read(
-    api: &PlatformApi,
-    path: &str,
-    sender: &mpsc::Sender<EventNotice>,
-) -> Result<EventNotice, NetError> {
-    let mut response = streamed_response::get(&api.network, &api.server, path, &[]).await?;
+    api: PlatformApi,
+    path: String,
+    sender: mpsc::Sender<EventNotice>,
+) -> Result<(), NetError> {
+    let mut response = streamed_response::get(&api.network, &api.server, &path, &[]).await?;
     if response.status != 200 {
-        return Ok(EventNotice::Refused);
+        let _ended = sender.send(EventNotice::Refused).await;
+        return Ok(());
     }
     while let Some(line) = response.next_line(MAX_LINE).await? {
         if is_relevant(&line) {
@@ -76,7 +72,7 @@ async fn read(
             let _pending = sender.try_send(EventNotice::Changed);
         }
     }
-    Ok(EventNotice::Ended)
+    Ok(())
 }
 
 fn is_relevant(line: &[u8]) -> bool {

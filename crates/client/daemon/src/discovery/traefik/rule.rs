@@ -1,27 +1,26 @@
 //! Finds the hosts in a router's rule
 //! (<https://doc.traefik.io/traefik/reference/routing-configuration/http/routing/rules-and-priority/>).
 
+use std::str::Chars;
+
 /// The functions whose arguments are host names. Traefik also accepts them in upper and mixed case.
 const HOST_FUNCTIONS: [&str; 3] = ["host", "hostheader", "hostsni"];
 
 /// The hosts that a rule matches. Regular expressions and negated parts are left out.
 pub(super) fn hosts(rule: &str) -> Vec<String> {
     let mut hosts = Vec::new();
-    let mut rest = rule;
+    let mut characters = rule.chars();
     let mut word = String::new();
     // Whether the next part is negated, and the same for each open bracket.
     let mut is_negated = false;
     let mut brackets: Vec<(bool, bool)> = Vec::new();
-    let inside_negation =
-        |brackets: &[(bool, bool)]| brackets.iter().any(|(is_negated, _)| *is_negated);
-    while let Some(character) = rest.chars().next() {
-        rest = &rest[character.len_utf8()..];
+    while let Some(character) = characters.next() {
         match character {
             '`' | '"' | '\'' => {
-                let Some((text, after)) = split_literal(rest, character) else { return hosts };
-                rest = after;
+                let Some(text) = read_literal(&mut characters, character) else { return hosts };
+                let is_in_negation = brackets.iter().any(|(is_negated, _)| *is_negated);
                 let is_host = brackets.last().is_some_and(|(_, is_host)| *is_host);
-                if is_host && !inside_negation(&brackets) && text != "*" && !hosts.contains(&text) {
+                if is_host && !is_in_negation && text != "*" && !hosts.contains(&text) {
                     hosts.push(text);
                 }
             }
@@ -39,20 +38,16 @@ pub(super) fn hosts(rule: &str) -> Vec<String> {
     hosts
 }
 
-/// Splits a text after the end of a literal. Only `"` has escapes.
-fn split_literal(text: &str, quote: char) -> Option<(String, &str)> {
+/// Reads a literal up to its closing quote. Only `"` has escapes.
+fn read_literal(characters: &mut Chars<'_>, quote: char) -> Option<String> {
     let mut literal = String::new();
-    let mut characters = text.char_indices();
-    while let Some((position, character)) = characters.next() {
-        match character {
-            _ if character == quote => {
-                return Some((literal, &text[position + quote.len_utf8()..]));
-            }
-            '\\' if quote == '"' => literal.extend(characters.next().map(|(_, escaped)| escaped)),
-            _ => literal.push(character),
+    loop {
+        match characters.next()? {
+            character if character == quote => return Some(literal),
+            '\\' if quote == '"' => literal.extend(characters.next()),
+            character => literal.push(character),
         }
     }
-    None
 }
 
 #[cfg(test)]

@@ -62,10 +62,8 @@ fn fingerprints(files: &[PathBuf]) -> Vec<FileFingerprint> {
 
 fn fingerprint(file: &Path) -> FileFingerprint {
     let metadata = std::fs::metadata(file).ok()?;
-    let (modified, access) = (
-        [metadata.mtime(), metadata.mtime_nsec()],
-        [metadata.mode(), metadata.uid(), metadata.gid()],
-    );
+    let modified = [metadata.mtime(), metadata.mtime_nsec()];
+    let access = [metadata.mode(), metadata.uid(), metadata.gid()];
     Some(([metadata.dev(), metadata.ino(), metadata.size()], modified, access))
 }
 
