@@ -53,7 +53,7 @@ fn print_result(settings: &Settings, access: Option<&AccessReport>, output: &Out
             "panel": settings.rules.panel_size(),
             "quorum": settings.rules.quorum(),
             "serve": serve.map(|(zones, accounts)| json!({ "zones": zones, "accounts": accounts })),
-            "access": access.map(AccessReport::to_json),
+            "access": access,
             "exit": 0,
         })),
         OutputFormat::Text => {

@@ -99,15 +99,15 @@ impl EventLogger {
 impl LogDestination {
     #[cfg(target_os = "linux")]
     fn find(environment: &Environment) -> Self {
-        let is_journal = environment.get("JOURNAL_STREAM").is_some_and(is_standard_output);
-        let socket =
-            is_journal.then(std::os::unix::net::UnixDatagram::unbound).and_then(Result::ok);
         // A slow journal must not block the daemon.
-        let socket = socket.filter(|socket| socket.set_nonblocking(true).is_ok());
-        match socket {
-            Some(socket) => Self::Journal(socket, AtomicBool::new(false)),
-            None => Self::Timestamped(TimeFormatter::local()),
+        if environment.get("JOURNAL_STREAM").is_some_and(is_standard_output)
+            && let Ok(socket) = std::os::unix::net::UnixDatagram::unbound()
+            && socket.set_nonblocking(true).is_ok()
+        {
+            return Self::Journal(socket, AtomicBool::new(false));
         }
+
+        Self::Timestamped(TimeFormatter::local())
     }
 
     #[cfg(not(target_os = "linux"))]

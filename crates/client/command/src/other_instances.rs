@@ -6,6 +6,7 @@ use dynflare_config::ConfigEditor;
 use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
+use itertools::Itertools;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -157,12 +158,10 @@ fn own_names_in_crontab(
 /// The names that a line of a crontab updates: its arguments, and those in `RECORDS` and in the
 /// file of `--config`.
 fn names_in_line(line: &str) -> Vec<String> {
-    let words: Vec<&str> =
-        line.split_whitespace().map(|word| word.trim_matches(['"', '\''])).collect();
+    let words = line.split_whitespace().map(|word| word.trim_matches(['"', '\'']));
     let mut names = Vec::new();
-    for pair in words.windows(2) {
-        let previous = pair[0];
-        let word = pair[1].strip_prefix("RECORDS=").unwrap_or(pair[1]).trim_matches(['"', '\'']);
+    for (previous, word) in words.tuple_windows() {
+        let word = word.strip_prefix("RECORDS=").unwrap_or(word).trim_matches(['"', '\'']);
 
         if matches!(previous, "--config" | "-c") {
             names.extend(names_in_file(word));

@@ -2,7 +2,7 @@
 
 use crate::background_writer::{BackgroundWriter, OutputText};
 use crate::options::{OutputFormat, Verbosity};
-use crate::table::{table, wrap_text};
+use crate::table::{table, wrap_text, wrap_text_to_terminal};
 use crate::terminal;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::{Problem, hint_text};
@@ -108,12 +108,7 @@ impl Output {
             }
             follows_table = is_table;
             match block {
-                Block::Text(text) => {
-                    self.line(&wrap_text(
-                        &adapt_commands(text),
-                        terminal::width(StandardStream::Out),
-                    ));
-                }
+                Block::Text(text) => self.line(&wrap_text_to_terminal(&adapt_commands(text))),
                 Block::Problem(problem) => self.problem(problem),
                 Block::Remark(text) => self.error(text),
                 Block::Table(headings, rows) => self.line(&table(headings, rows.clone())),
@@ -152,9 +147,7 @@ impl Output {
 
     /// Prints the only value of `--json`.
     pub fn json(&self, value: &Value) {
-        let masked = self.without_secrets(value);
-        let text = serde_json::to_string_pretty(&masked).expect("a JSON value can be serialized");
-        self.write(StandardStream::Out, text);
+        self.write(StandardStream::Out, format!("{:#}", self.without_secrets(value)));
     }
 
     /// Prints one of several values of `--json`, on a single line.

@@ -35,20 +35,16 @@ fn layout(headings: &[&str], mut rows: Vec<Vec<String>>, width: Option<usize>) -
     if has_headings {
         rows.insert(0, headings);
     }
-    let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
-    let is_empty = |rows: &[Vec<String>], column: usize| {
-        rows.iter()
-            .skip(usize::from(has_headings))
-            .all(|row| row.get(column).is_none_or(String::is_empty))
-    };
+
     if !has_headings || total_width(&widths(&rows, style::width)) > width {
         // Empty columns are removed first.
-        let visible_columns: Vec<usize> =
-            (0..columns).filter(|column| *column == 0 || !is_empty(&rows, *column)).collect();
-        let cells = |row: &Vec<String>| {
-            visible_columns.iter().filter_map(|column| row.get(*column).cloned()).collect()
-        };
-        rows = rows.iter().map(cells).collect();
+        let lengths = widths(&rows[usize::from(has_headings)..], str::len);
+        let is_visible =
+            |column| column == 0 || lengths.get(column).is_some_and(|length| *length > 0);
+        for row in &mut rows {
+            let cells = row.drain(..).enumerate().filter(|(column, _)| is_visible(*column));
+            *row = cells.map(|(_, cell)| cell).collect();
+        }
     }
     let natural = widths(&rows, style::width);
     let longest_words = widths(&rows, longest_word);
@@ -68,7 +64,7 @@ fn layout(headings: &[&str], mut rows: Vec<Vec<String>>, width: Option<usize>) -
     let mut lines = match widths {
         Some(widths) => rows.iter().flat_map(|row| align(row, &widths)).collect(),
         None if has_headings => blocks(&rows[0], &rows[1..], width),
-        None => rows.iter().flat_map(|row| wrap(&joined(row), width, 4)).collect::<Vec<String>>(),
+        None => rows.iter().flat_map(|row| wrap(&joined(row), width, 4)).collect(),
     };
     if let Some(heading) = lines.first_mut().filter(|_| has_headings) {
         *heading = Style::Strong.paint(&heading);

@@ -31,15 +31,11 @@ pub(super) fn copy(_: &File, _: &File) -> bool {
 }
 
 /// Lets a group read a private file.
-#[cfg_attr(not(unix), expect(clippy::unnecessary_wraps, reason = "only Unix has such groups"))]
 pub(super) fn share(file: &File, group: u32) -> std::io::Result<()> {
     #[cfg(unix)]
-    {
-        std::os::unix::fs::fchown(file, None, Some(group))?;
-        set_mode(file, 0o640)?;
-    }
-    let _ = (file, group);
-    Ok(())
+    std::os::unix::fs::fchown(file, None, Some(group))?;
+    let _ = group;
+    set_mode(file, 0o640)
 }
 
 /// Sets the permissions, whatever the umask is.

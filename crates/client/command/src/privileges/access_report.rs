@@ -7,18 +7,29 @@ use crate::privileges::sandbox::{PathAccess, SandboxPolicy, SandboxUse};
 use dynflare_config::{Environment, Settings};
 use dynflare_report::block::Block;
 use dynflare_report::words::group;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 /// The purpose of what happens before the sandbox starts.
 const CONFIGURATION: &str = "configuration and secrets, before the sandbox starts";
 
 /// The access of a configuration. Secrets are masked.
+#[derive(Serialize)]
 pub(crate) struct AccessReport {
-    obstacle: Option<&'static str>,
+    /// Whether the sandbox is on.
+    sandbox: bool,
+    /// Why it is off.
+    reason: Option<&'static str>,
     limits_sockets: bool,
-    /// The kinds of access and their purposes, with the paths.
-    local: Vec<((&'static str, String), Vec<String>)>,
+    local: Vec<LocalAccess>,
     contacts: Vec<ContactGroup>,
+}
+
+/// The paths with the same kind of access and the same purpose.
+#[derive(Serialize)]
+struct LocalAccess {
+    access: &'static str,
+    purpose: String,
+    paths: Vec<String>,
 }
 
 impl AccessReport {
@@ -43,35 +54,25 @@ impl AccessReport {
         let programs =
             policy.programs.iter().map(|(program, purpose)| row("start", purpose, program));
         let local = group(files.chain(secret_programs).chain(rules).chain(programs));
+        let local = local.into_iter().map(|((access, purpose), paths)| LocalAccess {
+            access,
+            purpose,
+            paths,
+        });
+
         let mut contacts = contacts(settings);
         contacts.iter_mut().flat_map(|group| &mut group.hosts).for_each(|host| *host = clean(host));
-        Self { obstacle: policy.obstacle, limits_sockets: policy.limits_sockets(), local, contacts }
-    }
-
-    pub(crate) fn to_json(&self) -> Value {
-        let local = self.local.iter();
-        let local = local.map(|((access, purpose), paths)| {
-            json!({
-                "access": access, "purpose": purpose, "paths": paths
-            })
-        });
-        let contacts = self.contacts.iter();
-        let contacts = contacts.map(|group| {
-            json!({
-                "purpose": group.purpose, "learns": group.learns, "hosts": group.hosts
-            })
-        });
-        json!({
-            "sandbox": self.obstacle.is_none(),
-            "reason": self.obstacle,
-            "limits_sockets": self.limits_sockets,
-            "local": local.collect::<Vec<_>>(),
-            "contacts": contacts.collect::<Vec<_>>(),
-        })
+        Self {
+            sandbox: policy.obstacle.is_none(),
+            reason: policy.obstacle,
+            limits_sockets: policy.limits_sockets(),
+            local: local.collect(),
+            contacts,
+        }
     }
 
     pub(crate) fn blocks(&self) -> Vec<Block> {
-        let sandbox = match self.obstacle {
+        let sandbox = match self.reason {
             Some(reason) => format!(
                 "the sandbox is off: {reason}; a single run needs this, but is not limited to it:"
             ),
@@ -82,12 +83,10 @@ impl AccessReport {
                      this sandbox, no program can be started:"
                 .to_owned(),
         };
-        let local = self.local.iter();
-        let local = local.map(|((access, purpose), paths)| {
-            vec![(*access).to_owned(), purpose.clone(), paths.join(", ")]
+        let local = self.local.iter().map(|group| {
+            vec![group.access.to_owned(), group.purpose.clone(), group.paths.join(", ")]
         });
-        let contacts = self.contacts.iter();
-        let contacts = contacts.map(|group| {
+        let contacts = self.contacts.iter().map(|group| {
             vec![group.purpose.clone(), group.learns.to_owned(), group.hosts.join(", ")]
         });
         vec![

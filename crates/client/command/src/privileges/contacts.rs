@@ -10,7 +10,7 @@ use dynflare_source::router::{self, events::RouterEventMode};
 use itertools::Itertools;
 
 /// Why hosts are contacted, and what they learn.
-#[derive(Debug)]
+#[derive(Debug, serde::Serialize)]
 pub(crate) struct ContactGroup {
     pub(crate) purpose: String,
     pub(crate) learns: &'static str,

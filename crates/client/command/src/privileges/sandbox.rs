@@ -16,6 +16,7 @@ use unsupported as kernel;
 
 pub use dynflare_config::is_root;
 
+use crate::output_file::paths_in;
 use dynflare_config::{
     self as config, ConfigNotice, Environment, Origin, PlatformSettings, SERVICE_CONFIG,
     SERVICE_STATE_DIR, Settings,
@@ -23,7 +24,6 @@ use dynflare_config::{
 use dynflare_net::atomic_file;
 use dynflare_net::resolv_conf::RESOLV_CONF;
 use dynflare_net::resource::Resource;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 /// What a confined process does.
@@ -312,9 +312,7 @@ impl SandboxPolicy {
 /// The files to which the user has put links into the state directory. A confined run cannot create
 /// links, and root does not follow those of another user.
 fn linked_files(directory: &Path) -> impl Iterator<Item = PathBuf> {
-    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-    let links = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_symlink()));
-    let links = links.map(|entry| entry.path());
+    let links = paths_in(directory).filter(|path| path.is_symlink());
     #[cfg(unix)]
     let links = links.filter(|link| atomic_file::foreign_owner(link).is_none());
     links.filter_map(|link| link.canonicalize().ok()).filter(|target| target.is_file())
