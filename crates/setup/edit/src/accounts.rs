@@ -108,12 +108,10 @@ pub fn add(
     });
 
     name_default_account(edit)?;
-    let provider = account.info.id.to_owned();
-    let values = account.values.clone();
     edit.apply(&FileEdit::SetAccount {
         name: name.clone(),
-        provider,
-        values,
+        info: account.info,
+        values: account.values.clone(),
         references: BTreeMap::new(),
     })?;
     if let Some(base_url) = base_url {

@@ -104,7 +104,7 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Prepare
     let before = edit.draft.settings_without_secrets()?;
     let accounts = accounts::all(&edit.draft)?;
 
-    let SortedRequests { new, existing } = sort_requests(&mut edit, options, &accounts)?;
+    let SortedRequests { new, existing } = sort_requests(&mut edit, options, &accounts, &before)?;
     let has_automatic_types = new.iter().any(|entry| entry.types.is_none());
     let new_names = new.iter().map(|entry| entry.name().to_string()).collect_vec();
 

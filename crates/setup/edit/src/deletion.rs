@@ -50,15 +50,13 @@ impl DeletionRequest {
     ) -> Result<Vec<RecordDeletion>, EditError> {
         let mut deletions = Vec::new();
         for (place, found) in self.places.iter().zip(lookup::records(&self.places).await) {
-            match found {
-                Ok(Some(found)) => deletions.push(self.select_managed(place, found, state)),
-                Ok(None) => {
-                    let hint = "keep the records (`--keep-records`), and delete the name on the \
-                                provider's website";
-                    return Err(self.error(&place.key, &write_only_fault().with_hint(hint)));
-                }
-                Err(fault) => return Err(self.error(&place.key, &fault)),
-            }
+            let error = |fault| self.error(&place.key, &fault);
+            let Some(found) = found.map_err(error)? else {
+                let hint = "keep the records (`--keep-records`), and delete the name on the \
+                            provider's website";
+                return Err(error(write_only_fault().with_hint(hint)));
+            };
+            deletions.push(self.select_managed(place, found, state));
         }
 
         let with_kept_values = deletions.iter().filter(|deletion| !deletion.kept.is_empty());

@@ -1,7 +1,7 @@
 //! The writes of a task that no check makes: deleting records, shortening a TTL in the setup, and
 //! undoing changes.
 
-use crate::lookup::{self, FoundRecords, PARALLEL_REQUESTS, RecordPlace};
+use crate::lookup::{self, FoundRecords, LookupResult, PARALLEL_REQUESTS, RecordPlace};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{DEFAULT_TTL, PlanEffect, RecordChange, RrSetReplacement, Steps};
 use dynflare_core::record::{Record, RecordAttributes, RecordType, comparison_form};
@@ -114,15 +114,11 @@ pub(super) async fn undo(changes: &[DnsChange]) -> Vec<Result<(), Fault>> {
     }
     let mut written = write(&writes).await.into_iter();
 
-    let mut results = Vec::new();
-    for lookup in lookups {
-        results.push(match lookup {
-            Ok(Some(_)) => written.next().expect("each write has a result"),
-            Ok(None) => Err(write_only_fault()),
-            Err(fault) => Err(fault),
-        });
-    }
-    results
+    let result_of = |lookup: LookupResult| match lookup? {
+        Some(_) => written.next().expect("each write has a result"),
+        None => Err(write_only_fault()),
+    };
+    lookups.into_iter().map(result_of).collect()
 }
 
 /// The fault of a provider that neither shows nor deletes records.

@@ -4,6 +4,7 @@ mod differences;
 mod saving;
 mod secrets;
 
+use crate::entries::entry_texts;
 use crate::{EditError, config_keys};
 use dynflare_config::{
     self as config, ConfigArguments, ConfigEditor, ConfigNotice, Diagnostic, Environment,
@@ -247,11 +248,10 @@ impl ConfigDraft {
 
         let settings = self.settings_without_secrets()?;
         let others = settings.all_records().filter(|record| !is_needed(&record.account));
-        let texts: BTreeSet<&String> =
-            others.flat_map(|record| record.duplicate_texts.iter().chain([&record.text])).collect();
+        let texts: BTreeSet<String> = others.flat_map(entry_texts).collect();
 
         let mut reduced = self.clone();
-        reduced.file.remove_records(|text| texts.contains(&text.to_owned()));
+        reduced.file.remove_records(|text| texts.contains(text));
         reduced.file.remove(&["discovery"]);
         reduced.settings(SecretsToRead::ReadRecords)
     }

@@ -103,11 +103,6 @@ impl<'s> ConfigEntries<'s> {
 }
 
 impl ConfigEntry<'_> {
-    /// The texts in the file. There are several if it lists the same records again.
-    pub(crate) fn texts(&self) -> impl Iterator<Item = String> {
-        std::iter::once(&self.record.text).chain(&self.record.duplicate_texts).cloned()
-    }
-
     /// Whether its records are of type A or AAAA.
     pub fn has_addresses(&self) -> bool {
         self.record.key().rtype.family().is_some()
@@ -137,8 +132,13 @@ impl ConfigEntry<'_> {
 
     /// The same change for each of its texts.
     pub(crate) fn edits(&self, edit: EntryEdit) -> impl Iterator<Item = (String, EntryEdit)> {
-        self.texts().zip(std::iter::repeat(edit))
+        entry_texts(self.record).zip(std::iter::repeat(edit))
     }
+}
+
+/// The texts of a record in the file. There are several if it lists the same records again.
+pub(crate) fn entry_texts(record: &RecordSettings) -> impl Iterator<Item = String> {
+    std::iter::once(&record.text).chain(&record.duplicate_texts).cloned()
 }
 
 /// Parses the types of address records.

@@ -16,7 +16,7 @@ use dynflare_core::record_notation::split_options;
 use dynflare_net::encoding::from_form;
 use dynflare_net::secret::Secret;
 use dynflare_provider::name_servers::sibling_adapter;
-use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
+use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use dynflare_targets::kinds::{self, ChannelKind, ChannelTransport};
 use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::Item;
@@ -42,7 +42,7 @@ pub(crate) enum FileEdit {
     /// Adds an account, or replaces its credentials. No earlier secret stays in it.
     SetAccount {
         name: String,
-        provider: String,
+        info: &'static ProviderInfo,
         values: BTreeMap<String, String>,
         /// The references that are saved instead of some of the values. The browser cannot set
         /// them.
@@ -87,8 +87,10 @@ impl FileEdit {
             Self::ChangeEntries(edits) => change_entries(&mut draft.file, edits),
             Self::RemoveRecords(texts) => draft.file.remove_records(|text| texts.contains(text)),
             Self::NameAccount(account) => name_account(&mut draft.file, account),
-            Self::SetAccount { name, provider, values, references } => {
-                let info = editable_provider(&draft.file, name, provider)?;
+            Self::SetAccount { name, info, values, references } => {
+                if !is_editable(draft, name, info) {
+                    return Err(refusal("this account needs the file"));
+                }
                 set_account(draft, name, info, values, references);
             }
             Self::AddSiblingAccount { name, model } => {
@@ -228,19 +230,12 @@ pub fn copy_connection_settings(file: &mut ConfigEditor, first: &str, further: &
     }
 }
 
-/// The provider of an account whose credentials can be entered. An existing account cannot get
-/// another provider.
-fn editable_provider(
-    file: &ConfigEditor,
-    account: &str,
-    provider: &str,
-) -> Result<&'static ProviderInfo, EditError> {
-    let exists = file.get(&["providers", account]).is_some();
-    let info = if exists { provider_of(file, account) } else { registry::find(provider) };
-    match info {
-        Some(info) if info.id == provider && !info.setup_fields().is_empty() => Ok(info),
-        _ => Err(refusal("this account needs the file")),
-    }
+/// Whether the credentials of an account can be entered. An existing account cannot get another
+/// provider.
+fn is_editable(draft: &ConfigDraft, account: &str, info: &ProviderInfo) -> bool {
+    let keeps_provider = !draft.has_account_table(account)
+        || draft.provider_of(account).is_some_and(|own| own.id == info.id);
+    keeps_provider && !info.setup_fields().is_empty()
 }
 
 fn set_account(

@@ -22,7 +22,7 @@ mod deletion;
 mod dns_change;
 pub mod draft;
 pub mod entries;
-pub(crate) mod entry_parts;
+mod entry_parts;
 pub mod file_edit;
 pub mod login;
 pub mod long_ttl;
@@ -38,7 +38,7 @@ pub mod preview;
 pub mod providers;
 pub mod removal;
 pub mod signals;
-pub(crate) mod summary;
+mod summary;
 pub mod transaction;
 mod write_test;
 
@@ -127,9 +127,8 @@ impl EditError {
 
     /// What is wrong.
     pub fn problems(&self) -> Vec<Problem> {
-        let of_error = |error: &Diagnostic| {
-            Problem::error(error.sentence()).with_optional_hint(error.hint().map(str::to_owned))
-        };
+        let of_error =
+            |error: &Diagnostic| Problem::error(error.sentence()).with_optional_hint(error.hint());
         match self {
             Self::Cancelled => vec![Problem::error("cancelled")],
             Self::Invalid(errors) => errors.iter().map(of_error).collect(),

@@ -63,12 +63,7 @@ pub async fn replace(
         ignore_variables(&mut edit.draft, info, &references);
     }
 
-    edit.apply(&FileEdit::SetAccount {
-        name: account.to_owned(),
-        provider: info.id.to_owned(),
-        values,
-        references,
-    })?;
+    edit.apply(&FileEdit::SetAccount { name: account.to_owned(), info, values, references })?;
     check_variables(&mut edit, account, &environment)?;
     with_new_credentials(edit, account).await
 }

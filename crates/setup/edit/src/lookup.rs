@@ -11,7 +11,7 @@ use dynflare_core::record::{
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, ZoneResponse};
 use dynflare_provider::registry::{self, ProviderInfo};
 use dynflare_provider::zone_guess::guess_zone;
-use dynflare_provider::{Adapter, ProviderZone, RecordFilter, name_servers};
+use dynflare_provider::{Adapter, CredentialPermissions, ProviderZone, RecordFilter, name_servers};
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -124,6 +124,12 @@ pub async fn zones(adapter: Option<&Adapter>) -> Result<Option<Vec<DomainName>>,
     Ok(Some(request.await?.into_iter().map(|zone| zone.name).sorted().collect()))
 }
 
+/// What the provider says about the credentials.
+pub async fn permissions(adapter: Option<&Adapter>) -> Option<CredentialPermissions> {
+    let Some(Adapter::Records(records)) = adapter else { return None };
+    Some(records.permissions()?.await)
+}
+
 /// The zone of a name. The provider is not asked if its name and ID are known. `None` if the
 /// provider has no zones.
 pub async fn zone(
@@ -158,12 +164,7 @@ pub(crate) async fn records(places: &[RecordPlace]) -> Vec<LookupResult> {
 
 /// Lists the records for the results of one zone. If that fails, each result becomes the fault.
 async fn fill_in_records(mut results: Vec<&mut LookupResult>) {
-    let mut sets = Vec::new();
-    for result in &mut results {
-        if let Ok(Some(found)) = result {
-            sets.push(found);
-        }
-    }
+    let sets = results.iter_mut().filter_map(|result| result.as_mut().ok()?.as_mut()).collect_vec();
     let keys = sets.iter().map(|set| set.key.clone()).collect_vec();
 
     match list(&sets[0].adapter, &sets[0].zone, &keys).await {

@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 use types::{add_types, remove_types};
 
 /// The key that sets the types, which are not an option in the file.
-pub(super) const TYPE: &str = "type";
+const TYPE: &str = "type";
 
 /// The options that decide which values a record has.
 const VALUE_OPTIONS: [&str; 5] = ["content", "host_id", "prefix_len", "source", "uplink"];

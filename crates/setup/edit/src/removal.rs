@@ -4,7 +4,7 @@ use crate::EditError;
 use crate::accounts::may_share_records;
 use crate::deletion::DeletionRequest;
 use crate::draft::ConfigDraft;
-use crate::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
+use crate::entries::{ConfigEntries, ConfigEntry, entry_texts, list_names, require_names};
 use crate::entry_parts::EntryEdit;
 use crate::file_edit::FileEdit;
 use crate::lookup::{self, RecordPlace};
@@ -191,7 +191,7 @@ pub(super) fn remove_entries(
         let mut staying = entry.types.clone();
         staying.retain(|rtype| !keys.contains(&entry.key(*rtype)));
         if staying.is_empty() {
-            texts.extend(entry.texts());
+            texts.extend(entry_texts(entry.record));
             continue;
         }
 

@@ -134,20 +134,13 @@ pub async fn run(
     let mut transaction = Transaction::begin(edit, &context)?;
 
     let applied = until_signal(&context.interrupt, Box::pin(transaction.apply(planned))).await;
-    let applied = match applied {
-        None => Err(EditError::Cancelled),
+    let error = match applied {
+        Some(Ok(())) => return Ok(transaction.finish()),
+        Some(Err(error)) if !context.interrupt.is_set() => error,
         // A signal ends the detection, so the error would blame the sources.
-        Some(Err(_)) if context.interrupt.is_set() => Err(EditError::Cancelled),
-        Some(result) => result,
+        Some(Err(_)) | None => EditError::Cancelled,
     };
-
-    let result = match applied {
-        Ok(()) => Ok(transaction.finish()),
-        Err(error) => Err(Box::pin(transaction.undo(error)).await),
-    };
-
-    drop(context.lock);
-    result
+    Err(Box::pin(transaction.undo(error)).await)
 }
 
 /// Updates the records with new credentials, and fails if they cannot write. The caller saves them
@@ -268,18 +261,14 @@ impl<'t> Transaction<'t> {
 
     /// The lines about the round, or its error.
     fn describe_round(&self) -> Result<Vec<Block>, EditError> {
-        let error = match self.edit.describe(&self.events, RoundMode::Apply, &self.settings) {
-            Ok(lines) => return Ok(lines),
-            Err(error) => error,
-        };
-
-        // The changes are undone after an error, so its message leaves them out.
-        let mut unchanged = self.events.clone();
-        unchanged.retain(|event| !matches!(event.outcome, RecordOutcome::Changed(..)));
-        match self.edit.describe(&unchanged, RoundMode::Apply, &self.settings) {
-            Err(without_changes) => Err(without_changes),
-            Ok(_) => Err(error),
+        let lines = self.edit.describe(&self.events, RoundMode::Apply, &self.settings);
+        if lines.is_err() {
+            // The changes are undone after an error, so its message leaves them out.
+            let mut unchanged = self.events.clone();
+            unchanged.retain(|event| !matches!(event.outcome, RecordOutcome::Changed(..)));
+            self.edit.describe(&unchanged, RoundMode::Apply, &self.settings)?;
         }
+        lines
     }
 
     /// What these outcomes have written or may have written, as far as an undo concerns it.

@@ -2,6 +2,7 @@
 //! reads them.
 
 use crate::EditError;
+use crate::entries::list_names;
 use crate::lookup::{self, LookupResult};
 use dynflare_config::Settings;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -10,9 +11,8 @@ use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_provider::Adapter;
-use dynflare_provider::permissions::{CredentialPermissions, ZonePermissions};
+use dynflare_provider::permissions::ZonePermissions;
 use dynflare_report::credential_text::expiry_warning;
-use dynflare_report::words::join_some;
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use itertools::Itertools as _;
@@ -31,7 +31,7 @@ pub(super) async fn run(
 ) -> Result<Vec<String>, EditError> {
     let events = events.iter().filter(|event| event.account == account).collect_vec();
     let adapter = adapters.get(settings, account, None, &round_setup::network(settings));
-    let permissions = read_permissions(adapter.as_ref()).await;
+    let permissions = lookup::permissions(adapter.as_ref()).await;
     let expiry = permissions
         .as_ref()
         .and_then(|permissions| expiry_warning(permissions, dynflare_engine::now()));
@@ -52,7 +52,7 @@ pub(super) async fn run(
     let mut notes = inactive_zone_notes(&zones, &events);
     notes.extend(expiry.map(|warning| format!("{}; {}", warning.cause, warning.hint)));
     if !untested.is_empty() {
-        let names = join_some(&untested.into_iter().collect_vec());
+        let names = list_names(untested);
         notes.push(format!(
             "writing was not tested for {names}; the next change of the address shows whether it \
              works"
@@ -160,12 +160,6 @@ fn read_only_error(name: &DomainName, fault: &Fault, settings: &Settings) -> Edi
         fault,
         settings,
     )
-}
-
-/// What the provider says about the credentials.
-async fn read_permissions(adapter: Option<&Adapter>) -> Option<CredentialPermissions> {
-    let Some(Adapter::Records(records)) = adapter else { return None };
-    Some(records.permissions()?.await)
 }
 
 /// A note for each zone of these records in which writes succeed without an effect.

@@ -3,7 +3,7 @@
 
 use crate::accounts::may_share_records;
 use crate::add::NewEntry;
-use crate::entries::list_names;
+use crate::entries::{entry_texts, list_names};
 use crate::entry_parts::{EntryEdit, EntryHead, EntryOptions};
 use crate::file_edit::FileEdit;
 use crate::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer};
@@ -64,7 +64,7 @@ impl EntryMoves {
         }
 
         let entry_edit = EntryEdit { head: Some(head.clone()), options };
-        for text in std::iter::once(&record.text).chain(&record.duplicate_texts) {
+        for text in entry_texts(record) {
             self.edits.insert(text.clone(), entry_edit.clone());
             // Adding a new account writes the previous one in front of each name that had none.
             self.edits.insert(format!("{}:{}", record.account, text.trim()), entry_edit.clone());

@@ -46,16 +46,16 @@ pub(super) fn sort_requests(
     edit: &mut PreparedEdit,
     options: &AddOptions,
     accounts: &BTreeMap<String, &'static ProviderInfo>,
+    settings: &Settings,
 ) -> Result<SortedRequests, EditError> {
-    let settings = edit.draft.settings_without_secrets()?;
-    let entries = ConfigEntries::new(&settings);
+    let entries = ConfigEntries::new(settings);
 
     let mut new = Vec::new();
     let mut existing = Vec::new();
     let mut known_names = Vec::new();
     for text in &options.records {
         let entry =
-            NewEntry::parse(text, options, accounts, &settings).map_err(|error| match error {
+            NewEntry::parse(text, options, accounts, settings).map_err(|error| match error {
                 // A location would refer to the command line.
                 EditError::Invalid(errors) if edit.draft.is_for_browser => {
                     EditError::in_draft(errors)

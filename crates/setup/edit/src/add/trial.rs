@@ -202,16 +202,16 @@ impl AccountTrial<'_> {
         settings: &Settings,
     ) -> Result<Option<AccountRefusal>, EditError> {
         let name = candidate.entry.name();
+        let head = format!("cannot add {name}");
         let own_zones = self.info.own_zones();
         if !own_zones.is_empty() && name.longest_zone(&own_zones).is_none() {
             let cause = format!("{} only has names below {}", self.info.name, join_and(&own_zones));
-            let error = EditError::usage(&format!("cannot add {name}"), &cause, None);
+            let error = EditError::usage(&head, &cause, None);
             return Ok(Some(self.missing_zone_refusal(error)));
         }
 
         if let Some(fault) = update_url::subdomain_fault(self.info.id, name) {
-            let error =
-                EditError::usage(&format!("cannot add {name}"), &fault.what, fault.hint.as_deref());
+            let error = EditError::usage(&head, &fault.what, fault.hint.as_deref());
             // Another account would not help, but the user can correct the name for a new one.
             return if self.kind == TrialKind::New {
                 Ok(Some(self.refusal(error)))

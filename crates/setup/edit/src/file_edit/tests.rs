@@ -3,6 +3,7 @@
 use super::*;
 use dynflare_config::{ConfigArguments, Environment};
 use dynflare_core::name::DomainName;
+use dynflare_provider::registry;
 use std::path::Path;
 
 pub(crate) fn draft(text: &str) -> ConfigDraft {
@@ -27,7 +28,7 @@ fn account(name: &str, provider: &str, values: &[(&str, &str)]) -> FileEdit {
         values.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
     FileEdit::SetAccount {
         name: name.to_owned(),
-        provider: provider.to_owned(),
+        info: registry::find(provider).expect("a provider"),
         values,
         references: BTreeMap::new(),
     }

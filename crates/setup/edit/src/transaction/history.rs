@@ -19,12 +19,6 @@ struct NameRecords {
     removed: Vec<RecordIdentity>,
 }
 
-/// What a regular check would save if it had the results of this task.
-struct CheckResults {
-    state: SavedState,
-    history: Vec<HistoryEvent>,
-}
-
 impl Transaction<'_> {
     pub(super) fn write_history(&mut self) {
         let now = dynflare_engine::now();
@@ -32,9 +26,9 @@ impl Transaction<'_> {
 
         let mut events = Vec::new();
         if !self.events.is_empty() {
-            let check = self.evaluate_like_a_check(now, &cleaner);
-            self.save_status_details(check.state);
-            events = changes_among(check.history);
+            let mut state = self.state.lock().clone();
+            events = changes_among(self.evaluate_like_a_check(&mut state, now, &cleaner));
+            self.save_status_details(state);
         }
 
         for change in &self.dns_changes {
@@ -94,17 +88,20 @@ impl Transaction<'_> {
             .collect()
     }
 
-    /// This works on a copy of the state, and changes nothing.
-    fn evaluate_like_a_check(&self, now: u64, cleaner: &Cleaner) -> CheckResults {
+    /// The history that a regular check would write for these results. `state` is a copy, and gets
+    /// what the check would save.
+    fn evaluate_like_a_check(
+        &self,
+        state: &mut SavedState,
+        now: u64,
+        cleaner: &Cleaner,
+    ) -> Vec<HistoryEvent> {
         let mut settings = Settings::clone(&self.settings);
         settings.records.retain(|record| self.edit.is_updated(&record.account_rrset_key()));
         let network = round_setup::network(&settings);
         let setup = RoundSetup::with_adapters(network, &settings, &self.edit.draft.adapters);
 
-        let mut state = self.state.lock().clone();
-        let history =
-            evaluate_single_run(&settings, &setup, &self.events, &mut state, now, cleaner).events;
-        CheckResults { state, history }
+        evaluate_single_run(&settings, &setup, &self.events, state, now, cleaner).events
     }
 
     /// Saves only what `dynflare status` shows, such as warnings.
