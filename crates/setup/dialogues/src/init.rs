@@ -95,6 +95,8 @@ struct GivenAnswers {
     draft: ConfigDraft,
     options: AddOptions,
     start: Option<StartMethod>,
+    /// Whether the file of the draft exists.
+    exists: bool,
 }
 
 /// Runs the setup, writes the files and lists them.
@@ -176,9 +178,9 @@ async fn set_up_in_browser(
     arguments: &Args,
     terminal: &TerminalSession<'_>,
 ) -> Result<Exit, EditError> {
-    let GivenAnswers { draft, mut options, start } = read_given_answers(arguments, terminal)?;
+    let GivenAnswers { draft, mut options, start, exists } =
+        read_given_answers(arguments, terminal)?;
 
-    let exists = draft.path.symlink_metadata().is_ok();
     if exists {
         let path = draft.path.display();
         terminal
@@ -204,11 +206,11 @@ async fn set_up_at_terminal(
     arguments: &Args,
     terminal: &TerminalSession<'_>,
 ) -> Result<Exit, EditError> {
-    let GivenAnswers { draft, mut options, start } = read_given_answers(arguments, terminal)?;
+    let GivenAnswers { draft, mut options, start, exists } =
+        read_given_answers(arguments, terminal)?;
     terminal.say(INTRODUCTION);
 
     // An existing file is reported before any other question and any request to the provider.
-    let exists = draft.path.symlink_metadata().is_ok();
     if exists && !arguments.force {
         confirm_overwriting(&draft.path, &draft.previous_text(), terminal).await?;
     }
@@ -240,9 +242,9 @@ async fn set_up_from_arguments(
     arguments: &Args,
     terminal: &TerminalSession<'_>,
 ) -> Result<Exit, EditError> {
-    let GivenAnswers { draft, mut options, start } = read_given_answers(arguments, terminal)?;
+    let GivenAnswers { draft, mut options, start, exists } =
+        read_given_answers(arguments, terminal)?;
 
-    let exists = draft.path.symlink_metadata().is_ok();
     if exists && !arguments.force {
         return Err(finish::file_exists_error(&draft.path));
     }
@@ -311,7 +313,8 @@ fn read_given_answers(
         None if terminal.environment.is_for_service() => Some(StartMethod::Manual),
         None => None,
     };
-    Ok(GivenAnswers { draft, options, start })
+    let exists = draft.path.symlink_metadata().is_ok();
+    Ok(GivenAnswers { draft, options, start, exists })
 }
 
 /// A configuration with the settings among the arguments.

@@ -10,6 +10,7 @@ use dynflare_command::output::Output;
 use dynflare_config::Diagnostic;
 use dynflare_import::{ExtractedSecret, ImportFinding, ImportFindingKind, ImportedConfig};
 use dynflare_messages::shell::quote_path;
+use itertools::Itertools as _;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
@@ -230,12 +231,12 @@ fn json_result(
     };
 
     json!({
-        "from": imported.tools.iter().flatten().map(|tool| tool.word()).collect::<Vec<_>>(),
+        "from": imported.tools.iter().flatten().map(|tool| tool.word()).collect_vec(),
         "configuration": configuration,
         "records": imported.records,
-        "secrets": imported.secrets.iter().map(secret_json).collect::<Vec<_>>(),
-        "findings": imported.findings.iter().map(finding_json).collect::<Vec<_>>(),
-        "remaining": errors.iter().map(Diagnostic::to_json).collect::<Vec<_>>(),
+        "secrets": imported.secrets.iter().map(secret_json).collect_vec(),
+        "findings": imported.findings.iter().map(finding_json).collect_vec(),
+        "remaining": errors.iter().map(Diagnostic::to_json).collect_vec(),
         "next": next,
         "exit": outcome.exit().code(),
     })

@@ -20,11 +20,10 @@ pub(super) fn folder(path: &Path) -> PathBuf {
 pub(super) fn files(path: &Path, imported: &ImportedConfig) -> Vec<FileToWrite> {
     let folder = folder(path);
     let configuration = imported.configuration(&SecretPlacement::Files(String::new()));
-    let mut files =
-        vec![FileToWrite::new(folder.join("dynflare.toml"), configuration, FileMode::Private)];
-    files.push(
+    let mut files = vec![
+        FileToWrite::new(folder.join("dynflare.toml"), configuration, FileMode::Private),
         FileToWrite::usual(folder.join("credentials.conf"), drop_in(imported)).without_backup(),
-    );
+    ];
     for (name, text) in DeploymentKind::Systemd.files_for(&generate::current_program()) {
         files.push(FileToWrite::usual(folder.join(name), text).without_backup());
     }

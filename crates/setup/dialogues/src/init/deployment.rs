@@ -60,17 +60,11 @@ fn customize(kind: DeploymentKind, text: &str, names: &[String], path: &Path) ->
             let example = format!("files: [{EXAMPLE_SECRET}]");
             let list = format!("files: [{}]", names.join(", "));
             let first = names.first().map_or("the secrets", String::as_str);
-            replace_all(text, &[(&example, &list), (EXAMPLE_SECRET, first)])
+            // The list is not searched again: the name of a secret can contain that of the example.
+            text.split(&example).map(|part| part.replace(EXAMPLE_SECRET, first)).join(&list)
         }
         _ => kind.with_config(text, path),
     }
-}
-
-/// Replaces each text with the one next to it. Replacements are not searched: the name of a secret
-/// can contain that of the example.
-fn replace_all(text: &str, rows: &[(&str, &str)]) -> String {
-    let Some(((old, new), others)) = rows.split_first() else { return text.to_owned() };
-    text.split(old).map(|part| replace_all(part, others)).join(new)
 }
 
 #[cfg(test)]

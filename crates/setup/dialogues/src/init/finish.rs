@@ -169,20 +169,20 @@ pub(super) fn find_existing(
 /// The files of the configuration, and those to start Dynflare automatically, with their steps for
 /// the user.
 fn all_files(choices: &SetupChoices) -> SetupFiles {
+    let draft = &choices.edit.draft;
+    let mut files = draft.files();
     // The setup replaces the whole configuration, so the previous one is kept.
-    let files = choices
-        .edit
-        .draft
-        .files()
-        .into_iter()
-        .map(|file| FileToWrite { needs_backup: true, ..file });
-    let files = files.collect();
-    let StartMethod::Files(kind) = choices.start else {
-        return SetupFiles { files, deployment_steps: None };
-    };
+    for file in &mut files {
+        file.needs_backup = true;
+    }
 
-    let (deployment, steps) = deployment::generate_files(kind, &choices.edit.draft);
-    SetupFiles { files: [files, deployment].concat(), deployment_steps: Some(steps) }
+    let mut deployment_steps = None;
+    if let StartMethod::Files(kind) = choices.start {
+        let (deployment, steps) = deployment::generate_files(kind, draft);
+        files.extend(deployment);
+        deployment_steps = Some(steps);
+    }
+    SetupFiles { files, deployment_steps }
 }
 
 fn paths(files: &[FileToWrite]) -> Vec<String> {

@@ -16,7 +16,7 @@ fn parse_leniently(text: &str) -> DeTable<'_> {
 fn names(document: &DeTable<'_>) -> Vec<String> {
     let items = match document.get("records").map(Spanned::get_ref) {
         Some(DeValue::Array(items)) => items.iter().collect(),
-        _ => document.get("records").into_iter().collect::<Vec<_>>(),
+        _ => document.get("records").into_iter().collect_vec(),
     };
     items.into_iter().filter_map(|item| item.get_ref().as_str()).map(full_name).collect()
 }

@@ -69,9 +69,8 @@ async fn choose_zone(
     terminal: &TerminalSession<'_>,
 ) -> Result<Option<DomainName>, EditError> {
     let needs_no_zone = zones.is_empty() && info.ignores_zones();
-    let is_full = |word: &String| match parse_name(word, None) {
-        Ok(name) => needs_no_zone || name.longest_zone(zones).is_some(),
-        Err(_) => false,
+    let is_full = |word: &String| {
+        parse_name(word, None).is_ok_and(|name| needs_no_zone || name.longest_zone(zones).is_some())
     };
     let has_only_full_names = !words.is_empty() && words.iter().all(is_full);
 

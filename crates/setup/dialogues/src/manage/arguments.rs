@@ -124,16 +124,11 @@ impl EditCommand<'_> {
 
     /// Whether new credentials come from the user's answers.
     pub(super) fn asks_for_credentials(self) -> bool {
-        match self {
-            Self::Add(AddArgs { credentials, .. }) | Self::Login(LoginArgs { credentials, .. }) => {
-                !credentials.is_given()
-            }
-            Self::Set(_)
-            | Self::Remove(_)
-            | Self::AddNotification(_)
-            | Self::RemoveNotifications(_)
-            | Self::Page(_) => false,
-        }
+        matches!(
+            self,
+            Self::Add(AddArgs { credentials, .. }) | Self::Login(LoginArgs { credentials, .. })
+                if !credentials.is_given()
+        )
     }
 }
 

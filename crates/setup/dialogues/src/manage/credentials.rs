@@ -11,7 +11,7 @@ use dynflare_edit::providers::{self, asked_fields};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest::nearest;
 use dynflare_provider::registry::{
-    self, AccountField, FieldChoice, FieldLines, FieldRequirement, FieldVisibility, ProviderInfo,
+    self, AccountField, FieldChoice, FieldRequirement, FieldVisibility, ProviderInfo,
 };
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -206,7 +206,7 @@ impl CredentialArgs {
             let is_required =
                 field.requirement == FieldRequirement::Required && !saved.contains_key(field.key);
 
-            let given = self.given(field, info, terminal).await.transpose();
+            let given = self.given(field, info, terminal).await;
             let mut value = given.map_err(|reason| EditError::in_argument(&argument, &reason))?;
             if value.is_none() && is_required {
                 terminal
@@ -240,36 +240,32 @@ impl CredentialArgs {
     /// The value of a field in these options or in a variable.
     async fn given(
         &self,
-        field: &'static AccountField,
+        field: &AccountField,
         info: &ProviderInfo,
         terminal: &TerminalSession<'_>,
-    ) -> Option<Result<String, String>> {
-        match (self.fields().remove(field.key), &self.token_file, field.visibility) {
-            (Some(value), _, FieldVisibility::Plain) => Some(Ok(value)),
+    ) -> Result<Option<String>, String> {
+        let value = match (self.fields().remove(field.key), &self.token_file, field.visibility) {
+            (Some(value), _, FieldVisibility::Plain) => value,
             (Some(value), _, FieldVisibility::Secret) => {
-                Some(read_reference((field.key, field.lines), &value, terminal).await)
+                read_reference(field, &value, terminal).await?
             }
             (None, Some(path), FieldVisibility::Secret)
                 if Some(field.key) == token_file_key(info) =>
             {
-                Some(read_file((field.key, field.lines), path, terminal).await)
+                read_file(field, path, terminal).await?
             }
             (None, _, _) => {
-                let found = secret_from_variables(
-                    &field.variables(info.id),
-                    field.key,
-                    field.lines,
-                    terminal.environment,
-                )?;
-                match found {
-                    Ok((secret, origin)) => {
-                        terminal.say(&format!("{}: from {origin}", field.key));
-                        Some(Ok(secret.expose().to_owned()))
-                    }
-                    Err(error) => Some(Err(error.problem.title)),
-                }
+                let names = field.variables(info.id);
+                let found =
+                    secret_from_variables(&names, field.key, field.lines, terminal.environment);
+                let Some(found) = found else { return Ok(None) };
+
+                let (secret, origin) = found.map_err(|error| error.problem.title)?;
+                terminal.say(&format!("{}: from {origin}", field.key));
+                secret.expose().to_owned()
             }
-        }
+        };
+        Ok(Some(value))
     }
 
     /// Fails if the provider does not have one of the given credentials.
@@ -354,7 +350,7 @@ fn introduce_field(
 
 /// Asks for a value. If the answer is invalid, prints the reason and returns `None`.
 async fn ask(
-    field: &'static AccountField,
+    field: &AccountField,
     saved: Option<&String>,
     terminal: &TerminalSession<'_>,
 ) -> Result<Option<String>, EditError> {
@@ -375,7 +371,7 @@ async fn ask(
     if answer.expose().trim().is_empty() {
         return Ok(Some(String::new()));
     }
-    match resolve((field.key, field.lines), &answer, terminal) {
+    match resolve(field, &answer, terminal) {
         Ok(value) => Ok(Some(value)),
         Err(reason) => {
             terminal.say(&reason);
@@ -396,7 +392,7 @@ fn token_file_key(info: &ProviderInfo) -> Option<&'static str> {
 
 /// Reads the secret in a file, or from standard input for `-`.
 pub(crate) async fn read_file(
-    field: (&'static str, FieldLines),
+    field: &AccountField,
     path: &std::path::Path,
     terminal: &TerminalSession<'_>,
 ) -> Result<String, String> {
@@ -410,10 +406,11 @@ pub(crate) async fn read_file(
 
 /// Reads the secret that an argument refers to.
 async fn read_reference(
-    (key, lines): (&'static str, FieldLines),
+    field: &AccountField,
     text: &str,
     terminal: &TerminalSession<'_>,
 ) -> Result<String, String> {
+    let key = field.key;
     let text = text.trim();
     if matches!(text, "-" | "stdin") {
         // A blocking read would ignore signals.
@@ -423,7 +420,7 @@ async fn read_reference(
                 .map_err(|error| error.to_string())?
         };
         let text = terminal.standard_input.get_or_init(read).await.clone()?;
-        return resolve((key, lines), &text, terminal);
+        return resolve(field, &text, terminal);
     }
 
     if !is_reference(text) {
@@ -432,7 +429,7 @@ async fn read_reference(
              arguments: file:PATH, env:NAME, credential:NAME, or - for standard input"
         ));
     }
-    resolve((key, lines), &Secret::new(text), terminal)
+    resolve(field, &Secret::new(text), terminal)
 }
 
 fn read_standard_input(key: &str) -> Result<Secret, String> {
@@ -450,12 +447,16 @@ fn read_standard_input(key: &str) -> Result<Secret, String> {
 
 /// Reads a secret as the user types it: its value or a reference.
 fn resolve(
-    (key, lines): (&'static str, FieldLines),
+    field: &AccountField,
     text: &Secret,
     terminal: &TerminalSession<'_>,
 ) -> Result<String, String> {
-    let result =
-        secret_from_prompt_answer(text, (key, "standard input"), lines, terminal.environment);
+    let result = secret_from_prompt_answer(
+        text,
+        (field.key, "standard input"),
+        field.lines,
+        terminal.environment,
+    );
     let (secret, notes) = result.map_err(|error| match error.hint() {
         Some(hint) => format!("{}; {hint}", error.message()),
         None => error.message().to_owned(),

@@ -10,7 +10,7 @@ use dynflare_install::service;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_net::error::os_error_text;
 use dynflare_net::own_machine::link_address;
-use dynflare_provider::registry::FieldLines;
+use dynflare_provider::registry::AccountField;
 use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
 use toml_edit::Value;
@@ -87,7 +87,8 @@ pub(super) async fn change_password(
     }
 
     let text = if let Some(path) = &arguments.password_file {
-        let text = read_file(("the password", FieldLines::One), path, terminal).await;
+        let field = AccountField::secret("the password", "the password of the page");
+        let text = read_file(&field, path, terminal).await;
         text.map_err(|reason| EditError::in_argument("--password-file", &reason))?
     } else {
         // An existing password can have a file of its own.

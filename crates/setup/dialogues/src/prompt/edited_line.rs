@@ -42,13 +42,7 @@ impl EditedLine {
             }
             Key::DeleteBefore => self.before.clear(),
             Key::DeleteAfter => self.after.clear(),
-            Key::Up
-            | Key::Down
-            | Key::PageUp
-            | Key::PageDown
-            | Key::Enter
-            | Key::Cancel
-            | Key::Other => {}
+            _ => {}
         }
     }
 

@@ -117,7 +117,7 @@ pub(super) fn choose(
         let key = next_key(input, &search.line)?;
         if key != Key::Enter {
             search.apply(key);
-        } else if let Some(item) = search.selected_item() {
+        } else if let Some(item) = search.matches.get(search.selected) {
             print(output, &format!("{}{ERASE_BELOW}{}\n", area.move_to(0), item.id));
             return Ok(item.id);
         }
@@ -147,10 +147,6 @@ impl<'i> ListSearch<'i> {
     fn new(items: &'i [ListItem], preferred: &str) -> Self {
         let selected = items.iter().position(|item| item.id == preferred).unwrap_or_default();
         Self { items, line: EditedLine::default(), matches: items.to_vec(), selected }
-    }
-
-    fn selected_item(&self) -> Option<ListItem> {
-        self.matches.get(self.selected).cloned()
     }
 
     fn apply(&mut self, key: Key) {
