@@ -121,8 +121,7 @@ impl Finding {
     }
 
     /// Sets the cause and the hint.
-    #[must_use]
-    pub fn explained_by(self, explanation: Explanation) -> Self {
+    fn explained_by(self, explanation: Explanation) -> Self {
         Self { problem: self.problem.with_explanation(explanation), ..self }
     }
 

@@ -24,6 +24,7 @@ use dynflare_messages::problem::hint_line;
 use dynflare_report::block::Block;
 use dynflare_report::human::DetailLevel;
 use facts::VisitorFacts;
+use itertools::Itertools as _;
 use link::{LinkOutcome, LinkRelevance, LinkState, VisitorLink};
 use serde_json::{Value, json};
 use strum::VariantArray as _;
@@ -50,17 +51,16 @@ pub async fn run(target: &ServiceTarget, settings: &Settings, output: &Output) -
             "name": target.name.as_str(),
             "port": target.port,
             "protocol": target.protocol.as_str().to_lowercase(),
-            "families": paths.iter().map(VisitorPath::to_json).collect::<Vec<_>>(),
+            "families": paths.iter().map(VisitorPath::to_json).collect_vec(),
             "exit": exit.code(),
         })),
         OutputFormat::Text if output.detail == DetailLevel::Quiet => {
-            output
-                .blocks(&broken.iter().map(|path| path.summary(output.detail)).collect::<Vec<_>>());
+            output.blocks(&broken.iter().map(|path| path.summary(output.detail)).collect_vec());
         }
         OutputFormat::Text => {
             let tables = paths.iter().filter_map(VisitorPath::table);
             let summaries = paths.iter().map(|path| path.summary(output.detail));
-            output.blocks(&summaries.chain(tables).collect::<Vec<_>>());
+            output.blocks(&summaries.chain(tables).collect_vec());
         }
     }
     exit

@@ -72,7 +72,7 @@ async fn check_with_accounts(
     let now = dynflare_engine::now();
     let LoadedState { mut saved_state, warning, .. } = round_setup::read_saved_state(settings);
     let problems = discovery::find_services(settings, network, &mut saved_state, now).await;
-    let history = read_history(settings);
+    let history = read_history(settings, cleaner);
 
     let (network_results, plan, permissions) = tokio::join!(
         check_network(settings, arguments, network, cleaner),
@@ -98,29 +98,20 @@ async fn check_with_accounts(
     findings.extend(providers::check_skipped_families(settings, &events, cleaner).await);
     findings.extend(resolution::check_resolution(settings, &events, network).await);
 
-    let past_events = match &history {
-        Ok(history) => history.events.as_slice(),
-        Err(_) => &[],
-    };
-    findings.extend(other_clients::judge(&events, past_events, now, cleaner));
-
     if let Some(warning) = warning {
         findings.push(files::judge_read_error(&warning.to_string(), cleaner));
     }
-    if let Err(reason) = history {
-        findings.push(files::judge_read_error(&reason, cleaner));
-    }
+    let history = value_or_report(history, &mut findings);
+    findings.extend(other_clients::judge(&events, &history.events, now, cleaner));
 
     CheckResults { findings, is_offline: is_offline && !events.iter().any(providers::has_answered) }
 }
 
-fn read_history(settings: &Settings) -> Result<HistoryContents, String> {
-    match &settings.state_dir.value {
-        Some(directory) => {
-            history::read(directory).map_err(|error| format!("cannot read the history: {error}"))
-        }
-        None => Ok(HistoryContents::default()),
-    }
+fn read_history(settings: &Settings, cleaner: &Cleaner) -> Result<HistoryContents, Finding> {
+    let Some(directory) = &settings.state_dir.value else { return Ok(HistoryContents::default()) };
+    history::read(directory).map_err(|error| {
+        files::judge_read_error(&format!("cannot read the history: {error}"), cleaner)
+    })
 }
 
 /// Runs one check in its own task. If it panics, that is a finding, and the other checks continue.
@@ -134,8 +125,7 @@ async fn spawn_check<T: Send + 'static>(
     })
 }
 
-/// The value from [`spawn_check`]. After a panic, it is empty, and the error is added to the
-/// findings.
+/// The value of a check. After a failure, it is empty, and the error is added to the findings.
 fn value_or_report<T: Default>(result: Result<T, Finding>, findings: &mut Vec<Finding>) -> T {
     match result {
         Ok(value) => value,

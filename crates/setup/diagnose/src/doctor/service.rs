@@ -6,7 +6,6 @@ use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::machine_report::MachineReport;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
-use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::ProblemLevel;
 
 /// Adds the daemon's problems that are not among the findings yet, or that the service does not
@@ -24,8 +23,7 @@ pub(super) async fn add_daemon_problems(findings: &mut Vec<Finding>, folders: &S
 
     for problem in daemon.problems {
         let level = if problem.is_failure { ProblemLevel::Error } else { ProblemLevel::Warning };
-        let mut finding = Finding::new(level, Service, problem.sentence());
-        finding.problem.explanation.hint = problem.hint.map(Hint::from);
+        let finding = Finding::new(level, Service, problem.sentence()).optional_hint(problem.hint);
 
         if findings.iter().all(|known| known.message() != finding.message()) {
             findings.push(finding);

@@ -1,7 +1,6 @@
 //! Judges the connection: whether a name with the public address leads to this machine.
 
 use crate::findings::{Finding, FindingSubject};
-use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
@@ -12,9 +11,7 @@ use dynflare_report::nat::{NatReport, Reachability};
 
 /// The finding about an address family that a record needs, if enough is known. `quorum` reports a
 /// missing family and a missing agreement.
-pub fn judge_reachability(report: &NatReport, need: Option<FamilyRequirement>) -> Option<Finding> {
-    need?;
-
+pub fn judge_reachability(report: &NatReport) -> Option<Finding> {
     let finding = |level| Finding::new(level, FindingSubject::Connection, report.to_string());
     let port_hint = Hint::command(
         "to check whether visitors can reach a service, run `dynflare doctor NAME:PORT`",
@@ -79,14 +76,13 @@ mod tests {
             ("", "", "", None),
         ] {
             let report = report(router, local_address, public);
-            let found = judge_reachability(&report, Some(FamilyRequirement::IfPresent));
+            let found = judge_reachability(&report);
             let lacks_hint = found.as_ref().is_some_and(|finding| {
                 finding.problem.level > ProblemLevel::Ok
                     && finding.problem.explanation.hint.is_none()
             });
             assert!(!lacks_hint, "{found:?}");
             assert_eq!(found.map(|one| one.problem.level), level, "{report}");
-            assert_eq!(judge_reachability(&report, None), None);
         }
     }
 }

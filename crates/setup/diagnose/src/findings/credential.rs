@@ -4,6 +4,7 @@
 use crate::findings::{Finding, FindingSubject};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
+use dynflare_edit::entries::list_names;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_net::http_date;
@@ -238,11 +239,7 @@ fn excessive_permissions(
 
 /// The zones of the records, for a sentence.
 fn zone_list(zones: &BTreeSet<DomainName>) -> String {
-    if zones.is_empty() {
-        "the zone".to_owned()
-    } else {
-        join_some(&zones.iter().collect::<Vec<_>>())
-    }
+    if zones.is_empty() { "the zone".to_owned() } else { list_names(zones) }
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use dynflare_core::plan::{PlanNote, UnmanagedReason};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_report::time_format::format_ago;
 use dynflare_report::words::{pluralize, values};
@@ -41,10 +41,7 @@ pub fn judge(
     }
 
     // Records that could not be read prove nothing.
-    let is_unread = |event: &RecordEvent| {
-        matches!(event.outcome, RecordOutcome::Failed(..) | RecordOutcome::Unconfirmed(_))
-    };
-    let read_count = events.iter().filter(|event| !is_unread(event)).count();
+    let read_count = events.iter().filter(|event| event.outcome.fault().is_none()).count();
     if findings.is_empty() && read_count > 0 && !events.iter().any(is_overwritten) {
         let scope = if read_count == events.len() {
             "these records"
@@ -183,6 +180,7 @@ mod tests {
     use dynflare_core::plan::ObservedValue;
     use dynflare_core::record::RrSet;
     use dynflare_core::record::{RecordType, RrSetKey};
+    use dynflare_report::event::RecordOutcome;
 
     const NOW: u64 = 1_795_000_000;
 

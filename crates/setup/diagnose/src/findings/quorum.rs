@@ -12,25 +12,17 @@ use dynflare_report::detection::DetectionReport;
 use dynflare_report::network_state::missing_family_hint;
 use dynflare_report::words::pluralize;
 
-/// The finding about the agreement on one address family over one uplink. `need` is `None` if no
-/// record uses the family.
-pub fn judge(
-    report: &DetectionReport,
-    need: Option<FamilyRequirement>,
-    cleaner: &Cleaner,
-) -> Option<Finding> {
-    let need = need?;
+/// The finding about the agreement on one address family over one uplink.
+pub fn judge(report: &DetectionReport, need: FamilyRequirement, cleaner: &Cleaner) -> Finding {
     if report.is_absent() {
-        return Some(judge_absent_family(report, need, cleaner));
+        return judge_absent_family(report, need, cleaner);
     }
 
     let Some(agreeing) = count_agreeing_operators(report) else {
         let cause = cleaner.clean(&why_not_agreed(report, cleaner));
-        return Some(
-            finding(report, ProblemLevel::Error, &cause).hint(cleaner.clean(&hint(report))),
-        );
+        return finding(report, ProblemLevel::Error, &cause).hint(cleaner.clean(&hint(report)));
     };
-    Some(judge_redundancy(report, agreeing))
+    judge_redundancy(report, agreeing)
 }
 
 fn finding(report: &DetectionReport, level: ProblemLevel, message: &str) -> Finding {
@@ -108,12 +100,12 @@ pub fn judge_uncovered_family(report: &DetectionReport) -> Finding {
     } else {
         "too few sources in `pool` support"
     };
-    let message = format!("{}: {problem} {family}, so its records are skipped", report.label());
+    let message = format!("{problem} {family}, so its records are skipped");
     let hint = format!(
         "no action needed if you do not want {family}; otherwise, add sources for it to `pool` \
          (`dynflare sources` lists them)"
     );
-    Finding::note(FindingSubject::Quorum, message).hint(hint)
+    finding(report, ProblemLevel::Note, &message).hint(hint)
 }
 
 /// The hint if there is no agreement.
@@ -263,73 +255,71 @@ pub(super) mod tests {
         let fails = FakeAnswer::Failure("is broken");
         let none = "IPv4: this machine has no IPv4 address";
         for (answers, need, expected) in [
-            (vec![own; 5], Some(FamilyRequirement::Required), Some((ProblemLevel::Ok, "IPv4: 5 \
-                operators agree, 3 must, so 2 may fail".to_owned()))),
-            (vec![own; 5], None, None),
+            (vec![own; 5], FamilyRequirement::Required, (ProblemLevel::Ok, "IPv4: 5 \
+                operators agree, 3 must, so 2 may fail".to_owned())),
             (
                 vec![own, own, own, fails, fails],
-                Some(FamilyRequirement::IfPresent),
-                Some((ProblemLevel::Warning, "IPv4: 3 operators agree, 3 must; if another one \
-                    fails, the address is unknown".to_owned())),
+                FamilyRequirement::IfPresent,
+                (ProblemLevel::Warning, "IPv4: 3 operators agree, 3 must; if another one \
+                    fails, the address is unknown".to_owned()),
             ),
             (
                 vec![own, own, fails, fails],
-                Some(FamilyRequirement::Required),
-                Some((
+                FamilyRequirement::Required,
+                (
                     ProblemLevel::Error,
                     "IPv4: too few services reported the IPv4 address: 203.0.113.7 from a and b (3 \
                      must agree, 2 failed)"
                         .to_owned(),
-                )),
+                ),
             ),
             (
                 vec![own, own, other, other],
-                Some(FamilyRequirement::Required),
-                Some((
+                FamilyRequirement::Required,
+                (
                     ProblemLevel::Error,
                     "IPv4: the services disagree about the IPv4 address: 198.51.100.9 from c and \
                      d, 203.0.113.7 from a and b (3 must agree)"
                         .to_owned(),
-                )),
+                ),
             ),
             (
                 vec![fails; 3],
-                Some(FamilyRequirement::Required),
-                Some((ProblemLevel::Error, "IPv4: no service reported an IPv4 address; 3 services \
-                    failed (a: is broken)".to_owned())),
+                FamilyRequirement::Required,
+                (ProblemLevel::Error, "IPv4: no service reported an IPv4 address; 3 services \
+                    failed (a: is broken)".to_owned()),
             ),
             (
-                vec![FakeAnswer::None; 3], Some(FamilyRequirement::IfPresent),
-                Some((ProblemLevel::Note, format!("{none}, so its records are skipped")))
+                vec![FakeAnswer::None; 3], FamilyRequirement::IfPresent,
+                (ProblemLevel::Note, format!("{none}, so its records are skipped"))
             ),
             (
-                vec![FakeAnswer::None; 3], Some(FamilyRequirement::Required),
-                Some((ProblemLevel::Error, format!("{none}, but a record requires it")))
+                vec![FakeAnswer::None; 3], FamilyRequirement::Required,
+                (ProblemLevel::Error, format!("{none}, but a record requires it"))
             ),
             (
                 vec![FakeAnswer::NoRoute; 3],
-                Some(FamilyRequirement::IfPresent),
-                Some((
+                FamilyRequirement::IfPresent,
+                (
                     ProblemLevel::Note,
                     "IPv4: no IPv4 route, so its records are skipped".to_owned(),
-                )),
+                ),
             ),
-            (vec![FakeAnswer::NoRoute; 3], None, None),
         ] {
             let names = ["a", "b", "c", "d", "e"];
             let answers: Vec<(&str, FakeAnswer)> = names.into_iter().zip(answers).collect();
             let found = judge(&report_of(&answers, 3), need, &Cleaner::default());
-            assert_eq!(
-                level_and_message(found), expected.into_iter().collect::<Vec<_>>(), "{answers:?}"
-            );
+            assert_eq!(level_and_message([found]), [expected], "{answers:?}");
         }
     }
 
     #[test]
     fn the_hint_belongs_to_the_reported_failure() {
         let hint = |answers: &[(&str, FakeAnswer)]| {
-            judge(&report_of(answers, 3), Some(FamilyRequirement::Required), &Cleaner::default())
-                .and_then(|finding| finding.problem.explanation.hint)
+            judge(&report_of(answers, 3), FamilyRequirement::Required, &Cleaner::default())
+                .problem
+                .explanation
+                .hint
         };
         let a = ("a", FakeAnswer::Unresolved("no a"));
         let b = ("b", FakeAnswer::Unresolved("no b"));
@@ -388,11 +378,11 @@ pub(super) mod tests {
     fn notes_that_a_single_operator_decides() {
         let found = judge(
             &report_of(&[("a", FakeAnswer::Address("203.0.113.7"))], 1),
-            Some(FamilyRequirement::Required),
+            FamilyRequirement::Required,
             &Cleaner::default(),
         );
         assert_eq!(
-            level_and_message(found),
+            level_and_message([found]),
             [(ProblemLevel::Note, "IPv4: a single source decides".to_owned())]
         );
     }

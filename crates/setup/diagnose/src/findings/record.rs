@@ -85,7 +85,7 @@ fn warning_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
 
 /// The finding about a record whose values a name server does not return.
 fn dns_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
-    let record = format!("{} at {}", event.key, event.account);
+    let record = event.identity();
     if let Some(problem) = dns_problem(event, cleaner) {
         let subject = if is_overwritten(event) { OtherClients } else { Record };
         let level =
@@ -132,7 +132,7 @@ fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
 
 /// The finding about one record, unless reading it failed.
 fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
-    let record = format!("{} at {}", event.key, event.account);
+    let record = event.identity();
     let finding =
         |level, message: String| Finding::new(level, Record, format!("{record}: {message}"));
 
@@ -197,7 +197,7 @@ pub(super) fn is_overwritten(event: &RecordEvent) -> bool {
 
 /// The findings from the notes about a record.
 fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
-    let record = format!("{} at {}", event.key, event.account);
+    let record = event.identity();
     let value = |observed: &ObservedValue| cleaner.excerpt(&observed.content);
 
     let mut findings = Vec::new();

@@ -48,25 +48,24 @@ pub(super) async fn gather(target: &ServiceTarget, settings: &Settings) -> [Visi
     let confirmer = Confirmer::new(network.clone(), ConfirmationSettings::default());
     let survey = Survey { target, settings, network, confirmer, start: Instant::now() };
 
-    let (ipv4, ipv6) = tokio::join!(survey.gather_ipv4(), survey.gather_ipv6());
+    let (ipv4, ipv6) = tokio::join!(survey.gather(Family::V4), survey.gather(Family::V6));
     [ipv4, ipv6]
 }
 
 impl Survey<'_> {
-    /// The router is only asked about IPv4, during the first step.
-    async fn gather_ipv4(&self) -> VisitorFacts {
-        let (mut facts, router) = tokio::join!(self.find_addresses(Family::V4), self.ask_router());
+    async fn gather(&self, family: Family) -> VisitorFacts {
+        let (mut facts, router) =
+            tokio::join!(self.find_addresses(family), self.ask_router(family));
         facts.port = Box::pin(self.check_port(&facts, router)).await;
         facts
     }
 
-    async fn gather_ipv6(&self) -> VisitorFacts {
-        let mut facts = self.find_addresses(Family::V6).await;
-        facts.port = Box::pin(self.check_port(&facts, RouterForwarding::default())).await;
-        facts
-    }
+    /// The router is only asked about IPv4, during the first step.
+    async fn ask_router(&self, family: Family) -> RouterForwarding {
+        if family == Family::V6 {
+            return RouterForwarding::default();
+        }
 
-    async fn ask_router(&self) -> RouterForwarding {
         let port = Some((self.target.port, self.target.protocol));
         query_forwarding(&self.network, port, time_limit(self.settings, ROUTER_TIME)).await
     }

@@ -157,8 +157,8 @@ fn judge_outside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts)
                 format!("{}{exception}", opening_fix(target, port)),
             )
         }
-        Err(reason) if port.is_private => LinkOutcome::not_tested(reason.clone()),
-        Err(reason) => LinkOutcome::not_tested(reason.clone()).with_hint(format!(
+        Err(reason) if port.is_private => LinkOutcome::not_tested(reason),
+        Err(reason) => LinkOutcome::not_tested(reason).with_hint(format!(
             "to test it from outside, turn off Wi-Fi on your phone, and connect to {}:{} over \
              mobile data",
             target.name, target.port

@@ -61,16 +61,14 @@ pub(super) async fn check_network(
     }
 
     for report in &reports {
-        let need = needs.get(&report.path()).copied();
-        findings.extend(judge_detection(report, need, &setup, cleaner));
+        findings.extend(judge_detection(report, needs[&report.path()], &setup, cleaner));
     }
 
     for nat in detect_nat(&reports, router.and_then(|router| router.external)).await {
         if let Some(report) = default_report(&reports, nat.observation.family)
             && report.detour.is_none()
         {
-            let need = needs.get(&report.path()).copied();
-            findings.extend(connection::judge_reachability(&nat, need));
+            findings.extend(connection::judge_reachability(&nat));
         }
     }
 
@@ -90,7 +88,7 @@ pub(super) async fn check_network(
 /// The findings about the sources and the quorum of one detection.
 fn judge_detection(
     report: &DetectionReport,
-    need: Option<FamilyRequirement>,
+    need: FamilyRequirement,
     setup: &DetectionSetup,
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
@@ -103,10 +101,10 @@ fn judge_detection(
 
     // A round makes the same check before it queries the sources.
     let has_enough_sources = setup.detection_context().check_source_count(report.family()).is_ok();
-    if need == Some(FamilyRequirement::IfPresent) && !has_enough_sources {
+    if need == FamilyRequirement::IfPresent && !has_enough_sources {
         findings.push(quorum::judge_uncovered_family(report));
     } else {
-        findings.extend(quorum::judge(report, need, cleaner));
+        findings.push(quorum::judge(report, need, cleaner));
     }
     findings
 }

@@ -106,17 +106,14 @@ pub(super) fn query_permissions(
     async move {
         let mut tasks = tokio::task::JoinSet::new();
         for (name, adapter) in accounts {
-            tasks.spawn(async move {
-                let Adapter::Records(records) = &adapter else { return None };
-                Some((name, records.permissions()?.await))
-            });
+            tasks.spawn(async move { (name, lookup::permissions(Some(&adapter)).await) });
         }
 
         let mut permissions = BTreeMap::new();
         while let Some(result) = tasks.join_next().await {
             // A panic is ignored here. If the account has a problem, reading its records reports
             // it.
-            if let Ok(Some((name, reported))) = result {
+            if let Ok((name, Some(reported))) = result {
                 permissions.insert(name, reported);
             }
         }
