@@ -4,32 +4,45 @@
 use crate::custom_api::settings::{
     CustomApiReadRequest, CustomApiRequest, CustomApiSettings, SuccessCondition,
 };
-use crate::settings_text::base_url;
+use crate::custom_api::template::CustomApiTemplate;
+use crate::settings_text::{base_url, list, option, quoted};
+use dynflare_net::http::header::HeaderName;
 
 /// The text of the settings without the values of the secrets.
 pub(super) fn text_for_digest(settings: &CustomApiSettings) -> String {
     let CustomApiSettings { name, write, success, read, secrets } = settings;
     let SuccessCondition { status, contains } = success;
-    let read = match read {
-        Some(CustomApiReadRequest { request: call, pointer }) => {
-            format!("Some(Read {{ call: {}, pointer: {pointer:?} }})", request(call))
-        }
-        None => "None".to_owned(),
-    };
+    let status = list(status.iter().map(ToString::to_string));
+    let contains = option(contains.as_deref().map(quoted));
+    let read = option(read.as_ref().map(read_request));
 
+    let secrets: Vec<String> = secrets.keys().map(|key| format!("{}: ***", quoted(key))).collect();
     format!(
-        "Settings {{ name: {name:?}, write: {}, success: Success {{ status: {status:?}, contains: \
-         {contains:?} }}, read: {read}, secrets: {secrets:?} }}",
+        "Settings {{ name: {}, write: {}, success: Success {{ status: {status}, contains: \
+         {contains} }}, read: {read}, secrets: {{{}}} }}",
+        quoted(name),
         request(write),
+        secrets.join(", "),
     )
+}
+
+fn read_request(read: &CustomApiReadRequest) -> String {
+    let CustomApiReadRequest { request: call, pointer } = read;
+    let pointer = option(pointer.as_deref().map(quoted));
+    format!("Read {{ call: {}, pointer: {} }}", request(call), pointer)
 }
 
 fn request(request: &CustomApiRequest) -> String {
     let CustomApiRequest { method, base, path, headers, body } = request;
+    let header = |(name, value): &(HeaderName, CustomApiTemplate)| {
+        format!("({}, {})", quoted(name.as_str()), value.text_for_digest())
+    };
     format!(
-        "Call {{ method: {method}, base: {}, path: {path:?}, headers: {headers:?}, body: \
-         {body:?} }}",
+        "Call {{ method: {method}, base: {}, path: {}, headers: {}, body: {} }}",
         base_url(base),
+        path.text_for_digest(),
+        list(headers.iter().map(header)),
+        option(body.as_ref().map(CustomApiTemplate::text_for_digest)),
     )
 }
 
@@ -38,9 +51,7 @@ mod tests {
     use super::super::adapter::CustomApiAdapter;
     use super::*;
     use crate::PushAdapter;
-    use crate::custom_api::template::CustomApiTemplate;
     use dynflare_net::http::Method;
-    use dynflare_net::http::header::HeaderName;
     use dynflare_net::secret::Secret;
     use dynflare_net::{Network, NetworkSettings};
     use std::collections::BTreeMap;

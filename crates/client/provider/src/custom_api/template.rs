@@ -4,13 +4,13 @@
 //! Other braces stay unchanged, because many bodies are JSON. Values are encoded for their context,
 //! so that they cannot change the structure of a URL or body.
 
+use crate::settings_text;
 use dynflare_net::encoding;
 use std::collections::BTreeSet;
 
 /// All placeholders except secrets, sorted.
 pub const WORDS: [&str; 7] = ["host", "ip", "name", "ttl", "type", "value", "zone"];
 
-/// Its debug output is part of [`crate::settings_text`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
     Text(String),
@@ -18,9 +18,8 @@ enum Part {
     Secret(String),
 }
 
-/// Text with placeholders. Its debug output is part of [`crate::settings_text`].
-#[derive(Clone, derive_more::Debug, Default, PartialEq, Eq)]
-#[debug("Template({_0:?})")]
+/// Text with placeholders.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CustomApiTemplate(Vec<Part>);
 
 /// How the values of placeholders are encoded.
@@ -74,6 +73,16 @@ impl CustomApiTemplate {
         parts.push(Part::Text(literal + rest));
         parts.retain(|part| *part != Part::Text(String::new()));
         Ok(Self(parts))
+    }
+
+    /// The text for the digest of the settings; see [`settings_text`].
+    pub(super) fn text_for_digest(&self) -> String {
+        let part = |part: &Part| match part {
+            Part::Text(text) => format!("Text({})", settings_text::quoted(text)),
+            Part::Word(word) => format!("Word({})", settings_text::quoted(word)),
+            Part::Secret(key) => format!("Secret({})", settings_text::quoted(key)),
+        };
+        format!("Template({})", settings_text::list(self.0.iter().map(part)))
     }
 
     /// The keys of the secrets in it.

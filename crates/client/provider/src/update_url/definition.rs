@@ -101,8 +101,7 @@ impl UpdateUrlField {
     }
 }
 
-/// One way to send updates to the provider. The debug output of its fields is part of
-/// [`crate::settings_text`].
+/// One way to send updates to the provider.
 #[derive(Clone, Debug)]
 pub(super) struct RequestVariant {
     pub(super) urls: PerFamily<UrlTemplate>,
@@ -126,8 +125,7 @@ pub(super) enum PerFamily<T> {
     Each { ipv4: Option<T>, ipv6: Option<T> },
 }
 
-#[derive(Clone, derive_more::Debug)]
-#[debug("Url {{ base: {base:?}, path: {path:?} }}")]
+#[derive(Clone, Debug)]
 pub(super) struct UrlTemplate {
     /// Scheme, host and port.
     pub(super) base: UrlBase,
@@ -135,17 +133,15 @@ pub(super) struct UrlTemplate {
 }
 
 /// The server of a URL.
-#[derive(Clone, derive_more::Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum UrlBase {
     /// This server.
-    #[debug("Fixed({})", crate::settings_text::base_url(_0))]
     Fixed(BaseUrl),
     /// The server that this field of the account contains.
     Field(String),
 }
 
-#[derive(Clone, derive_more::Debug, Deserialize, derive_more::From)]
-#[debug("Entry {{ key: {key:?}, value: {value:?} }}")]
+#[derive(Clone, Debug, Deserialize, derive_more::From)]
 #[serde(from = "(String, QueryParameterValue)")]
 pub(super) struct QueryParameter {
     /// The name of the parameter, or an account field in braces that contains it.
@@ -153,7 +149,7 @@ pub(super) struct QueryParameter {
     pub(super) value: QueryParameterValue,
 }
 
-#[derive(Clone, derive_more::Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 #[serde(
     untagged,
     deny_unknown_fields,
@@ -161,12 +157,9 @@ pub(super) struct QueryParameter {
                  \"…\" } or { apex = \"…\", below = \"…\" }"
 )]
 pub(super) enum QueryParameterValue {
-    #[debug("Of({_0:?})")]
     PerFamily(PerFamily<UpdateUrlTemplate>),
-    #[debug("Or {{ with: {with:?}, without: {without:?} }}")]
     WithFallback { with: UpdateUrlTemplate, without: UpdateUrlTemplate },
     /// Depends on whether the name is the zone apex or below it.
-    #[debug("Place {{ apex: {apex:?}, below: {below:?} }}")]
     ByApex { apex: UpdateUrlTemplate, below: UpdateUrlTemplate },
 }
 
@@ -185,8 +178,7 @@ pub(super) enum WildcardHandling {
 }
 
 /// How the addresses of a name are removed.
-#[derive(Clone, derive_more::Debug, Deserialize)]
-#[debug("Offline {{ query: {query:?}, families: {families:?} }}")]
+#[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a table with `query` and `families`")]
 pub(super) struct OfflineRequest {
     pub(super) query: Vec<QueryParameter>,

@@ -1,15 +1,87 @@
 //! The text whose digest detects changed definitions. It must not change; see
 //! [`crate::settings_text`].
 
-use crate::update_url::definition::RequestVariant;
+use crate::settings_text::{base_url, list, option, quoted};
+use crate::update_url::definition::{
+    OfflineRequest, PerFamily, QueryParameter, QueryParameterValue, RequestVariant, UrlBase,
+    UrlTemplate, WildcardHandling,
+};
+use crate::update_url::stored_definition::OfflineRequestFamilies;
+use crate::update_url::template::UpdateUrlTemplate;
+use dynflare_net::http::header::HeaderName;
 
 /// The text of a variant of a definition.
 pub(super) fn text_for_digest(variant: &RequestVariant) -> String {
     let RequestVariant { urls, form, query, wildcard, offline, basic, headers } = variant;
+    let wildcard = match wildcard {
+        WildcardHandling::None => "None".to_owned(),
+        WildcardHandling::AsIs => "AsIs".to_owned(),
+        WildcardHandling::Query(query) => format!("Query({})", parameters(query)),
+    };
+    let header = |(name, value): &(HeaderName, UpdateUrlTemplate)| {
+        format!("({}, {})", quoted(name.as_str()), value.text_for_digest())
+    };
     format!(
-        "Variant {{ urls: {urls:?}, form: {form}, query: {query:?}, wildcard: {wildcard:?}, \
-         offline: {offline:?}, basic: {basic:?}, headers: {headers:?} }}"
+        "Variant {{ urls: {}, form: {form}, query: {}, wildcard: {wildcard}, offline: {}, basic: \
+         {}, headers: {} }}",
+        per_family(urls, url),
+        parameters(query),
+        option(offline.as_ref().map(offline_request)),
+        option(basic.as_ref().map(UpdateUrlTemplate::text_for_digest)),
+        list(headers.iter().map(header)),
     )
+}
+
+fn per_family<T>(value: &PerFamily<T>, text: impl Fn(&T) -> String) -> String {
+    match value {
+        PerFamily::Same(one) => format!("Same({})", text(one)),
+        PerFamily::Each { ipv4, ipv6 } => {
+            let (ipv4, ipv6) = (option(ipv4.as_ref().map(&text)), option(ipv6.as_ref().map(&text)));
+            format!("Each {{ ipv4: {ipv4}, ipv6: {ipv6} }}")
+        }
+    }
+}
+
+fn url(url: &UrlTemplate) -> String {
+    let base = match &url.base {
+        UrlBase::Fixed(base) => format!("Fixed({})", base_url(base)),
+        UrlBase::Field(key) => format!("Field({})", quoted(key)),
+    };
+    format!("Url {{ base: {base}, path: {} }}", url.path.text_for_digest())
+}
+
+fn parameters(query: &[QueryParameter]) -> String {
+    list(query.iter().map(|QueryParameter { key, value }| {
+        let value = match value {
+            QueryParameterValue::PerFamily(value) => {
+                format!("Of({})", per_family(value, UpdateUrlTemplate::text_for_digest))
+            }
+            QueryParameterValue::WithFallback { with, without } => {
+                format!(
+                    "Or {{ with: {}, without: {} }}",
+                    with.text_for_digest(),
+                    without.text_for_digest()
+                )
+            }
+            QueryParameterValue::ByApex { apex, below } => {
+                format!(
+                    "Place {{ apex: {}, below: {} }}",
+                    apex.text_for_digest(),
+                    below.text_for_digest()
+                )
+            }
+        };
+        format!("Entry {{ key: {}, value: {value} }}", quoted(key))
+    }))
+}
+
+fn offline_request(offline: &OfflineRequest) -> String {
+    let families = match offline.families {
+        OfflineRequestFamilies::One => "One",
+        OfflineRequestFamilies::Both => "Both",
+        OfflineRequestFamilies::Ipv4 => "Ipv4",
+    };
+    format!("Offline {{ query: {}, families: {families} }}", parameters(&offline.query))
 }
 
 #[cfg(test)]

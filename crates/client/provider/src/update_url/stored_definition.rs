@@ -168,8 +168,7 @@ pub(super) enum StoredDefinitionFamily {
     Ipv6,
 }
 
-/// Which addresses the removal request deletes. Its debug output is part of
-/// [`crate::settings_text`].
+/// Which addresses the removal request deletes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum OfflineRequestFamilies {

@@ -3,13 +3,14 @@
 //! Defines the value of each placeholder and its encoding. `check` verifies that the placeholders
 //! of a definition exist.
 
+use crate::settings_text;
 use dynflare_core::address::Family;
 use dynflare_net::encoding::percent;
 use dynflare_net::secret::Secret;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// A placeholder in a definition. Its debug output is part of [`crate::settings_text`].
+/// A placeholder in a definition.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, strum::EnumString)]
 #[strum(serialize_all = "lowercase")]
 pub(super) enum UpdateUrlPlaceholder {
@@ -35,19 +36,28 @@ impl UpdateUrlPlaceholder {
     pub(super) fn field(&self) -> Option<&str> {
         if let Self::Field(key) = self { Some(key) } else { None }
     }
+
+    fn settings_text(&self) -> String {
+        match self {
+            Self::Fqdn => "Fqdn".to_owned(),
+            Self::Host => "Host".to_owned(),
+            Self::Zone => "Zone".to_owned(),
+            Self::Ip => "Ip".to_owned(),
+            Self::Ipv4 => "Ipv4".to_owned(),
+            Self::Ipv6 => "Ipv6".to_owned(),
+            Self::Field(key) => format!("Field({})", settings_text::quoted(key)),
+        }
+    }
 }
 
-/// Its debug output is part of [`crate::settings_text`].
-#[derive(Clone, derive_more::Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
     Text(String),
-    #[debug("Blank({_0:?})")]
     Placeholder(UpdateUrlPlaceholder),
 }
 
-/// Text with placeholders. Its debug output is part of [`crate::settings_text`].
-#[derive(Clone, derive_more::Debug, PartialEq, Eq, Deserialize)]
-#[debug("Template({parts:?})")]
+/// Text with placeholders.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(from = "String")]
 pub(super) struct UpdateUrlTemplate {
     written: String,
@@ -125,6 +135,15 @@ impl UpdateUrlTemplate {
             Part::Text(text) => Some(text.as_str()),
             Part::Placeholder(_) => None,
         })
+    }
+
+    /// The text for the digest of the settings; see [`settings_text`].
+    pub(super) fn text_for_digest(&self) -> String {
+        let part = |part: &Part| match part {
+            Part::Text(text) => format!("Text({})", settings_text::quoted(text)),
+            Part::Placeholder(placeholder) => format!("Blank({})", placeholder.settings_text()),
+        };
+        format!("Template({})", settings_text::list(self.parts.iter().map(part)))
     }
 
     /// The text with all placeholders replaced; `None` if one of them has no value in this call.
