@@ -34,7 +34,6 @@ mod refusals;
 mod tests;
 mod unfinished;
 
-#[doc(hidden)]
 use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
 pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};

@@ -365,8 +365,8 @@ impl TrackedRecord {
         change
     }
 
-    /// Notifies the user of a permanent problem at once. After the notification of a temporary one,
-    /// another one says that action is necessary.
+    /// Notifies the user of a temporary problem once it has lasted, and of a permanent one at once.
+    /// If a permanent one follows, another notification says that action is necessary.
     fn notify_fault(
         &mut self,
         class: FaultClass,
