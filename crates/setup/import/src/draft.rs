@@ -7,6 +7,7 @@ use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark};
 use crate::ledger::{KnownSettings, Ledger};
 use crate::place::ImportPlace;
 use crate::target::DraftTarget;
+use crate::time::TIME_SETTINGS;
 use crate::toml_text::{TomlValues, assignment};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
@@ -320,18 +321,25 @@ impl ImportDraft {
         self.report(ImportRemark::Needless, scalar, reason);
     }
 
-    /// Sets a global setting. The first value is kept.
+    /// Sets a global setting. The first value is kept. `interval` and `schedule` count as one
+    /// setting.
     pub(crate) fn set(&mut self, key: &'static str, value: impl Into<Value>, scalar: &NamedScalar) {
         let value = value.into();
-        match self.settings.iter().find(|setting| setting.key == key) {
-            Some(known) if assignment(key, &known.value) == assignment(key, &value) => {}
-            Some(known) => {
-                let origin = self.origin_of_setting(known);
-                let reason =
-                    format!("`{key}` applies to all records and is already set ({origin})");
-                self.report_ignored(scalar, reason);
-            }
-            None => self.settings.push(DraftSetting { key, value, label: scalar.with_text("") }),
+        let keys: &[&str] = if TIME_SETTINGS.contains(&key) { &TIME_SETTINGS } else { &[key] };
+        let Some(known) = self.settings.iter().find(|setting| keys.contains(&setting.key)) else {
+            return self.settings.push(DraftSetting { key, value, label: scalar.with_text("") });
+        };
+
+        let origin = self.origin_of_setting(known);
+        if known.key != key {
+            let reason = format!(
+                "Dynflare checks all records at the same times, and these are already set \
+                 ({origin})"
+            );
+            self.report_ignored(scalar, reason);
+        } else if assignment(key, &known.value) != assignment(key, &value) {
+            let reason = format!("`{key}` applies to all records and is already set ({origin})");
+            self.report_ignored(scalar, reason);
         }
     }
 

@@ -77,7 +77,7 @@ pub(crate) fn parse(
             // A name alone passes on the variable with this name.
             None if is_usual_name(text) => (text, format!("${text}")),
             None if is_key(text) && syntax == EnvFileSyntax::Compose => continue,
-            Some(_) | None => {
+            _ => {
                 file.invalid_lines.push(place);
                 continue;
             }

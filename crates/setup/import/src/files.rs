@@ -60,7 +60,7 @@ impl InputFiles {
             // Messages only show the folder if several files have the same name.
             let name = match path.file_name() {
                 Some(name) if name_counts[&Some(name)] == 1 => name,
-                Some(_) | None => path.as_os_str(),
+                _ => path.as_os_str(),
             };
             let name = name.to_string_lossy().into_owned();
             let text =

@@ -200,8 +200,7 @@ pub(crate) fn account(
     credentials: &ImportedCredentials,
 ) -> Option<usize> {
     let word = scalar.text.to_lowercase();
-    let candidates: Vec<&MappingRow> =
-        rows(draft.tool).iter().filter(|row| row.foreign_name == word).collect();
+    let candidates = rows(draft.tool).iter().filter(|row| row.foreign_name == word).collect_vec();
     if candidates.is_empty() {
         let is_printable = word.len() <= 40
             && word.chars().all(|c| c.is_ascii_alphanumeric() || ".-_@".contains(c));

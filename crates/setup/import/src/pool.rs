@@ -8,10 +8,11 @@
 
 use crate::draft::{AddressSource, DraftEntry, DraftRecord, Families, ImportDraft, ImportedSource};
 use crate::numbering::NameCounts;
-use crate::toml_text::{TomlValues, quoted};
+use crate::toml_text::TomlValues;
 use dynflare_core::account_field::FieldVisibility;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
+use toml_writer::{ToTomlKey, TomlKeyBuilder};
 
 /// The user's own sources for one address family of a record, in order of priority. Without any,
 /// the record uses the panel of public services.
@@ -52,15 +53,13 @@ impl ImportedPool {
     /// The name of a source in the option `source`, which can only contain an interface or a fixed
     /// address itself.
     fn option_value(&mut self, source: &AddressSource) -> String {
-        match source {
-            _ if self.public_only.contains(source) => self.table_name(source),
-            AddressSource::Custom(spec)
-                if spec.starts_with("interface") || spec.starts_with("static:") =>
-            {
-                spec.clone()
-            }
-            _ => self.table_name(source),
+        if let AddressSource::Custom(spec) = source
+            && (spec.starts_with("interface") || spec.starts_with("static:"))
+            && !self.public_only.contains(source)
+        {
+            return spec.clone();
         }
+        self.table_name(source)
     }
 
     /// The name of the table of a source. The first call adds the table.
@@ -122,7 +121,7 @@ impl ImportDraft {
                 self.records = records.into_iter().map(|(record, _)| record).collect();
                 self.set_common_sources(&sources, &mut pool);
             }
-            Some(_) | None => self.set_record_sources(records, &mut pool),
+            _ => self.set_record_sources(records, &mut pool),
         }
 
         for source in &self.sources {
@@ -210,7 +209,7 @@ impl ImportDraft {
     /// Adds the records, each with the option `source` unless it uses the panel.
     fn set_record_sources(&mut self, records: Vec<SourcedRecord>, pool: &mut ImportedPool) {
         let of_panel = records.iter().filter(|(_, sources)| sources.is_empty());
-        let of_panel: Vec<DraftRecord> = of_panel.map(|(record, _)| record.clone()).collect();
+        let of_panel = of_panel.map(|(record, _)| record.clone()).collect_vec();
         self.report_panel(&of_panel);
         pool.public_only = std::mem::take(&mut self.public_only);
 
@@ -249,9 +248,8 @@ impl ImportDraft {
 
         let mut tables = Vec::new();
         for name in names {
-            let is_bare_key =
-                name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'));
-            let key = if is_bare_key && !name.is_empty() { name.to_owned() } else { quoted(name) };
+            let forms = TomlKeyBuilder::new(name);
+            let key = forms.as_unquoted().unwrap_or(forms.as_basic()).to_toml_key();
 
             let values = vec![("interface", name.into()), ("provider_calls", true.into())];
             tables.push((format!("uplink.{key}"), values));

@@ -201,8 +201,6 @@ fn set_common_settings(draft: &mut ImportDraft, of_containers: &[Vec<DraftSettin
                 "`{key}` would apply to the records of the other containers too, so it is not set"
             );
             draft.report(remark, label, reason);
-        } else if let ("interval" | "schedule", Some(times)) = (*key, value.as_str()) {
-            crate::time::set_check_times(draft, key, times, label);
         } else {
             draft.set(key, value.clone(), label);
         }

@@ -6,7 +6,7 @@
 //! displaying a secret does.
 
 use crate::place::ImportPlace;
-use crate::text::text_before;
+use crate::text::{split_pair, text_before};
 use crate::tree::closing_quote;
 use crate::value::DraftEntry;
 use itertools::Itertools as _;
@@ -137,9 +137,8 @@ impl Redactor {
     /// which Dynflare does not support.
     pub(crate) fn redact_url(&mut self, text: &str) -> Option<String> {
         let (scheme, rest) = text.split_once("://").unwrap_or(("", text));
-        let (rest, query) =
-            rest.split_once('?').map_or((rest, None), |(rest, query)| (rest, Some(query)));
-        let mut pieces = rest.split('/');
+        let (address, query) = split_pair(rest, '?');
+        let mut pieces = address.split('/');
         let host = pieces.next().filter(|host| !host.contains('@'))?;
 
         let mut url =
@@ -152,7 +151,7 @@ impl Redactor {
                 url.push_str(piece);
             }
         }
-        if let Some(query) = query {
+        if rest.contains('?') {
             url.extend(["?", &self.redact_parameters(query)]);
         }
         Some(url)
@@ -164,7 +163,7 @@ impl Redactor {
             Some((name, value)) if is_secret(name, value) => {
                 format!("{name}={}", self.placeholder(name, crate::url::decoded(value)))
             }
-            Some(_) | None => pair.to_owned(),
+            _ => pair.to_owned(),
         };
         query.split('&').map(redact).join("&")
     }
@@ -192,9 +191,9 @@ impl Redactor {
                     Some(value) if is_secret(&name, &value) => {
                         body.extend(["\"", &self.placeholder(&name, value), "\""]);
                     }
-                    Some(_) | None => body.push_str(literal),
+                    _ => body.push_str(literal),
                 },
-                Some(_) | None => {
+                _ => {
                     body.push_str(literal);
                     if after.trim_start().starts_with(':') {
                         member_name = content;

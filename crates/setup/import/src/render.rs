@@ -182,7 +182,7 @@ pub(crate) fn render_draft(mut draft: ImportDraft) -> ImportedConfig {
 
 /// The result without the text of the configuration. Takes the findings and keys of the draft.
 fn config_without_lines(draft: &mut ImportDraft) -> ImportedConfig {
-    let files: Vec<String> = draft.files.list.iter().map(|file| file.name.clone()).collect();
+    let files = draft.files.list.iter().map(|file| file.name.clone()).collect_vec();
     if draft.records.is_empty() && !draft.findings.iter().any(|finding| finding.affects_records) {
         let first_file = files.first().map_or("", String::as_str);
         let label = NamedScalar::new(first_file, ImportPlace::start_of(0), "");

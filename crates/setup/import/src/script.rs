@@ -91,7 +91,7 @@ fn without_windows_syntax(word: &str) -> String {
     let word = word.strip_prefix("$env:").filter(|rest| rest.contains('=')).unwrap_or(word);
     match word.strip_suffix('%').and_then(|word| word.split_once("=%")) {
         Some((key, name)) if is_name(name) => format!("{key}=${name}"),
-        Some(_) | None => word.replace("$env:", "$"),
+        _ => word.replace("$env:", "$"),
     }
 }
 

@@ -96,8 +96,8 @@ pub(crate) fn classify_url(text: &str) -> AddressSource {
     if known { AddressSource::Public(host) } else { AddressSource::Custom(format!("url:{url}")) }
 }
 
-/// The families that a web service supports. Some well-known services only support one.
-pub(crate) fn families_of(host: &str) -> Families {
+/// The families that the web service at a URL supports. Some well-known ones only support one.
+pub(crate) fn families_of(url: &str) -> Families {
     const V4: &[&str] = &[
         "api.ipify.org",
         "api4.ipify.org",
@@ -115,11 +115,12 @@ pub(crate) fn families_of(host: &str) -> Families {
         &["4.", "checkip4.", "checkipv4.", "ip4.", "ip4only.", "ipv4.", "v4."];
     const V6_PREFIXES: &[&str] = &["6.", "checkipv6.", "ip6.", "ip6only.", "ipv6.", "v6."];
 
+    let host = host(url);
     let has_prefix = |prefixes: &[&str]| prefixes.iter().any(|prefix| host.starts_with(prefix));
-    if V4.contains(&host) || has_prefix(V4_PREFIXES) {
+    if V4.contains(&host.as_str()) || has_prefix(V4_PREFIXES) {
         return Families::V4;
     }
-    if V6.contains(&host) || has_prefix(V6_PREFIXES) {
+    if V6.contains(&host.as_str()) || has_prefix(V6_PREFIXES) {
         return Families::V6;
     }
 
@@ -252,16 +253,12 @@ impl ImportDraft {
                 let cause = "Dynflare runs commands without a shell, but this one needs a shell";
                 self.missing_script(&script, scalar, cause)
             }
-            AddressSource::Custom(spec)
-                if spec.starts_with("command:") && has_secret_argument(&spec) =>
-            {
-                self.missing_script(
-                    &spec,
-                    scalar,
-                    "this command may contain a secret, so it is not copied",
-                )
-            }
             AddressSource::Custom(spec) if spec.starts_with("command:") => {
+                if has_secret_argument(&spec) {
+                    let cause = "this command may contain a secret, so it is not copied";
+                    return self.missing_script(&spec, scalar, cause);
+                }
+
                 let reason = "the command must print only the address; `dynflare detect` shows \
                               whether it does";
                 self.report_changed(scalar, reason);

@@ -1,6 +1,6 @@
 //! Converts durations and schedules of other programs.
 
-use crate::draft::{DraftSetting, ImportDraft};
+use crate::draft::ImportDraft;
 use crate::script::has_times;
 use crate::shell::ShellWord;
 use crate::text::{has_word, split_pair};
@@ -24,7 +24,7 @@ const CRON_FIELDS: [(u32, &str); 5] = [
 ];
 
 /// The settings for the times of checks. They exclude each other.
-const TIME_SETTINGS: [&str; 2] = ["interval", "schedule"];
+pub(crate) const TIME_SETTINGS: [&str; 2] = ["interval", "schedule"];
 
 /// Parses a number of seconds: `300`, `300.0`, `5m`, `1h30m`, `2 minutes`, `500ms` (rounded up). A
 /// number without a unit that is too large for the type becomes the largest one.
@@ -54,159 +54,145 @@ pub(crate) fn format_duration(seconds: u64) -> String {
     show_duration(Duration::from_secs(seconds))
 }
 
-/// Whether the times of checks have already been set.
-fn has_check_times(draft: &ImportDraft) -> bool {
-    draft.settings.iter().any(|setting| TIME_SETTINGS.contains(&setting.key))
-}
-
-/// Sets `interval` or `schedule`. Only one of them can be set, and the first value is kept.
-pub(crate) fn set_check_times(
-    draft: &mut ImportDraft,
-    key: &'static str,
-    value: &str,
-    scalar: &NamedScalar,
-) {
-    let is_other =
-        |setting: &&DraftSetting| TIME_SETTINGS.contains(&setting.key) && setting.key != key;
-    let Some(other) = draft.settings.iter().find(is_other) else {
-        return draft.set(key, value, scalar);
-    };
-
-    let origin = draft.origin_of_setting(other);
-    let reason = format!(
-        "Dynflare checks all records at the same times, and these are already set ({origin})"
-    );
-    draft.report_ignored(scalar, reason);
-}
-
-/// Sets `interval` from a duration. A number without a unit is in seconds.
-pub(crate) fn read_interval(draft: &mut ImportDraft, scalar: Option<NamedScalar>) {
-    if let Some(scalar) = scalar {
-        set_interval(draft, parse_seconds(&scalar.text), &scalar);
+impl ImportDraft {
+    /// Whether the times of checks have already been set.
+    fn has_check_times(&self) -> bool {
+        self.settings.iter().any(|setting| TIME_SETTINGS.contains(&setting.key))
     }
-}
 
-/// Sets `interval`.
-pub(crate) fn set_interval(draft: &mut ImportDraft, seconds: Option<u64>, scalar: &NamedScalar) {
-    match seconds {
-        None if scalar.text.starts_with('-') => {
-            draft.report_ignored(scalar, "the interval cannot be negative, so the default applies");
+    /// Sets `interval` from a duration. A number without a unit is in seconds.
+    pub(crate) fn read_interval(&mut self, scalar: Option<NamedScalar>) {
+        if let Some(scalar) = scalar {
+            self.set_interval(parse_seconds(&scalar.text), &scalar);
         }
-        None => draft.report_ignored(scalar, "not a valid duration, so the default applies"),
-        Some(0) => {
-            draft.report_changed(
-                scalar,
-                "to run only once, use `dynflare update` instead of `dynflare run`",
-            );
-        }
-        Some(seconds) => {
-            let fitting = seconds.clamp(MIN_INTERVAL, MAX_INTERVAL);
-            let text = format_duration(fitting);
-            if fitting != seconds {
-                let reason = format!(
-                    "the interval must be between 10 seconds and 7 days, so it is now {text}"
+    }
+
+    /// Sets `interval`.
+    pub(crate) fn set_interval(&mut self, seconds: Option<u64>, scalar: &NamedScalar) {
+        match seconds {
+            None if scalar.text.starts_with('-') => {
+                self.report_ignored(
+                    scalar,
+                    "the interval cannot be negative, so the default applies",
                 );
-                draft.report_changed(scalar, reason);
             }
-            set_check_times(draft, "interval", &text, scalar);
+            None => self.report_ignored(scalar, "not a valid duration, so the default applies"),
+            Some(0) => {
+                self.report_changed(
+                    scalar,
+                    "to run only once, use `dynflare update` instead of `dynflare run`",
+                );
+            }
+            Some(seconds) => {
+                let fitting = seconds.clamp(MIN_INTERVAL, MAX_INTERVAL);
+                let text = format_duration(fitting);
+                if fitting != seconds {
+                    let reason = format!(
+                        "the interval must be between 10 seconds and 7 days, so it is now {text}"
+                    );
+                    self.report_changed(scalar, reason);
+                }
+                self.set("interval", &text, scalar);
+            }
         }
     }
-}
 
-/// The option `refresh_after` of a record. 0 seconds disable it.
-pub(crate) fn refresh_option(
-    draft: &mut ImportDraft,
-    scalar: &NamedScalar,
-) -> Option<(&'static str, NamedScalar)> {
-    let seconds = draft.require(parse_seconds(&scalar.text), scalar, "not a valid duration")?;
-    if seconds == 0 {
-        return None;
+    /// The option `refresh_after` of a record. 0 seconds disable it.
+    pub(crate) fn refresh_option(
+        &mut self,
+        scalar: &NamedScalar,
+    ) -> Option<(&'static str, NamedScalar)> {
+        let seconds = self.require(parse_seconds(&scalar.text), scalar, "not a valid duration")?;
+        if seconds == 0 {
+            return None;
+        }
+
+        let fitting = seconds.clamp(3_600, 365 * 86_400);
+        let text = format_duration(fitting);
+        if fitting != seconds {
+            let reason =
+                format!("the interval must be between 1 hour and 365 days, so it is now {text}");
+            self.report_changed(scalar, reason);
+        }
+        Some(("refresh_after", scalar.with_text(&text)))
     }
 
-    let fitting = seconds.clamp(3_600, 365 * 86_400);
-    let text = format_duration(fitting);
-    if fitting != seconds {
-        let reason =
-            format!("the interval must be between 1 hour and 365 days, so it is now {text}");
-        draft.report_changed(scalar, reason);
-    }
-    Some(("refresh_after", scalar.with_text(&text)))
-}
+    /// Sets `schedule` or `interval` from a cron expression, or from `@every 5m`, `@hourly` and
+    /// similar.
+    pub(crate) fn set_schedule(&mut self, scalar: &NamedScalar) {
+        let is_first = !self.has_check_times();
 
-/// Sets `schedule` or `interval` from a cron expression, or from `@every 5m`, `@hourly` and
-/// similar.
-pub(crate) fn set_schedule(draft: &mut ImportDraft, scalar: &NamedScalar) {
-    let is_first = !has_check_times(draft);
+        let mut text = scalar.text.trim();
+        let mut timezone = None;
+        for zone in ["CRON_TZ=", "TZ="] {
+            if let Some(rest) = text.strip_prefix(zone) {
+                let (name, after) = split_pair(rest, ' ');
+                timezone = Some(name);
+                text = after.trim();
+            }
+        }
+        self.set_expression(text, scalar);
 
-    let mut text = scalar.text.trim();
-    let mut timezone = None;
-    for zone in ["CRON_TZ=", "TZ="] {
-        if let Some(rest) = text.strip_prefix(zone) {
-            let (name, after) = split_pair(rest, ' ');
-            timezone = Some(name);
-            text = after.trim();
+        // `schedule_timezone` is only valid together with `schedule`.
+        let is_scheduled = self.settings.iter().any(|setting| setting.key == "schedule");
+        if is_first
+            && is_scheduled
+            && let Some(name) = timezone
+        {
+            self.set("schedule_timezone", name, scalar);
         }
     }
-    set_expression(draft, text, scalar);
 
-    // `schedule_timezone` is only valid together with `schedule`.
-    let is_scheduled = draft.settings.iter().any(|setting| setting.key == "schedule");
-    if is_first
-        && is_scheduled
-        && let Some(name) = timezone
-    {
-        draft.set("schedule_timezone", name, scalar);
-    }
-}
-
-/// Sets the times in front of a command in a crontab. Other commands have none.
-pub(crate) fn set_crontab_times(draft: &mut ImportDraft, words: &[ShellWord]) {
-    let Some(first) = words.first() else { return };
-    if !has_times(words) || first.text == "@reboot" {
-        return;
-    }
-
-    let fields = words.iter().take(if first.text.starts_with('@') { 1 } else { 5 });
-    let times = NamedScalar::new("crontab", first.place, &fields.map(|word| &word.text).join(" "));
-
-    let is_first = !has_check_times(draft);
-    set_schedule(draft, &times);
-    if is_first && has_check_times(draft) {
-        let reason = "only `dynflare run` uses these times; if you keep using cron, the command is \
-                      just `dynflare`";
-        draft.report_changed(&times, reason);
-    }
-}
-
-/// Converts the part after the time zone.
-fn set_expression(draft: &mut ImportDraft, text: &str, scalar: &NamedScalar) {
-    let fields = match text {
-        // An interval of 0 also means a single run.
-        "@once" => return set_interval(draft, Some(0), scalar),
-        "@disabled" | "@nevermore" => {
-            return set_check_times(draft, "schedule", "on events only", scalar);
+    /// Sets the times in front of a command in a crontab. Other commands have none.
+    pub(crate) fn set_crontab_times(&mut self, words: &[ShellWord]) {
+        let Some(first) = words.first() else { return };
+        if !has_times(words) || first.text == "@reboot" {
+            return;
         }
-        "@hourly" => "0 * * * *",
-        "@daily" | "@midnight" => "0 0 * * *",
-        "@weekly" => "0 0 * * 0",
-        "@monthly" => "0 0 1 * *",
-        "@yearly" | "@annually" => "0 0 1 1 *",
-        _ => text,
-    };
-    if let Some(every) = fields.strip_prefix("@every") {
-        return set_interval(draft, parse_seconds(every), scalar);
+
+        let fields = words.iter().take(if first.text.starts_with('@') { 1 } else { 5 });
+        let times =
+            NamedScalar::new("crontab", first.place, &fields.map(|word| &word.text).join(" "));
+
+        let is_first = !self.has_check_times();
+        self.set_schedule(&times);
+        if is_first && self.has_check_times() {
+            let reason = "only `dynflare run` uses these times; if you keep using cron, the \
+                          command is just `dynflare`";
+            self.report_changed(&times, reason);
+        }
     }
 
-    let fields: Vec<&str> = fields.split_whitespace().collect();
-    if fields.len() != 5
-        || !fields.iter().zip(CRON_FIELDS).all(|(field, row)| is_cron_field(field, row))
-    {
-        return draft.report_ignored(scalar, "expected a cron expression with five fields");
-    }
+    /// Converts the part after the time zone.
+    fn set_expression(&mut self, text: &str, scalar: &NamedScalar) {
+        let fields = match text {
+            // An interval of 0 also means a single run.
+            "@once" => return self.set_interval(Some(0), scalar),
+            "@disabled" | "@nevermore" => {
+                return self.set("schedule", "on events only", scalar);
+            }
+            "@hourly" => "0 * * * *",
+            "@daily" | "@midnight" => "0 0 * * *",
+            "@weekly" => "0 0 * * 0",
+            "@monthly" => "0 0 1 * *",
+            "@yearly" | "@annually" => "0 0 1 1 *",
+            _ => text,
+        };
+        if let Some(every) = fields.strip_prefix("@every") {
+            return self.set_interval(parse_seconds(every), scalar);
+        }
 
-    match interval_minutes(&fields) {
-        Some(minutes) => set_interval(draft, Some(minutes * 60), scalar),
-        None => set_check_times(draft, "schedule", &fields.join(" ").replace('?', "*"), scalar),
+        let fields = fields.split_whitespace().collect_vec();
+        if fields.len() != 5
+            || !fields.iter().zip(CRON_FIELDS).all(|(field, row)| is_cron_field(field, row))
+        {
+            return self.report_ignored(scalar, "expected a cron expression with five fields");
+        }
+
+        match interval_minutes(&fields) {
+            Some(minutes) => self.set_interval(Some(minutes * 60), scalar),
+            None => self.set("schedule", &fields.join(" ").replace('?', "*"), scalar),
+        }
     }
 }
 

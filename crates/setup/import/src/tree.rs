@@ -226,11 +226,11 @@ impl Node {
     }
 
     /// The items of a list. Any other value counts as a list of one item.
-    pub(crate) fn items(&self) -> Vec<&Self> {
+    pub(crate) fn items(&self) -> &[Self] {
         match &self.value {
-            NodeValue::List(items) => items.iter().collect(),
-            NodeValue::Null => Vec::new(),
-            _ => vec![self],
+            NodeValue::List(items) => items,
+            NodeValue::Null => &[],
+            _ => std::slice::from_ref(self),
         }
     }
 }

@@ -37,6 +37,6 @@ pub(crate) fn host(url: &str) -> String {
     let (server, _) = server_and_path(url);
     match server.rsplit_once(':') {
         Some((host, port)) if port.bytes().all(|b| b.is_ascii_digit()) => host.to_lowercase(),
-        Some(_) | None => server.to_lowercase(),
+        _ => server.to_lowercase(),
     }
 }

@@ -184,7 +184,7 @@ fn read_include(
     let is_supported = item.entries().len() < 2 && depth < MAX_DEPTH;
     let path = match text_of(item, "path", "include") {
         Some(path) if is_supported => path,
-        Some(_) | None => {
+        _ => {
             let reason = format!("this form is not supported; {CONFIG_ADVICE}");
             draft.report_lost(&NamedScalar::new("include", item.place, ""), reason);
             return Ok(Vec::new());
@@ -365,7 +365,7 @@ fn has_active_profile(profiles: &Node, known: &KnownVariables) -> bool {
     let active = known.expand("$COMPOSE_PROFILES");
     let is_active =
         |name: String| active.split(',').any(|other| other.trim() == name || other == "*");
-    profiles.items().into_iter().filter_map(Node::scalar).any(is_active)
+    profiles.items().iter().filter_map(Node::scalar).any(is_active)
 }
 
 /// Reads `environment`: a table, or a list of `NAME=value`.

@@ -220,6 +220,11 @@ impl SettingTable {
         )
     }
 
+    /// Like [`Self::scalar`], but with a default for a value that is missing or not known.
+    pub(crate) fn scalar_or(&self, key: &str, default: &str) -> NamedScalar {
+        self.scalar(key).unwrap_or_else(|| self.label(key).with_text(default))
+    }
+
     /// A single value without which the import fails.
     pub(crate) fn required(&self, key: &str) -> Option<NamedScalar> {
         if !self.has(key) {
@@ -277,7 +282,7 @@ impl SettingTable {
     /// A list of single values. A single value counts as a list.
     pub(crate) fn list(&self, key: &str) -> Vec<NamedScalar> {
         let Some(setting) = self.read(key) else { return Vec::new() };
-        let items = setting.entry.node.items().into_iter().filter(|item| !item.is_empty());
+        let items = setting.entry.node.items().iter().filter(|item| !item.is_empty());
         items
             .filter_map(|item| {
                 self.single_value(&setting.name, item, item.place, ImportRemark::Lost)
@@ -286,7 +291,7 @@ impl SettingTable {
     }
 
     /// The items of a list of any values.
-    pub(crate) fn items(&self, key: &str) -> Vec<&Node> {
+    pub(crate) fn items(&self, key: &str) -> &[Node] {
         self.read(key).map(|setting| setting.entry.node.items()).unwrap_or_default()
     }
 
@@ -303,7 +308,7 @@ impl SettingTable {
     pub(crate) fn tables(&self, key: &str) -> Vec<Self> {
         let name = self.label(key).key;
         let table = |(index, item)| self.ledger.table_of(item, &format!("{name}[{index}]."));
-        self.items(key).into_iter().enumerate().map(table).collect()
+        self.items(key).iter().enumerate().map(table).collect()
     }
 
     /// A value that can also be a reference. A table is converted to JSON.

@@ -72,10 +72,10 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
     read_times(draft, variables);
     read_notifications(draft, variables);
 
-    let lists: Vec<(NamedScalar, Families)> = NAME_VARIABLES
+    let lists = NAME_VARIABLES
         .into_iter()
         .filter_map(|(name, families)| Some((variables.scalar(name)?, families)))
-        .collect();
+        .collect_vec();
     let Some((first, _)) = lists.first() else {
         report_no_names(draft, variables);
         return KNOWN;
@@ -161,10 +161,7 @@ fn read_family(
     // Older versions of favonia's program have the names with `POLICY`.
     let older = setting("POLICY");
     let newer = setting("PROVIDER");
-    match newer.or(older) {
-        Some(scalar) => add_address_source(draft, family, &scalar),
-        None => true,
-    }
+    add_address_source(draft, family, newer.or(older).as_ref())
 }
 
 /// Adds a record. Host parts only apply to AAAA, which is left out if they are unknown (`None`).
@@ -241,12 +238,14 @@ fn host_ids(
     Some(value.split(',').map(id).filter(|id| !id.is_empty() && id != "preserve").collect())
 }
 
-/// Adds the address source of a family. Returns whether the family is enabled.
+/// Adds the address source of a family, if one is set. Returns whether the family is enabled.
 pub(super) fn add_address_source(
     draft: &mut ImportDraft,
     families: Families,
-    scalar: &NamedScalar,
+    scalar: Option<&NamedScalar>,
 ) -> bool {
+    let Some(scalar) = scalar else { return true };
+
     let (kind, rest) = split_pair(&scalar.text, ':');
     let source = match kind.trim() {
         "none" | "unmanaged" => return false,
@@ -282,7 +281,7 @@ pub(super) fn add_address_source(
 
 fn read_times(draft: &mut ImportDraft, variables: &SettingTable) {
     if let Some(scalar) = variables.harmless_scalar("UPDATE_CRON") {
-        crate::time::set_schedule(draft, &scalar);
+        draft.set_schedule(&scalar);
     }
     // `schedule_timezone` is only valid together with `schedule`.
     if draft.settings.iter().any(|setting| setting.key == "schedule")

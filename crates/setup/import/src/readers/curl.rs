@@ -141,13 +141,9 @@ impl Request {
     }
 
     fn header_credentials(&self, label: &NamedScalar) -> ImportedCredentials {
-        let mut credentials = ImportedCredentials::new();
-        for (key, text) in &self.headers {
-            let credential =
-                ImportedCredential { value: value_of_expanded(text), scalar: label.clone() };
-            credentials.insert(*key, credential);
-        }
-        credentials
+        let credential =
+            |text| ImportedCredential { value: value_of_expanded(text), scalar: label.clone() };
+        self.headers.iter().map(|(key, text)| (*key, credential(text))).collect()
     }
 
     /// Whether it only reads: the address from a public service, or zones and records from
@@ -224,11 +220,11 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
                     note_unread(draft, request.others.into_iter().chain(request.route));
                 }
                 None if reads_input && words.iter().any(|word| word.text.starts_with("url=")) => {}
-                Some(_) | None => draft.report_command(words),
+                _ => draft.report_command(words),
             }
         }
         if draft.records.len() > record_count {
-            crate::time::set_crontab_times(draft, line);
+            draft.set_crontab_times(line);
         }
     }
     Ok(KNOWN)

@@ -193,7 +193,7 @@ fn convert_placeholders(text: &str, found: &mut Vec<&'static str>) -> String {
             Some('u') => "username",
             Some('p') => "password",
             // `%%` is one percent sign, and so is a `%` that begins no placeholder.
-            Some(_) | None => {
+            _ => {
                 converted.push('%');
                 continue;
             }

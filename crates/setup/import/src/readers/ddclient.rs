@@ -18,7 +18,8 @@ use crate::record::{ImportedOptions, ImportedRecord, ImportedZone};
 use crate::target::DraftTarget;
 use crate::tree::{NamedScalar, NodeEntry};
 use crate::zone::{self, shown};
-use crate::{mapping, time, url};
+use crate::{mapping, url};
+use itertools::Itertools as _;
 
 const KNOWN: KnownSettings = &[
     ("cache", Needless, STATE),
@@ -156,12 +157,12 @@ fn entry(scalar: NamedScalar) -> NodeEntry {
 
 /// Reads the settings of a line that apply to all hosts.
 fn read_global_settings(draft: &mut ImportDraft, settings: &SettingTable) {
-    time::read_interval(draft, settings.harmless_scalar("daemon"));
+    draft.read_interval(settings.harmless_scalar("daemon"));
     if let Some(scalar) = settings.harmless_scalar("ssl_ca_file") {
         draft.set_ca_file(&scalar);
     }
     if let Some(scalar) = settings.scalar("proxy") {
-        crate::proxy::set_proxy(draft, &scalar, "http");
+        draft.set_proxy(&scalar, "http");
     }
     if let Some(scalar) = settings.harmless_scalar("postscript") {
         let target =
@@ -183,10 +184,10 @@ fn read_hosts(
     last_defaults: &SettingTable,
     hosts: &[NamedScalar],
 ) {
-    let protocol = settings
-        .scalar("protocol")
-        .unwrap_or_else(|| settings.label("protocol").with_text("dyndns2"));
-    let word = protocol.text.to_lowercase();
+    // The functions below expect the protocol in lower case.
+    let mut protocol = settings.scalar_or("protocol", "dyndns2");
+    protocol.text = protocol.text.to_lowercase();
+    let word = protocol.text.as_str();
 
     draft.begin_input_section();
     let Some(families) = address::families(draft, settings, last_defaults, &protocol) else {
@@ -196,13 +197,12 @@ fn read_hosts(
         );
     };
 
-    let zone_key = zone_key(&word);
+    let zone_key = zone_key(word);
     let zone = zone_key
         .filter(|key| !settings.is_unknown(key))
         .and_then(|key| settings.scalar(key))
         .map_or(ImportedZone::Unknown, |scalar| ImportedZone::OfAbsoluteName(scalar.text));
-    let has_wildcard =
-        WITH_WILDCARD.contains(&word.as_str()) && settings.enabled("wildcard").is_some();
+    let has_wildcard = WITH_WILDCARD.contains(&word) && settings.enabled("wildcard").is_some();
     for host in hosts {
         let mut credentials =
             settings.credentials(&["apikey", "login", "password", "secretapikey", "token"]);
@@ -220,10 +220,10 @@ fn read_hosts(
         }
 
         let record = ImportedRecord {
-            name: full_name(host, &word),
+            name: full_name(host, word),
             zone: zone.clone(),
             families,
-            options: record_options(draft, settings, &word),
+            options: record_options(draft, settings, word),
         };
         if has_wildcard && record.name.text.contains('.') {
             draft.add_record(account, record.wildcard());
@@ -252,7 +252,7 @@ fn record_options(
     let has_ttl = WITH_ZONE.contains(&protocol) || protocol == "porkbun";
     let mut options = if has_ttl { settings.options(&["ttl"]) } else { Vec::new() };
     if let Some(interval) = settings.scalar("max-interval") {
-        options.extend(time::refresh_option(draft, &interval));
+        options.extend(draft.refresh_option(&interval));
     }
     options
 }
@@ -291,11 +291,9 @@ fn account(
     settings: &SettingTable,
     credentials: &mut ImportedCredentials,
 ) -> Option<usize> {
-    match protocol.text.to_lowercase().as_str() {
+    match protocol.text.as_str() {
         "dyndns2" => {
-            let server = settings
-                .scalar("server")
-                .map_or_else(|| "members.dyndns.org".to_owned(), |scalar| scalar.text);
+            let server = settings.scalar_or("server", "members.dyndns.org").text;
             let server = custom::with_scheme(&server, settings);
             let script = settings.scalar("script").map(|scalar| scalar.text);
             return custom::account_of_server(
@@ -330,7 +328,7 @@ fn add_nsupdate_credentials(
 ) {
     // ddclient separates the port from the host by a space.
     if let Some(scalar) = settings.scalar("server") {
-        let text = scalar.text.split_whitespace().collect::<Vec<_>>().join(":");
+        let text = scalar.text.split_whitespace().join(":");
         mapping::insert_credential(credentials, "server", &scalar.with_text(&text));
     }
 
@@ -347,9 +345,8 @@ fn add_nsupdate_credentials(
 
 /// Reports a `server` other than that of the provider.
 fn check_server(draft: &mut ImportDraft, protocol: &NamedScalar, settings: &SettingTable) {
-    let word = protocol.text.to_lowercase();
     let host = url::host(&settings.peek("server").unwrap_or_default());
-    let protocol_start = word.get(..4).unwrap_or(&word);
+    let protocol_start = protocol.text.get(..4).unwrap_or(&protocol.text);
     let is_usual = mapping::find_server_row(&host).is_some() || host.contains(protocol_start);
 
     // Another server above the protocol belongs to earlier hosts.

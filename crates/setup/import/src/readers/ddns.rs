@@ -67,10 +67,10 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
 
 fn read_configuration(draft: &mut ImportDraft, keys: &SettingTable) {
     if let Some(scalar) = keys.harmless_scalar("interval") {
-        time::set_interval(draft, time::parse_minutes(&scalar.text), &scalar);
+        draft.set_interval(time::parse_minutes(&scalar.text), &scalar);
     }
     if let Some(scalar) = keys.harmless_scalar("cron") {
-        time::set_schedule(draft, &scalar);
+        draft.set_schedule(&scalar);
     }
     let providers = keys.tables("providers");
     if providers.is_empty() {
@@ -181,7 +181,7 @@ fn split_items(scalar: NamedScalar) -> Vec<NamedScalar> {
     if text.starts_with('[')
         && let Ok(list) = Syntax::Json.read(&json, scalar.place)
     {
-        let texts = list.items().into_iter().map(|item| item.scalar().unwrap_or_default());
+        let texts = list.items().iter().map(|item| item.scalar().unwrap_or_default());
         return texts.map(|text| scalar.with_text(&text)).collect();
     }
 
@@ -202,15 +202,15 @@ fn add_rule_source(draft: &mut ImportDraft, families: Families, scalar: &NamedSc
         Some(("url", url)) => source::classify_url(url),
         Some(("cmd", command)) => source::classify_command(command),
         Some(("shell", command)) => AddressSource::Script(command.to_owned()),
-        Some(("regex", _)) => return draft.reject_source(families, scalar, PATTERNS),
+        Some(("regex", _)) => draft.unsupported_source(scalar, PATTERNS),
         None if kind == "public" => AddressSource::Public("one public service".to_owned()),
         None if kind == "default" => AddressSource::Custom("interface".to_owned()),
         None if text.bytes().all(|b| b.is_ascii_digit()) => {
             let reason =
                 "interfaces are identified by name, not by number: add `interface:NAME` to `pool`";
-            return draft.reject_source(families, scalar, reason);
+            draft.unsupported_source(scalar, reason)
         }
-        Some(_) | None => return draft.reject_source(families, scalar, "unknown address source"),
+        _ => draft.unsupported_source(scalar, "unknown address source"),
     };
     draft.add_source(families, source, scalar);
 }
@@ -231,7 +231,7 @@ fn read_proxies(draft: &mut ImportDraft, proxies: &[NamedScalar]) {
     }
 
     if !is_direct(first) {
-        crate::proxy::set_proxy(draft, first, "http");
+        draft.set_proxy(first, "http");
     }
     if let Some(second) = others.first() {
         draft.report_changed(second, "only the first entry of this list is used");

@@ -56,7 +56,7 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
 fn read_configuration(draft: &mut ImportDraft, keys: &SettingTable) {
     draft.begin_input_section();
     let dns = keys.table("dns");
-    let provider = dns.scalar("name").unwrap_or_else(|| dns.label("name").with_text("alidns"));
+    let provider = dns.scalar_or("name", "alidns");
     let credentials = dns.credentials(&["id", "secret", "extparam"]);
     let account = custom::provider_account(draft, &provider, &credentials, &CALLBACK);
 
@@ -120,7 +120,7 @@ fn read_source(
             Some(pattern) if !is_default_pattern(&pattern.text) => {
                 draft.reject_source(families, &pattern, PATTERNS);
             }
-            Some(_) | None => draft.add_interface(families, &interface),
+            _ => draft.add_interface(families, &interface),
         },
         (_, None) => {
             let reason = "the address source is not set";

@@ -12,7 +12,7 @@ use crate::readers::reasons::{
 use crate::record::{ImportedOptions, ImportedRecord, ImportedZone};
 use crate::text::text_before;
 use crate::tree::{NamedScalar, Node, Syntax};
-use crate::{mapping, provider, shoutrrr, source, time, zone};
+use crate::{mapping, provider, shoutrrr, source, zone};
 use dynflare_provider::zone_guess::guess_zone;
 
 /// Its variables, including those of older versions, and the keys in its file.
@@ -129,7 +129,7 @@ fn read_setting(draft: &mut ImportDraft, keys: &SettingTable) -> Option<()> {
             let record = ImportedRecord { name, zone: zone.clone(), families, options };
             match &suffix {
                 Some(suffix) if families.v6() => add_with_suffix(draft, account, &record, suffix),
-                Some(_) | None => draft.add_record(account, record),
+                _ => draft.add_record(account, record),
             }
         }
     }
@@ -259,7 +259,7 @@ fn custom_accounts(
     let success_pattern = keys.scalar("success_regex");
     let url = match keys.scalar("url") {
         Some(url) if !parameters.is_empty() => url,
-        Some(_) | None => {
+        _ => {
             let reason = "the setting needs `url`, and `ipv4key` or `ipv6key` for the address";
             draft.report_lost(provider, reason);
             return None;
@@ -306,7 +306,7 @@ pub(super) fn read_variables(
     }
 
     let period = variables.harmless_scalar("PERIOD").or_else(|| variables.harmless_scalar("DELAY"));
-    time::read_interval(draft, period);
+    draft.read_interval(period);
     read_notifications(draft, variables);
     read_sources(draft, variables);
     Ok(KNOWN)

@@ -28,7 +28,7 @@ pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) 
     let families = variables.choice("UPDATE_IP", FAMILIES);
     let names = match variables.scalar("SUBDOMAINS") {
         Some(names) if !variables.has("FILE__SUBDOMAINS") => names,
-        Some(_) | None => {
+        _ => {
             let reason = "no names are known, so no record is imported";
             draft.report_lost(&variables.label("SUBDOMAINS"), reason);
             return KNOWN;

@@ -20,6 +20,7 @@ use crate::url::decoded;
 use crate::{mapping, provider, zone};
 use dynflare_core::record_notation::{RecordNotation, split_options};
 use dynflare_provider::registry;
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 const KNOWN: KnownSettings = &[
@@ -69,8 +70,7 @@ pub(super) fn is_crontab(text: &str) -> bool {
 }
 
 fn is_command_with_records(line: &str) -> bool {
-    let words: Vec<&str> =
-        line.split_whitespace().map(|word| word.trim_matches(['"', '\''])).collect();
+    let words = line.split_whitespace().map(|word| word.trim_matches(['"', '\''])).collect_vec();
     let Some(program) = words.iter().position(|word| base_name(word) == "dynflare") else {
         return false;
     };
@@ -120,11 +120,11 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
         for command in shell::commands(&words) {
             match command.iter().position(|word| base_name(&word.text) == "dynflare") {
                 Some(position) if has_records => {
-                    crate::time::set_crontab_times(draft, &words);
+                    draft.set_crontab_times(&words);
                     let (before, program) = command.split_at(position);
                     read_command(draft, before, program, &outer);
                 }
-                Some(_) | None => draft.report_command(command),
+                _ => draft.report_command(command),
             }
         }
     }
@@ -142,8 +142,8 @@ fn read_command(
     let variable = |name: &str, text: &str| {
         NodeEntry::new(name, place, KnownVariables::of_shell().value(text))
     };
-    let mut variables: Vec<NodeEntry> =
-        before.iter().filter_map(assignment).map(|(name, text)| variable(name, text)).collect();
+    let mut variables =
+        before.iter().filter_map(assignment).map(|(name, text)| variable(name, text)).collect_vec();
 
     let mut records = Vec::new();
     let mut words = program[1..].iter().map(|word| word.text.as_str()).peekable();
@@ -234,7 +234,7 @@ fn record_options(scalar: &NamedScalar, query: &str) -> ImportedOptions {
         let (key, text) = match pair.split_once('=') {
             Some(("comment", value)) => ("comment", decode(value)),
             Some(("zone_id", value)) => ("zone_id", decode(value)),
-            Some(_) | None => (VERBATIM_OPTION, pair.to_owned()),
+            _ => (VERBATIM_OPTION, pair.to_owned()),
         };
         options.push((key, scalar.with_text(&text)));
     }
@@ -318,6 +318,6 @@ fn add_account(
         Some(info) if info.id != "cloudflare" => {
             Some(mapping::own_account(draft, info, provider, credentials, &[]))
         }
-        Some(_) | None => mapping::account(draft, provider, &cloudflare_credentials(credentials)),
+        _ => mapping::account(draft, provider, &cloudflare_credentials(credentials)),
     }
 }

@@ -8,7 +8,7 @@ use crate::readers::reasons::{CERTIFICATES, LOG, RESOLVER, RUN_ONCE, USER_AGENT,
 use crate::record::{ImportedRecord, ImportedZone};
 use crate::target::DraftTarget;
 use crate::tree::{NamedScalar, Syntax};
-use crate::{mapping, source, time};
+use crate::{mapping, source};
 use dynflare_core::account_field::FieldVisibility::{self, Plain, Secret};
 use std::collections::BTreeMap;
 
@@ -57,11 +57,11 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
     let families = read_domains(draft, &keys);
     read_sources(draft, &keys, families.unwrap_or(Families::V4));
 
-    time::read_interval(draft, keys.scalar("interval"));
+    draft.read_interval(keys.scalar("interval"));
     if keys.enabled("use_proxy").is_some()
         && let Some(scalar) = keys.scalar("socks5_proxy")
     {
-        crate::proxy::set_proxy(draft, &scalar, "socks5h");
+        draft.set_proxy(&scalar, "socks5h");
     }
 
     let notify = keys.table("notify");
@@ -239,7 +239,7 @@ fn read_notification_target(
 
 fn add_mail_values(target: &mut DraftTarget, keys: &SettingTable) {
     let text = |key: &str| keys.scalar(key).map(|scalar| scalar.text);
-    let port = text("smtp_port").unwrap_or_else(|| "587".to_owned());
+    let port = keys.scalar_or("smtp_port", "587").text;
     let security = match port.as_str() {
         "465" => "tls",
         // A password is never sent unencrypted.

@@ -16,7 +16,7 @@ use crate::record::{ImportedRecord, ImportedZone};
 use crate::text::text_before;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
-use crate::{mapping, source, time, url};
+use crate::{mapping, source, url};
 pub(super) use include::included_names;
 use std::collections::BTreeMap;
 
@@ -74,7 +74,7 @@ pub(super) fn read(draft: &mut ImportDraft, text: &str) -> Result<KnownSettings,
     }
 
     let globals = draft.ledger.table(draft.start(), globals);
-    time::read_interval(draft, globals.harmless_scalar("period"));
+    draft.read_interval(globals.harmless_scalar("period"));
     if let Some(scalar) = globals.harmless_scalar("ca-trust-file") {
         draft.set_ca_file(&scalar);
     }
@@ -104,14 +104,14 @@ fn read_section(
     globals: &SettingTable,
 ) {
     draft.begin_input_section();
-    time::read_interval(draft, keys.harmless_scalar("period"));
+    draft.read_interval(keys.harmless_scalar("period"));
 
     let word = if title.key == "custom" { "custom".to_owned() } else { find_plugin(&title.text) };
     let interfaces = if keys.has("iface") { keys } else { globals };
     let families = match title.text.split_once('@') {
         Some(("ipv6", _)) => Families::V6,
         Some(("ipv4", _)) => Families::V4,
-        Some(_) | None => families(draft, keys, globals, &word),
+        _ => families(draft, keys, globals, &word),
     };
     add_source(draft, keys, interfaces, families);
     if !keys.has("hostname") && !keys.has("alias") {
@@ -120,7 +120,7 @@ fn read_section(
 
     let mut options = keys.options(&["ttl", "proxied"]);
     if let Some(interval) = globals.scalar("forced-update") {
-        options.extend(time::refresh_option(draft, &interval));
+        options.extend(draft.refresh_option(&interval));
     }
     let zone = zone(keys, &word);
     let wildcard = keys.enabled("wildcard");
@@ -252,15 +252,14 @@ fn families(
         return Families::V6;
     }
 
-    let is_ipv6_server =
-        |server: NamedScalar| source::families_of(&url::host(&server.text)) == Families::V6;
+    let is_ipv6_server = |server: NamedScalar| source::families_of(&server.text) == Families::V6;
     if word == "custom" && keys.scalar("ddns-server").is_some_and(is_ipv6_server) {
         return Families::V6;
     }
     match (keys.scalar("checkip-server").map(|scalar| scalar.text).as_deref(), word) {
         (None, "duckdns.org" | "freemyip.com") => Families::Both,
         (None | Some("default"), _) => Families::V4,
-        (Some(server), _) => source::families_of(&url::host(server)),
+        (Some(server), _) => source::families_of(server),
     }
 }
 
@@ -292,7 +291,7 @@ fn add_source(
         .source_setting(families, keys, "checkip-server")
         .filter(|server| server.text != "default")
     {
-        let path = keys.scalar("checkip-path").unwrap_or_default().text;
+        let path = keys.scalar_or("checkip-path", "").text;
         let scheme = if keys.flag("checkip-ssl", true) == Some(false) { "http" } else { "https" };
         let url = format!("{scheme}://{}/{}", server.text, path.trim_start_matches('/'));
         draft.add_source(families, source::classify_page(&url, None, families), &server);

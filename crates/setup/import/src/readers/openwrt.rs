@@ -17,7 +17,8 @@ use crate::shell::quoted_words;
 use crate::substitution::escaped;
 use crate::tree::{NamedScalar, NodeEntry};
 use crate::value::replace_placeholders;
-use crate::{mapping, source, time};
+use crate::{mapping, source};
+use itertools::Itertools as _;
 use name::{Domain, name_and_zone};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -115,7 +116,7 @@ fn sections(
             .ok_or_else(|| ImportError::at(place, "a closing quote is missing"))?;
         words.iter().try_for_each(|word| check_readable(word, place))?;
 
-        let words: Vec<&str> = words.iter().map(String::as_str).collect();
+        let words = words.iter().map(String::as_str).collect_vec();
         match (words.as_slice(), sections.last_mut()) {
             ([] | ["package", _], _) => {}
             (["config", kind] | ["config", kind, _], _) => {
@@ -138,8 +139,7 @@ fn sections(
 /// A duration, which is split into a number and its unit.
 fn duration(options: &SettingTable, key: &str, default_unit: &str) -> Option<NamedScalar> {
     let number = options.scalar(&format!("{key}_interval"))?;
-    let unit =
-        options.scalar(&format!("{key}_unit")).map_or(default_unit.to_owned(), |unit| unit.text);
+    let unit = options.scalar_or(&format!("{key}_unit"), default_unit).text;
     Some(number.with_text(&format!("{}{unit}", number.text)))
 }
 
@@ -165,9 +165,9 @@ fn read_service(
     }
 
     if let Some(option) = options.scalar("proxy") {
-        crate::proxy::set_proxy(draft, &option, "http");
+        draft.set_proxy(&option, "http");
     }
-    time::read_interval(draft, duration(options, "check", "minutes"));
+    draft.read_interval(duration(options, "check", "minutes"));
 
     let Some(service) = options.scalar("service_name").filter(|option| option.text != "-") else {
         let credentials = options.credentials(&["username", "password"]);
@@ -197,7 +197,7 @@ fn read_service(
     let (name, zone) = name::of_service(draft, options, &word, domain)?;
 
     let refresh =
-        duration(options, "force", "hours").and_then(|option| time::refresh_option(draft, &option));
+        duration(options, "force", "hours").and_then(|option| draft.refresh_option(&option));
     let options = refresh.into_iter().collect();
     draft.add_host(account, ImportedRecord { name, zone, families, options });
     Some(())
@@ -268,7 +268,7 @@ fn tsig_key(options: &SettingTable) -> ImportedCredential {
 
 /// The private key in an option, whose line breaks were removed. They are restored as `\n`.
 fn private_key(option: &NamedScalar) -> Option<NamedScalar> {
-    let ["", begin, body, end, ""] = *option.text.split("-----").collect::<Vec<_>>() else {
+    let ["", begin, body, end, ""] = *option.text.split("-----").collect_vec() else {
         return None;
     };
     let body: String = body.replace("\\n", "").split_whitespace().collect();
@@ -288,7 +288,7 @@ fn with_https(url: NamedScalar, options: &SettingTable) -> NamedScalar {
         options.harmless_scalar("use_https").is_some_and(|option| option.as_bool() == Some(true));
     match url.text.strip_prefix("http://") {
         Some(rest) if is_on => url.with_text(&format!("https://{rest}")),
-        Some(_) | None => url,
+        _ => url,
     }
 }
 

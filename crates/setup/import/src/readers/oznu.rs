@@ -24,7 +24,7 @@ const KNOWN: KnownSettings = &[
 /// Reads the variables of one container.
 pub(super) fn read_variables(draft: &mut ImportDraft, variables: &SettingTable) -> KnownSettings {
     if let Some(scalar) = variables.harmless_scalar("CRON") {
-        crate::time::set_schedule(draft, &scalar);
+        draft.set_schedule(&scalar);
     }
 
     let credentials = credentials(variables);

@@ -64,11 +64,11 @@ pub(super) fn kinds(
     from: Option<Tool>,
 ) -> Result<Vec<ImportFileKind>, ImportError> {
     let files = &draft.files.list;
-    let found: Vec<_> = files
+    let found = files
         .iter()
         .enumerate()
         .map(|(index, file)| recognise(file, ImportPlace::start_of(index)))
-        .collect();
+        .collect_vec();
 
     // The texts of all files that define containers.
     let mut definitions = String::new();
@@ -302,7 +302,7 @@ fn tool_by_keys(node: &Node) -> Option<Tool> {
     }
 
     let domains = node.find("domains");
-    let first_domain = domains.and_then(|domains| domains.items().first().copied());
+    let first_domain = domains.and_then(|domains| domains.items().first());
     if first_domain.is_some_and(|domain| domain.has("domain_name")) {
         return Some(Tool::Godns);
     }
@@ -320,7 +320,7 @@ fn tool_by_keys(node: &Node) -> Option<Tool> {
 fn is_inadyn(text: &str) -> bool {
     let bare = text.lines().map(|line| text_before(line, '#')).join("\n");
     let spaced = bare.replace('{', " { ");
-    let words: Vec<&str> = spaced.split_whitespace().collect();
+    let words = spaced.split_whitespace().collect_vec();
 
     let begins = |words: &[&str]| {
         matches!(words, ["provider" | "custom", "{", _] | ["provider" | "custom", _, "{"])
@@ -332,7 +332,7 @@ fn is_inadyn(text: &str) -> bool {
 /// the dashes.
 fn is_inadyn_1(text: &str) -> bool {
     text.lines().any(|line| {
-        let words: Vec<&str> = text_before(line, '#').split_whitespace().collect();
+        let words = text_before(line, '#').split_whitespace().collect_vec();
         words.windows(2).any(|pair| match pair[0].trim_start_matches("--") {
             "system" | "dyndns_system" => pair[1].contains('@'),
             "alias" => pair[1].contains('.') && !pair[1].contains('='),

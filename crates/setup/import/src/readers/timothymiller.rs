@@ -64,10 +64,8 @@ fn read_family(
     source_key: &str,
     family: Families,
 ) -> bool {
-    let has_source = match draft.source_setting(family, keys, source_key) {
-        Some(scalar) => cloudflare::add_address_source(draft, family, &scalar),
-        None => true,
-    };
+    let source = draft.source_setting(family, keys, source_key);
+    let has_source = cloudflare::add_address_source(draft, family, source.as_ref());
     keys.flag(switch_key, true) == Some(true) && has_source
 }
 
@@ -76,7 +74,7 @@ fn value_of(text: &str, place: ImportPlace, draft: &ImportDraft) -> DraftValue {
     let value = match text.split_once(PREFIX) {
         Some((before, _)) if before.ends_with("${") => DraftValue::of_template(text, "${", "}"),
         Some((before, _)) if before.ends_with('$') => DraftValue::of_template(text, "$", ""),
-        Some(_) | None => DraftValue::Literal(text.to_owned()),
+        _ => DraftValue::Literal(text.to_owned()),
     };
 
     if let DraftValue::Reference(reference) = &value
@@ -132,7 +130,7 @@ fn read_zone(
         );
     }
 
-    for (index, item) in keys.items("subdomains").into_iter().enumerate() {
+    for (index, item) in keys.items("subdomains").iter().enumerate() {
         let subdomain = subdomain(draft, item, &format!("{}[{index}]", label.key));
         let (Some((name, proxied)), Some(account), Some(families)) = (subdomain, account, families)
         else {

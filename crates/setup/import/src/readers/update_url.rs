@@ -45,14 +45,15 @@ impl UpdateUrl {
     pub(super) fn find(word: &str) -> Option<Self> {
         let start =
             ["https://", "http://"].into_iter().filter_map(|scheme| word.find(scheme)).min()?;
-        let (scheme, rest) = word[start..].split_once("://")?;
+        let text = &word[start..];
+        let (scheme, rest) = text.split_once("://")?;
         let (rest, query) = split_pair(rest, '?');
         let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
         let login = authority.rsplit_once('@').map(|(login, _)| split_pair(login, ':'));
 
         let mut found = Self {
-            host: url::host(&word[start..]),
-            server: format!("{scheme}://{}", url::server_and_path(&word[start..]).0),
+            host: url::host(text),
+            server: format!("{scheme}://{}", url::server_and_path(text).0),
             path: path.to_owned(),
             parameters: Vec::new(),
             login: login.map(|(user, password)| (decoded(user), decoded(password))),
@@ -118,7 +119,7 @@ impl UpdateUrl {
     pub(super) fn families(&self) -> Families {
         let has = |keys: &[&str]| self.first_value(keys).is_some();
         let has_ipv6_value = self.addresses().any(|value| value.parse::<Ipv6Addr>().is_ok());
-        let is_ipv6_host = source::families_of(&self.host) == Families::V6;
+        let is_ipv6_host = source::families_of(&self.server) == Families::V6;
 
         match (has(V4_ADDRESSES), has(V6_ADDRESSES)) {
             (true, true) => Families::Both,

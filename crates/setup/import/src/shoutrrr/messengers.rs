@@ -214,7 +214,7 @@ fn take_slack_path(url: &mut NotificationUrl) -> Option<String> {
     let token_parameter = url.take(&["token"]);
     let token = match url.password.take() {
         Some(password) if is_shoutrrr => Some(password),
-        Some(_) | None => token_parameter,
+        _ => token_parameter,
     };
 
     let parts: Vec<String> = if let Some(token) = token {

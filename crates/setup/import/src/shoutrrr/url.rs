@@ -115,9 +115,8 @@ impl NotificationUrl {
 
     /// Takes the recipients in the path and in a parameter. Both can contain lists.
     pub(super) fn take_recipients(&mut self, names: &[&str]) -> Vec<String> {
-        let lists: Vec<String> =
-            std::mem::take(&mut self.path).into_iter().chain(self.take(names)).collect();
-        lists.iter().flat_map(|list| split_list(list)).collect()
+        let lists = std::mem::take(&mut self.path).into_iter().chain(self.take(names));
+        lists.flat_map(|list| split_list(&list)).collect()
     }
 
     /// Takes the parameters with which Apprise replaces the login. A single word before the `@` is

@@ -81,7 +81,7 @@ impl OpenTable {
         if self.is_reset {
             self.is_reset = false;
         } else if key == "<<" && node.items().iter().all(|table| !table.entries().is_empty()) {
-            self.merged.extend(node.items().into_iter().flat_map(Node::entries).cloned());
+            self.merged.extend(node.items().iter().flat_map(Node::entries).cloned());
         } else {
             self.entries.push(NodeEntry { key, place, node });
         }
@@ -192,12 +192,11 @@ impl Reader {
 }
 
 fn key_text(node: &Node) -> Result<String, ImportError> {
-    let key = node.scalar().unwrap_or_default();
-    if key.is_empty() && !matches!(node.value, NodeValue::Text(_) | NodeValue::Null) {
+    if let NodeValue::List(_) | NodeValue::Map(_) = node.value {
         let message = format!("a key must be text, not {}", node.noun());
         return Err(ImportError::at(node.place, message));
     }
-    Ok(key)
+    Ok(node.scalar().unwrap_or_default())
 }
 
 fn value_count(node: &Node) -> usize {

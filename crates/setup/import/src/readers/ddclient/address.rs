@@ -3,8 +3,8 @@
 
 use crate::draft::{AddressSource, Families, ImportDraft};
 use crate::ledger::SettingTable;
+use crate::source;
 use crate::tree::NamedScalar;
-use crate::{source, url};
 
 /// The makers of the routers that ddclient knows by name (`ddclient -list-devices`).
 const ROUTERS: &str = "2wire 3com alcatel allnet cayman cisco dlink e-tech elsa linksys maxgate \
@@ -75,8 +75,8 @@ fn family_of_use(
     scalar: &NamedScalar,
 ) -> Families {
     let kind = scalar.text.to_lowercase();
-    let text = settings.scalar(&kind).map(|scalar| scalar.text.to_lowercase()).unwrap_or_default();
-    let of_service = source::families_of(&url::host(&text));
+    let text = settings.scalar_or(&kind, "").text.to_lowercase();
+    let of_service = source::families_of(&text);
     // Before version 3.10, `ipv6` is a flag.
     let flag = settings.scalar("ipv6").filter(|scalar| scalar.as_bool() == Some(true));
 

@@ -79,7 +79,7 @@ fn without_comment(line: &str) -> &str {
             }
             None if c == '=' => in_password |= line[..at].ends_with(PASSWORD),
             None if c.is_whitespace() => in_password = false,
-            Some(_) | None => {}
+            _ => {}
         }
         before = c;
     }

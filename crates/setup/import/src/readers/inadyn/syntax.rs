@@ -199,7 +199,7 @@ impl Parser<'_> {
         let begins_other = self.has_sign(0, '=') || self.has_sign(1, '{');
         match word {
             Some(node) if node.place == place || !begins_other => Ok(Some(node)),
-            Some(_) | None => Err(format!("`{key}` has no value")),
+            _ => Err(format!("`{key}` has no value")),
         }
     }
 
