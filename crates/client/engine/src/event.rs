@@ -140,6 +140,16 @@ impl RecordEvent {
         RecordIdentity::from(&self.account_rrset_key())
     }
 
+    /// Whether it is an A or AAAA record.
+    pub fn is_address(&self) -> bool {
+        self.key.rtype.family().is_some()
+    }
+
+    /// The values that the record should have. Empty if they are not known.
+    pub fn desired_values(&self) -> &[String] {
+        self.desired.as_ref().map_or(&[], |desired| &desired.values)
+    }
+
     /// What DNS shows.
     pub fn dns_finding(&self) -> Option<&DnsFinding> {
         self.dns.as_ref()?.finding()
@@ -216,7 +226,7 @@ pub enum KnowledgeOrigin {
 }
 
 /// The outcome of a record.
-#[derive(Clone, Debug, strum::IntoStaticStr)]
+#[derive(Clone, Debug, strum::EnumIs, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum RecordOutcome {
     /// It was already up to date. Contains the values.

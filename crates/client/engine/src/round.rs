@@ -131,7 +131,7 @@ impl Round {
         let reads_nothing = || self.records.iter().all(|managed| self.is_settled(managed));
         match &self.regular_check {
             Some(check) if reads_nothing() => check.confirmations.clone(),
-            Some(_) | None => AddressConfirmations::new(),
+            _ => AddressConfirmations::new(),
         }
     }
 }

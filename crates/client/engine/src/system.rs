@@ -2,8 +2,8 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// A random number for drawing a panel. Without a source of randomness, the fraction of the current
-/// second is sufficient, because a predictable panel still works.
+/// A random number for purposes where a predictable one still works, such as drawing a panel.
+/// Without a source of randomness, it is the fraction of the current second.
 pub fn seed() -> u64 {
     getrandom::u64().unwrap_or_else(|_| {
         SystemTime::now()

@@ -29,11 +29,11 @@ pub fn describe_breaker(breaker: &SourceBreaker, now: u64) -> String {
 
 /// The warning about a source whose breaker has opened. It is only logged once.
 pub fn describe_open_breaker(breaker: &OpenBreaker, cleaner: &Cleaner) -> String {
-    let OpenBreaker { source, family, failures, pause_seconds: pause, fault } = breaker;
+    let OpenBreaker { source, family, pause_seconds, fault } = breaker;
     format!(
         "the source {source} failed {} in a row over {family}, so it is asked last for {}: {}",
-        pluralize(*failures as usize, "time"),
-        format_wait(*pause),
+        pluralize(PATIENCE as usize, "time"),
+        format_wait(*pause_seconds),
         fault_cause(fault, cleaner)
     )
 }
@@ -54,7 +54,7 @@ fn reason(breaker: &SourceBreaker) -> Option<String> {
 pub fn value(family: Family, breaker: &SourceBreaker, now: u64) -> Value {
     let until = match breaker.state(now) {
         BreakerState::Open(until) => Some(until),
-        BreakerState::OnTrial | BreakerState::Closed => None,
+        _ => None,
     };
     json!({
         "family": family.as_str(),

@@ -24,7 +24,7 @@ use itertools::Itertools;
 /// is.
 pub fn explain(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explanation> {
     let mut explanation = explain_outcome(event, cleaner)?;
-    if let RecordOutcome::Unconfirmed(_) = event.outcome {
+    if event.outcome.is_unconfirmed() {
         for cause in explanation.short_cause.iter_mut().chain([&mut explanation.cause]) {
             cause.insert_str(0, "could not confirm the update: ");
         }
@@ -187,8 +187,7 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
         }
         return reason;
     }
-    let causes: Vec<String> =
-        of_family().map(|detection| disagreement(detection, cleaner)).collect();
+    let causes = of_family().map(|detection| disagreement(detection, cleaner)).collect_vec();
     let cause = if causes.is_empty() {
         "an internal error interrupted the address detection".to_owned()
     } else {
@@ -333,7 +332,7 @@ pub fn detection_hint(detection: &DetectionReport) -> Option<Hint> {
     let hint = detection.failures().first().and_then(|(_, fault)| fault.hint.clone());
     match hint {
         Some(hint) if detection.is_silent() => Some(hint.into()),
-        Some(_) | None => blocked_services_hint(detection),
+        _ => blocked_services_hint(detection),
     }
 }
 

@@ -50,8 +50,8 @@ fn result_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
 /// The detected address: `203.0.113.7 (5 of 7 services agree)`. `None` if there is none or it is
 /// unknown.
 pub fn address_text(report: &DetectionReport) -> Option<String> {
-    match (report.verdict().outcome, report.agreed_networks().first()) {
-        (QuorumOutcome::Agreed(Opinion::Address(address)), _) => {
+    match (report.address(), report.agreed_networks().first()) {
+        (Some(address), _) => {
             let additional =
                 report.additional_addresses().iter().map(|other| format!(" and {other}")).join("");
             // The label contains a named source.
@@ -63,14 +63,14 @@ pub fn address_text(report: &DetectionReport) -> Option<String> {
                 agreement.unwrap_or_default()
             ))
         }
-        (_, Some((network, operators))) => {
+        (None, Some((network, operators))) => {
             let operators = operators.join(", ");
             Some(format!(
                 "{} (network only, reported by {operators})",
                 Style::Strong.paint(network)
             ))
         }
-        (_, None) => None,
+        (None, None) => None,
     }
 }
 

@@ -1,11 +1,11 @@
 //! Groups the events of a check for the log: records with the same problem share a text.
 
 use crate::event::{LogEvent, RecordEvent};
-use crate::history_event::HistoryEventDetails;
 use crate::human::{DetailLevel, StandardStream, render};
 use crate::record_problem::{ListLength, RecordProblem, list_records};
 use crate::words::group;
 use dynflare_messages::clean::Cleaner;
+use itertools::Itertools;
 
 /// What the events of a group have in common.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -20,18 +20,13 @@ enum GroupKey {
 
 impl GroupKey {
     fn of(position: usize, event: &LogEvent, cleaner: &Cleaner) -> Self {
-        let is_repeated = matches!(event, LogEvent::RepeatedProblem(_));
         let key = match event {
             LogEvent::Record(record) | LogEvent::RepeatedProblem(record) => {
                 RecordProblem::of(record, cleaner)
-                    .map(|problem| Self::Problem(Box::new(problem), is_repeated))
+                    .map(|problem| Self::Problem(Box::new(problem), event.is_repeated_problem()))
             }
             // A warning has its own hint.
-            LogEvent::Incident(event)
-                if matches!(event.details, HistoryEventDetails::Warning { .. }) =>
-            {
-                None
-            }
+            LogEvent::Incident(event) if event.details.is_warning() => None,
             LogEvent::Incident(event) if event.record.is_some() => {
                 Some(Self::Incident(event.details.sentence(event.at)))
             }
@@ -64,11 +59,14 @@ pub fn render_group(
             LogEvent::Incident(event) => event.record.as_ref(),
             _ => None,
         });
-        let records = list_records(&records.collect::<Vec<_>>(), ListLength::Complete);
+        let records = list_records(&records.collect_vec(), ListLength::Complete);
         format!("{records}: {}", event.details.sentence(event.at))
     } else {
-        let records: Vec<_> =
-            events.iter().filter_map(|event| event.record()).map(RecordEvent::identity).collect();
+        let records = events
+            .iter()
+            .filter_map(|event| event.record())
+            .map(RecordEvent::identity)
+            .collect_vec();
         RecordProblem::of(first.record()?, cleaner)?
             .for_records(&records, ListLength::Complete)
             .to_string()
@@ -81,6 +79,7 @@ mod tests {
     use super::*;
     use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
     use crate::history_event::HistoryEvent;
+    use crate::history_event::HistoryEventDetails;
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::name::DomainName;
     use dynflare_core::record::{RecordType, RrSetKey};

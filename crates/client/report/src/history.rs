@@ -79,12 +79,13 @@ impl History {
         let previous = self.pending.len();
         let line = |event: N| {
             serde_json::to_string(event.borrow()).expect("strings and numbers can be serialized")
+                + "\n"
         };
         self.pending.extend(events.into_iter().map(line));
         if self.pending.len() == previous {
             return None;
         }
-        let text: String = self.pending.iter().flat_map(|line| [line.as_str(), "\n"]).collect();
+        let text = self.pending.make_contiguous().concat();
         match rotating_file::append(&self.path, &self.policy, text.as_bytes()) {
             Ok(_) => {
                 self.pending.clear();

@@ -29,7 +29,7 @@ pub struct HistoryEvent {
     /// The time, in seconds since 1970-01-01 UTC.
     pub at: u64,
     /// The affected record. `None` if the event concerns the program.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub record: Option<RecordIdentity>,
     /// What happened.
     #[serde(flatten)]
@@ -68,9 +68,8 @@ impl HistoryEvent {
     pub fn of_options(event: &RecordEvent, at: u64, cleaner: &Cleaner) -> Option<Self> {
         let RecordOutcome::Changed(steps, _) = &event.outcome else { return None };
         let change = words::attribute_change(&changed_attributes(steps)?, cleaner);
-        let to =
-            event.desired.iter().flat_map(|desired| words::clean_all(&desired.values, cleaner));
-        let details = HistoryEventDetails::Options { change, to: to.collect() };
+        let to = words::clean_all(event.desired_values(), cleaner);
+        let details = HistoryEventDetails::Options { change, to };
         Some(Self::new(at, event.identity(), details))
     }
 
@@ -95,14 +94,14 @@ impl HistoryEvent {
 }
 
 /// What happened.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::EnumIs)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum HistoryEventDetails {
     /// The provider has confirmed a change of the values.
     Changed {
         /// The previous values. `None` if they are unknown, because the provider does not return
         /// them.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[serde(skip_serializing_if = "Option::is_none")]
         from: Option<Vec<String>>,
         /// The new values.
         to: Vec<String>,
@@ -119,7 +118,7 @@ pub enum HistoryEventDetails {
         /// What was found, in one line.
         cause: String,
         /// What the user can do.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[serde(skip_serializing_if = "Option::is_none")]
         hint: Option<String>,
     },
     /// The record has failed often enough to count as an incident.
@@ -131,7 +130,7 @@ pub enum HistoryEventDetails {
         /// The reason in one line.
         cause: String,
         /// What the user can do.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[serde(skip_serializing_if = "Option::is_none")]
         hint: Option<String>,
     },
     /// A safety check or the existing records prevent an update, so the user must take action.
@@ -243,7 +242,7 @@ pub struct StoredBallot {
     /// An address, `none`, or an error in one line.
     pub said: String,
     /// The duration in milliseconds. Missing in events of earlier versions.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub took_ms: Option<u64>,
 }
 

@@ -14,6 +14,7 @@ use dynflare_core::plan::PlanNote;
 use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::GraceState;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::hint_line;
 use itertools::Itertools;
 
@@ -35,6 +36,16 @@ impl DetailLevel {
     /// to be complete.
     pub fn is_brief(self) -> bool {
         self == Self::All
+    }
+
+    /// How many records a message names.
+    pub(crate) fn list_length(self) -> ListLength {
+        if self == Self::Verbose { ListLength::Complete } else { ListLength::Short }
+    }
+
+    /// The line that follows a message with a hint. Brief output leaves out the hint's details.
+    pub fn hint_line(self, hint: Option<Hint>) -> String {
+        hint_line(if self.is_brief() { hint.map(Hint::shortened) } else { hint })
     }
 }
 
@@ -110,7 +121,7 @@ fn record_text(
         );
     }
     let mut text = format!("{subject}: {}", outcome_text(record, cleaner).unwrap_or_default());
-    if matches!(record.outcome, RecordOutcome::Changed(..) | RecordOutcome::Pending(..)) {
+    if record.outcome.is_changed() || record.outcome.is_pending() {
         text.push_str(&agreement(record));
     }
     let hint = explain_outcome(record, cleaner).and_then(|explanation| explanation.hint);
@@ -142,12 +153,12 @@ pub fn min_detail(outcome: &RecordOutcome) -> DetailLevel {
 /// The notes about a record, and with [`DetailLevel::Verbose`] the answers of the services.
 fn details(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> Vec<String> {
     let is_verbose = detail >= DetailLevel::Verbose;
-    let is_unchanged = matches!(record.outcome, RecordOutcome::Unchanged(_));
+
     // An arrow between two values already shows that a record was replaced, and a difference has
     // its own warning.
     let is_useful = |plan_note: &&PlanNote| {
         // The daemon logs a warning about an overwritten record.
-        !is_unchanged
+        !record.outcome.is_unchanged()
             && !matches!(plan_note, PlanNote::Adopted(_) | PlanNote::Overwritten { .. })
             && !is_difference(record, plan_note)
     };

@@ -12,6 +12,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::plan::RecordChange;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 /// Formats an event as a JSON object. `at` is the time in seconds since 1970-01-01 UTC.
@@ -49,7 +50,7 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
     }
     let about_dns =
         dns_problem(event, cleaner).map(|problem| problem.stored(event.dns_error().is_some()));
-    let warnings: Vec<_> = about_dns.into_iter().chain(warnings(event, cleaner)).collect();
+    let warnings = about_dns.into_iter().chain(warnings(event, cleaner)).collect_vec();
     if !warnings.is_empty() {
         object["warnings"] = json!(warnings);
     }
@@ -164,7 +165,7 @@ pub fn nat(report: &NatReport) -> Value {
         "router": observation.router,
         "interface": observation.local_addresses.iter().map(
             |(address, length)| format!("{address}/{length}")
-        ).collect::<Vec<_>>(),
+        ).collect_vec(),
         "text": report.to_string(),
         "advice": report.advice(),
     })

@@ -14,8 +14,7 @@ use itertools::Itertools;
 /// Describes the outcome of a record. `None` for errors.
 pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     let text = outcome_without_service(record, cleaner)?;
-    let is_change =
-        matches!(record.outcome, RecordOutcome::Changed(..) | RecordOutcome::Pending(..));
+    let is_change = record.outcome.is_changed() || record.outcome.is_pending();
     let Some(request) = record.service.as_ref().filter(|_| is_change) else { return Some(text) };
     let service = cleaner.excerpt(&request.service);
     Some(match request.need {

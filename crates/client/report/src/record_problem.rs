@@ -138,7 +138,7 @@ impl ListLength {
 pub fn list_records(records: &[&RecordIdentity], length: ListLength) -> String {
     match records.iter().map(|record| &record.account).all_equal_value() {
         Ok(account) => {
-            let names: Vec<String> = records.iter().map(|record| record.name_and_type()).collect();
+            let names = records.iter().map(|record| record.name_and_type()).collect_vec();
             format!("{} at {account}", length.join(&names))
         }
         Err(_) => length.join(records),
@@ -152,7 +152,7 @@ pub fn describe_records(records: &[RecordIdentity], length: ListLength) -> Strin
     match records {
         [record] => record.to_string(),
         [first, others @ ..] if others.iter().all(|record| record.account == first.account) => {
-            let names: Vec<String> = records.iter().map(RecordIdentity::name_and_type).collect();
+            let names = records.iter().map(RecordIdentity::name_and_type).collect_vec();
             format!("{count} at {}: {}", first.account, length.join(&names))
         }
         _ => format!("{count}: {}", length.join(records)),

@@ -9,7 +9,7 @@ use crate::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use crate::history_event::HistoryEvent;
 use crate::human::{DetailLevel, min_detail};
 use crate::outcome_text::outcome_text;
-use crate::record_problem::{ListLength, RecordProblem};
+use crate::record_problem::RecordProblem;
 use crate::style::Style;
 use crate::warning::{
     dns_problem, explain_warnings, has_difference, is_difference, record_warning,
@@ -175,16 +175,12 @@ impl<'a> RoundWriter<'a> {
         self.detail >= DetailLevel::Verbose
     }
 
-    fn list_length(&self) -> ListLength {
-        if self.is_verbose() { ListLength::Complete } else { ListLength::Short }
-    }
-
     /// The names of records, with their accounts if the configuration uses several.
     fn names(&self, records: &[RecordIdentity]) -> String {
         let name = |record: &RecordIdentity| {
             if self.has_several_accounts { record.to_string() } else { record.name_and_type() }
         };
-        self.list_length().join(&records.iter().map(name).collect_vec())
+        self.detail.list_length().join(&records.iter().map(name).collect_vec())
     }
 
     fn line(&self, records: &[RecordIdentity], text: &str) -> Block {
@@ -233,8 +229,8 @@ impl<'a> RoundWriter<'a> {
     fn errors(&self) -> Vec<Block> {
         let errors = self.report.records.iter().filter_map(|record| {
             let mut problem = RecordProblem::of(record, self.cleaner)?;
-            let is_read_error = matches!(record.outcome, RecordOutcome::Failed(..))
-                && record.knowledge_origin == KnowledgeOrigin::Provider;
+            let is_read_error =
+                record.outcome.is_failed() && record.knowledge_origin == KnowledgeOrigin::Provider;
             if self.is_plan && is_read_error {
                 problem.action = "cannot read";
             }
@@ -243,7 +239,7 @@ impl<'a> RoundWriter<'a> {
 
         let mut blocks = Vec::new();
         for (problem, records) in group(errors) {
-            blocks.push(Block::Problem(problem.for_records(&records, self.list_length())));
+            blocks.push(Block::Problem(problem.for_records(&records, self.detail.list_length())));
         }
 
         // These records have not failed, but visitors do not get them.
@@ -303,8 +299,7 @@ impl<'a> RoundWriter<'a> {
         blocks.extend(self.report.notes.iter().cloned().map(Block::Remark));
 
         if self.is_verbose() {
-            let detections: Vec<&DetectionReport> =
-                self.report.detections.iter().map(Arc::as_ref).collect();
+            let detections = self.report.detections.iter().map(Arc::as_ref).collect_vec();
             blocks.extend(answer_blocks(&detections, self.cleaner));
         }
         blocks
@@ -368,13 +363,14 @@ impl<'a> RoundWriter<'a> {
             return None;
         }
 
-        let is_unchanged = matches!(record.outcome, RecordOutcome::Unchanged(_));
         match finding.other_values() {
             Some(_) if self.is_plan || self.detail >= DetailLevel::All => {
                 Some(format!("not confirmed by DNS: {remark}"))
             }
-            None if is_unchanged && self.is_verbose() => Some(format!("up to date {remark}")),
-            Some(_) | None => None,
+            None if record.outcome.is_unchanged() && self.is_verbose() => {
+                Some(format!("up to date {remark}"))
+            }
+            _ => None,
         }
     }
 

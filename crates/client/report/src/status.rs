@@ -5,7 +5,7 @@
 
 use crate::detection::DetectionReport;
 use crate::dns_text::{DifferingRecord, explain_difference};
-use crate::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot, family_number};
+use crate::history_event::{HistoryEvent, StoredBallot, family_number};
 use crate::style::Style;
 use crate::{time_format, words};
 use dynflare_core::dns_finding::DnsFinding;
@@ -71,7 +71,7 @@ pub struct DaemonStatus {
     /// Why the configuration on disk is not in use, if it is invalid.
     pub config_mistake: Option<String>,
     /// What the user can do about it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub config_hint: Option<String>,
     /// The configuration that the daemon has read last. The control socket has its own request for
     /// it.
@@ -80,7 +80,7 @@ pub struct DaemonStatus {
     /// The counters since the start.
     pub counters: DaemonCounters,
     /// Which of several replicas writes the records. `None` if the daemon is the only one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<LeaseStatus>,
     /// Further problems that do not concern a single record.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -149,7 +149,7 @@ impl DaemonStatus {
         // The last event counts, because the clock may have been wrong.
         let changes: BTreeMap<&RecordIdentity, u64> = events
             .iter()
-            .filter(|event| matches!(event.details, HistoryEventDetails::Changed { .. }))
+            .filter(|event| event.details.is_changed())
             .filter_map(|event| Some((event.record.as_ref()?, event.at)))
             .collect();
         for record in &mut self.records {
@@ -406,7 +406,7 @@ pub struct RecordStatus {
     /// A suggestion for the user.
     pub hint: Option<String>,
     /// The same without less likely causes, if it has any.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub short_hint: Option<String>,
     /// The number of consecutive failures.
     pub failures: u32,
@@ -423,21 +423,21 @@ pub struct RecordStatus {
     pub changed: Option<u64>,
     /// When the provider or the name servers last showed the values, or accepted them. Only the
     /// daemon knows this.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub read: Option<u64>,
     /// What a name server has returned instead of the values in the last check.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub in_dns: Option<Vec<String>>,
     /// What DNS has shown since the last change.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub dns: Option<DnsFinding>,
     /// The result of querying the authoritative name servers, if they were queried.
     pub confirmation: Option<Confirmation>,
     /// The service that requests the name. `None` for a configured record.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceStatus>,
     /// The source that the record names. `None` if it has the public address.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
     /// Whether the provider's proxy answers for the record.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -111,15 +111,8 @@ pub fn is_difference(event: &RecordEvent, note: &PlanNote) -> bool {
         // Otherwise, the update was just sent again.
         PlanNote::Overwritten { .. } => event.dns_error().is_some() || event.has_dns_warning(),
         // A record without any desired value is reported as outdated, or its service has ended.
-        PlanNote::NotCreated(_) => {
-            event.desired.as_ref().is_some_and(|desired| !desired.values.is_empty())
-        }
-        PlanNote::Satisfied(_)
-        | PlanNote::Adopted(_)
-        | PlanNote::Unmarked(_)
-        | PlanNote::Left(..)
-        | PlanNote::Replaces(_)
-        | PlanNote::Delegated(_) => false,
+        PlanNote::NotCreated(_) => !event.desired_values().is_empty(),
+        _ => false,
     }
 }
 

@@ -12,7 +12,7 @@ use std::fmt::Display;
 
 /// Joins a list: `a`, `a and b`, `a, b and c`.
 pub fn join_and<T: Display>(items: &[T]) -> String {
-    let items: Vec<String> = items.iter().map(ToString::to_string).collect();
+    let items = items.iter().map(ToString::to_string).collect_vec();
     if items.is_empty() { "nothing".to_owned() } else { suggest::list(&items, "and") }
 }
 
@@ -26,7 +26,7 @@ pub fn join_some<T: Display>(items: &[T]) -> String {
         Some((first, others)) if others.len() > 1 => {
             format!("{} and {} more", first.iter().join(", "), others.len())
         }
-        Some(_) | None => join_and(items),
+        _ => join_and(items),
     }
 }
 

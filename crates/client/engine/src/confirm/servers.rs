@@ -103,10 +103,7 @@ impl ServerSearchOutcome {
 
 impl Confirmer {
     /// The closest zone that contains the name, and some of its servers with their names.
-    pub async fn find_zone(
-        &self,
-        name: DomainName,
-    ) -> Option<(DomainName, Vec<(SocketAddr, String)>)> {
+    pub async fn find_zone(&self, name: DomainName) -> Option<(DomainName, ServerList)> {
         let mut zone = name;
         loop {
             match self.search(&zone, ServerSearchScope::Sample).await {

@@ -45,6 +45,11 @@ impl<'a> RoundRecord<'a> {
         &self.context.round
     }
 
+    /// The time at which the round has started.
+    pub(super) fn now(self) -> u64 {
+        self.round().now
+    }
+
     /// Locks the state.
     pub(super) fn state(self) -> MutexGuard<'a, SavedState> {
         self.context.state()

@@ -31,7 +31,7 @@ mod unclear_updates;
 mod unsaved_state;
 mod waits;
 
-use crate::event::{RecordEvent, RecordOutcome};
+use crate::event::RecordEvent;
 use crate::round::desired::waiting_records::WaitingRecords;
 use crate::round::dns::check::{judge_looks, look_at_unchanged};
 use crate::round::input::Round;
@@ -98,11 +98,10 @@ async fn second_pass<'a>(
         return;
     }
 
-    let is_unchanged = |event: &RecordEvent| matches!(event.outcome, RecordOutcome::Unchanged(_));
     for (record, mut second) in run_pass(account, input).await {
         let Some(first) = events.remove(&record) else { continue };
         // Without a change, what the first pass and DNS have shown about the record still applies.
-        if is_unchanged(&first) && is_unchanged(&second) {
+        if first.outcome.is_unchanged() && second.outcome.is_unchanged() {
             second.knowledge_origin = first.knowledge_origin;
         }
 

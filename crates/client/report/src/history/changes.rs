@@ -1,7 +1,7 @@
 //! Creates the events for changed records, including the changes of runs that were killed before
 //! they could save them in the history.
 
-use crate::event::{RecordEvent, RecordOutcome};
+use crate::event::RecordEvent;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::words::clean_all;
 use dynflare_core::saved_state::{PastChange, SavedState};
@@ -18,7 +18,7 @@ pub fn unreported_changes(
 ) -> Vec<HistoryEvent> {
     let mut changes = state.take_unreported_changes(&event.account_rrset_key());
     let mut current = HistoryEvent::of_change(event, now, cleaner);
-    if let RecordOutcome::Changed(..) = event.outcome
+    if event.outcome.is_changed()
         && let (Some(change), Some(current)) = (changes.pop(), &mut current)
     {
         // A killed process may have saved the event already. With the same time, both are

@@ -17,7 +17,7 @@ pub(super) fn name_rows(
             Some(row) if is_pair(row, record) && is_plain(row) && is_plain(record) => {
                 add_ipv6(row, record);
             }
-            Some(_) | None => rows.push(record.clone()),
+            _ => rows.push(record.clone()),
         }
     }
     rows

@@ -20,7 +20,6 @@ use dynflare_core::scheduler::RoundCause;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
-use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;
 use std::collections::BTreeMap;
 
@@ -98,7 +97,7 @@ fn problem_block(
         general.into_iter().partition(|problem| problem.is_warning);
     let text = |problem: &DaemonProblem| problem.text(&Cleaner::default());
 
-    let mut lines: Vec<String> = errors.iter().map(text).collect();
+    let mut lines = errors.iter().map(text).collect_vec();
     lines.extend(record_problems(status, now, detail));
     lines.extend(warnings.iter().map(text));
     if lines.is_empty() {
@@ -199,8 +198,6 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
 
 /// Errors and warnings about records. Records with the same problem share one message.
 pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Vec<String> {
-    let length =
-        if detail >= DetailLevel::Verbose { ListLength::Complete } else { ListLength::Short };
     let mut problems = Vec::new();
     // The first hint for each difference in DNS. The others only have another name.
     let mut dns_hints = BTreeMap::new();
@@ -226,6 +223,7 @@ pub fn record_problems(status: &DaemonStatus, now: u64, detail: DetailLevel) -> 
 
     let mut problems = group(problems);
     problems.sort_by_key(|(problem, _)| problem.kind);
+    let length = detail.list_length();
     problems.iter().map(|(problem, records)| problem.text(records, length, now)).collect()
 }
 
@@ -248,8 +246,7 @@ enum ProblemKind {
 impl SharedProblem {
     /// The message for the records that have this problem.
     fn text(&self, records: &[&RecordStatus], length: ListLength, now: u64) -> String {
-        let names: Vec<RecordIdentity> =
-            records.iter().map(|record| record.record.clone()).collect();
+        let names = records.iter().map(|record| record.record.clone()).collect_vec();
         let names = clean(describe_records(&names, length));
         let hint = self.hint.as_deref();
 
@@ -322,7 +319,7 @@ fn listed_state(status: &DaemonStatus, record: &RecordStatus, now: u64) -> Strin
         Some(confirmation) if confirmation.has_failed() && record.condition().is_accepted() => {
             Some(clean(confirmation_text(confirmation)))
         }
-        Some(_) | None => state_text(record, now),
+        _ => state_text(record, now),
     };
     let change = record.changed.map(|at| format!("changed {}", format_ago(at, now)));
     let evidence = listed_evidence(status, record, now);

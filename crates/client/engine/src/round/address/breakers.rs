@@ -12,8 +12,6 @@ pub struct OpenBreaker {
     pub source: String,
     /// The address family.
     pub family: Family,
-    /// The number of consecutive failures.
-    pub failures: u32,
     /// For how many seconds the source is asked last.
     pub pause_seconds: u64,
     /// The last failure.
@@ -50,22 +48,15 @@ pub(crate) fn note(
         let breaker = breakers.of(id, family);
         // An open breaker is only reported once: not again while it stays open, and not for both
         // families.
-        let is_reported =
-            |other: &Family| *other != family && breakers.of(id, *other).failures >= PATIENCE;
+        let is_reported = breakers.of(id, family.other()).failures >= PATIENCE;
         if let (BreakerState::Open(until), Err(failure)) = (breaker.state(now), &answer.result)
             && breaker.failures == PATIENCE
-            && !Family::BOTH.iter().any(is_reported)
+            && !is_reported
         {
             let source = id.clone();
             let fault = failure.fault.clone();
             let pause_seconds = until.saturating_sub(now);
-            opened.push(OpenBreaker {
-                source,
-                family,
-                failures: breaker.failures,
-                pause_seconds,
-                fault,
-            });
+            opened.push(OpenBreaker { source, family, pause_seconds, fault });
         }
     }
 

@@ -88,11 +88,9 @@ impl DetectionHistory {
 
     /// Whether the same source and uplink have given a record an address of the other family.
     fn has_published_other_family(&self, report: &DetectionReport) -> bool {
-        self.published.keys().any(|key| {
-            key.named_source == report.named_source
-                && key.path.uplink == report.uplink
-                && key.path.family != report.family()
-        })
+        let mut key = report.key();
+        key.path.family = report.family().other();
+        self.published.contains_key(&key)
     }
 }
 

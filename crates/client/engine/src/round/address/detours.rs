@@ -199,6 +199,6 @@ pub(crate) fn note_route(routes: &mut RouteHistory, report: &DetectionReport, no
         Some(DetourFinding { detour, decision, published, is_stable: true }) => {
             routes.note_detour(&report.path(), (detour, *published), *decision, now);
         }
-        Some(_) | None => {}
+        _ => {}
     }
 }

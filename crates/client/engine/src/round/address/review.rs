@@ -103,7 +103,7 @@ impl ReviewSetup {
             Some(address @ IpAddr::V6(_)) if !self.temporary_ipv6 => {
                 network.permanent_addresses(address, filters)
             }
-            Some(_) | None => Vec::new(),
+            _ => Vec::new(),
         }
     }
 }

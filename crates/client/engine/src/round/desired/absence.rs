@@ -137,7 +137,7 @@ fn must_report_offline(
     }
 
     // A record without values leaves the report to the name's record of the other family.
-    if matches!(event.outcome, RecordOutcome::Absent(_)) {
+    if event.outcome.is_absent() {
         let only_other_has_values =
             has_values(record, family.other()) && !has_values(record, family);
         return !only_other_has_values && !is_ipv4_in_other_round(record, reports);
@@ -149,7 +149,7 @@ fn must_report_offline(
 fn note_left_over_time(record: RoundRecord, event: &mut RecordEvent) {
     let key = record.account_rrset_key();
     let grace = record.policy.grace;
-    let now = record.round().now;
+    let now = record.now();
     let writes = record.round().mode.writes();
 
     let mut state = record.state();

@@ -176,7 +176,7 @@ impl UplinkSelector<'_> {
             UplinkSelection::All(names) => {
                 names.iter().position(|name| Some(name) == report.uplink.as_ref()).unwrap_or(0)
             }
-            UplinkSelection::Default | UplinkSelection::InTurn(_) => 0,
+            _ => 0,
         }
     }
 
@@ -208,7 +208,7 @@ impl UplinkSelector<'_> {
             Some(seen) if is_any_agreed && !has_agreed(name) => {
                 DetectedAddress::Address(seen.address)
             }
-            Some(_) | None => found,
+            _ => found,
         }
     }
 

@@ -1,6 +1,6 @@
 //! The values that a record should have.
 
-use crate::event::{RecordEvent, RecordOutcome};
+use crate::event::RecordEvent;
 use crate::round::desired::evidence::KnownAddresses;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::Family;
@@ -57,7 +57,7 @@ impl<'a> RecordTarget<'a> {
 fn schedule_deletion(record: RoundRecord) {
     let key = record.account_rrset_key();
     record.context.note(|state| {
-        state.note_absence(&key, record.round().now, record.policy.grace);
+        state.note_absence(&key, record.now(), record.policy.grace);
     });
 }
 
@@ -68,8 +68,7 @@ pub(super) fn cancel_deletion(record: RoundRecord) {
 
 /// Adds to an event which values the record should have, and the detections from which they follow.
 pub(crate) fn add_evidence(event: &mut RecordEvent, desired: DesiredRrSet, known: KnownAddresses) {
-    let has_outdated_values =
-        matches!(event.outcome, RecordOutcome::Grace(..) | RecordOutcome::LeftOver(..));
+    let has_outdated_values = event.outcome.is_grace() || event.outcome.is_left_over();
     event.desired = if has_outdated_values { None } else { Some(desired) };
     event.detections = known.reports;
 }

@@ -42,8 +42,7 @@ pub(crate) type UnchangedRecords<'a> = BTreeMap<RoundRecord<'a>, UnchangedRecord
 
 /// The unchanged records, with the looks from the start of the round or with new ones.
 pub(crate) async fn look_at_unchanged<'a>(events: &RecordEvents<'a>) -> UnchangedRecords<'a> {
-    let has_changes =
-        events.values().any(|event| matches!(event.outcome, RecordOutcome::Changed(..)));
+    let has_changes = events.values().any(|event| event.outcome.is_changed());
 
     let mut unchanged = UnchangedRecords::new();
     let mut due = Vec::new();
@@ -97,7 +96,7 @@ fn needs_look(record: RoundRecord, event: &RecordEvent, has_changes: bool) -> bo
     match earlier.finding() {
         Some(DnsFinding::Differs(_) | DnsFinding::Publishing { .. }) => true,
         Some(_) if has_turn_in_other_checks(record) => false,
-        Some(_) | None => !has_changes,
+        _ => !has_changes,
     }
 }
 
@@ -186,7 +185,7 @@ fn has_working_ipv4(record: RoundRecord, ipv4_states: &BTreeMap<&DomainName, Dns
 
 /// Judges a record that was not compared with DNS, once its outcome is final.
 pub(crate) fn judge_without_look(record: RoundRecord, event: &RecordEvent) -> Option<DnsState> {
-    let values = event.desired.as_ref().map_or(&[][..], |desired| &desired.values);
+    let values = event.desired_values();
     let observation = match &event.outcome {
         RecordOutcome::Changed(steps, _) if steps.is_refresh() => DnsObservation::Unchanged(&[]),
         RecordOutcome::Changed(..) if !values.is_empty() => DnsObservation::Changed,

@@ -126,7 +126,7 @@ impl RoundRecord<'_> {
             has_working_ipv4: false,
             publication_time: self.publication_time(&state),
             written: self.written_at(values, &state),
-            now: self.round().now,
+            now: self.now(),
         }
     }
 
@@ -138,7 +138,7 @@ impl RoundRecord<'_> {
 
         let has_values = values.iter().all(|value| saved.contains(value));
         // Without a usable state, each run would take the values for new.
-        let only_seems_new = !self.round().state.is_usable() && written == self.round().now;
+        let only_seems_new = !self.round().state.is_usable() && written == self.now();
         (has_values && !only_seems_new).then_some(written)
     }
 
@@ -151,7 +151,7 @@ impl RoundRecord<'_> {
         let key = self.account_rrset_key();
         let changed = state.changes(&key).iter().rfind(|change| !change.to.is_empty())?.at;
         let is_last_write = state.last_written(&key) == Some(changed);
-        (is_last_write || changed.abs_diff(self.round().now) < seconds).then_some(seconds)
+        (is_last_write || changed.abs_diff(self.now()) < seconds).then_some(seconds)
     }
 }
 

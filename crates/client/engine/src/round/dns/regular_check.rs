@@ -106,7 +106,7 @@ fn note_sighting(record: RoundRecord, looks: &[DnsAnswers], check: &RegularCheck
     let expected =
         ExpectedAnswer { desired, unmanaged: &unmanaged, is_proxied: record.was_proxied() };
     let needs_read =
-        check.sightings.lock().entry(key).or_default().note(answers, &expected, record.round().now);
+        check.sightings.lock().entry(key).or_default().note(answers, &expected, record.now());
 
     // There is nothing to read, and updates that are sent again have limits of their own.
     if record.is_write_only() {
@@ -130,7 +130,7 @@ pub(super) fn has_turn_in_other_checks(record: RoundRecord) -> bool {
     }
 
     record.up_to_date_rrset.is_some()
-        || last_asked(record).is_some_and(|asked| asked.abs_diff(record.round().now) < HOUR)
+        || last_asked(record).is_some_and(|asked| asked.abs_diff(record.now()) < HOUR)
 }
 
 /// When a regular check has last looked up a record.

@@ -29,7 +29,7 @@ impl UnsavedFailures {
         now: u64,
     ) -> Option<Wait> {
         let key = event.account_rrset_key();
-        let values = event.desired.as_ref().map_or(&[][..], |desired| &desired.values);
+        let values = event.desired_values();
 
         if let Some(fault @ Fault { retry_after: Some(wait), .. }) = event.outcome.fault() {
             // Rounds up the wait and the current time, because the adapter counts milliseconds.

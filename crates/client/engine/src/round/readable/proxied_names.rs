@@ -21,7 +21,7 @@ pub(super) fn note_proxied_names(listing: &ExistingRecords, events: &mut RecordE
     }
 
     let mut addresses: Vec<&mut RecordEvent> =
-        events.values_mut().filter(|event| event.key.rtype.family().is_some()).collect();
+        events.values_mut().filter(|event| event.is_address()).collect();
     for event in &addresses {
         if let RecordOutcome::Changed(steps, _) = &event.outcome {
             apply(steps.changes(), names.entry(event.key.name.clone()).or_default());

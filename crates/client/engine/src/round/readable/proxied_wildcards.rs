@@ -75,7 +75,7 @@ fn changes(event: &RecordEvent) -> &[RecordChange] {
 }
 
 fn creates_address(event: &RecordEvent) -> bool {
-    event.key.rtype.family().is_some()
+    event.is_address()
         && changes(event).iter().any(|change| matches!(change, RecordChange::Create { .. }))
 }
 

@@ -33,7 +33,7 @@ pub(super) fn note_changed(target: &RecordTarget, change: PlannedChange) -> Reco
     set_managed_values(record, &change.after);
     note_options(target);
     let key = record.account_rrset_key();
-    record.state().note_change(&key, &change.effect, record.round().now);
+    record.state().note_change(&key, &change.effect, record.now());
 
     let event = record.event(RecordOutcome::Changed(change.steps, change.effect));
     RecordEvent { notes: change.notes, ..event }
@@ -50,16 +50,15 @@ pub(super) fn note_options(RecordTarget { record, desired, .. }: &RecordTarget) 
 /// Notes the values of a record that needs no change. They are new to the saved state if a run was
 /// interrupted after its write, or if another client has written them.
 pub(super) fn note_unchanged(record: RoundRecord, existing: &KnownValues) {
-    let context = record.context;
     let key = record.account_rrset_key();
     let is_last_confirmed_write =
-        context.state().published(&key) == Some(existing.managed.as_slice());
-    let has_unconfirmed_values = context.state().managed_values(&key) != existing.managed;
+        record.state().published(&key) == Some(existing.managed.as_slice());
+    let has_unconfirmed_values = record.state().managed_values(&key) != existing.managed;
     if is_last_confirmed_write && !has_unconfirmed_values {
         return;
     }
 
-    context.note(|state| state.note_found_change(&key, &existing.managed, context.round.now));
+    record.context.note(|state| state.note_found_change(&key, &existing.managed, record.now()));
     set_managed_values(record, existing);
 }
 
@@ -71,17 +70,16 @@ pub(super) fn set_managed_values(record: RoundRecord, values: &KnownValues) {
         return;
     }
 
-    record.context.note(|state| state.note_known(&key, values, record.round().now));
+    record.context.note(|state| state.note_known(&key, values, record.now()));
 }
 
 /// Notes which values of a record belong to others, for as long as they exist. If the managed value
 /// is deleted at the provider, the decision then creates it again instead of taking over theirs.
 pub(super) fn note_unmanaged_values(record: RoundRecord, event: &RecordEvent) {
     let Some(existing) = &event.existing else { return };
-    let context = record.context;
     let key = record.account_rrset_key();
-    let earlier = context.state().unmanaged_values(&key).to_vec();
-    let managed = context.state().managed_values(&key);
+    let earlier = record.state().unmanaged_values(&key).to_vec();
+    let managed = record.state().managed_values(&key);
     let was_left = |value: &String| {
         let mut notes = event.notes.iter();
         notes.any(|note| matches!(note, PlanNote::Left(left, _) if left.content == *value))
@@ -91,6 +89,6 @@ pub(super) fn note_unmanaged_values(record: RoundRecord, event: &RecordEvent) {
     values.retain(|value| !managed.contains(value) && (earlier.contains(value) || was_left(value)));
     values.sort();
     if values != earlier {
-        context.note(|state| state.note_unmanaged(&key, values));
+        record.context.note(|state| state.note_unmanaged(&key, values));
     }
 }

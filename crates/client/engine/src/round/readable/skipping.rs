@@ -11,7 +11,7 @@ use dynflare_core::record_policy::CleanupPolicy;
 
 /// Whether a record waits after a failure, unless it needs other values than before.
 pub(super) fn is_waiting(record: RoundRecord) -> bool {
-    record.round().failures.is_waiting(&record.account_rrset_key(), record.round().now)
+    record.round().failures.is_waiting(&record.account_rrset_key(), record.now())
 }
 
 /// The event of a record with these addresses. `None` if it must be read.

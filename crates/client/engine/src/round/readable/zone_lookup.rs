@@ -62,8 +62,8 @@ async fn find_zone(
     let zone = match adapter {
         ReadableAdapter::Records(adapter) => {
             let zone = adapter.find_zone(configured, record.name()).await?;
-            let found = record.round().now;
-            let known = KnownZone { zone: zone.name.clone(), id: zone.id.clone(), found };
+            let known =
+                KnownZone { zone: zone.name.clone(), id: zone.id.clone(), found: record.now() };
             record.context.note(|state| state.zones.note(query(record), known));
             zone
         }
@@ -75,7 +75,7 @@ async fn find_zone(
 /// The zone of a record, if an earlier run has found it.
 pub(crate) fn saved_zone(record: RoundRecord) -> Option<ProviderZone> {
     let state = record.state();
-    let KnownZone { zone, id, .. } = state.zones.find(&query(record), record.round().now)?;
+    let KnownZone { zone, id, .. } = state.zones.find(&query(record), record.now())?;
     Some(ProviderZone { name: zone.clone(), id: id.clone() })
 }
 

@@ -74,6 +74,6 @@ fn left_values(
     let basis = DecisionBasis::new(target).without_deletion();
     match decide(&basis) {
         Ok(RecordDecision::Update(UpdateDecision::Keep(kept))) => kept.current.managed,
-        Ok(_) | Err(_) => target.record.state().managed_values(&basis.key),
+        _ => target.record.state().managed_values(&basis.key),
     }
 }

@@ -67,7 +67,7 @@ impl<'a> DecisionBasis<'a> {
             policy: self.policy,
             limits: &self.limits,
             last_attempt: None,
-            now: record.round().now,
+            now: record.now(),
         });
         facts.is_requested = record.is_requested();
         facts.switches_uplinks =
@@ -107,7 +107,7 @@ fn kept_outcome(target: RecordTarget, known: KnownValues) -> RecordOutcome {
         Some(family) if !is_requested && !known.managed.is_empty() => {
             RecordOutcome::LeftOver(family, known.managed, GraceState::NotYet)
         }
-        Some(_) | None => RecordOutcome::Unchanged(target.desired.values),
+        _ => RecordOutcome::Unchanged(target.desired.values),
     }
 }
 

@@ -14,6 +14,7 @@ use dynflare_core::saved_state::{SavedState, SettingsFingerprint};
 use dynflare_core::suspension::Suspension;
 use dynflare_core::waits::FailureKind;
 use dynflare_provider::push::{PushAdapter, PushFamilyScope};
+use parking_lot::MutexGuard;
 use std::collections::BTreeSet;
 
 /// An account at a provider that does not return records.
@@ -37,6 +38,11 @@ impl<'a> WriteOnlyAccount<'a> {
 
     pub(super) fn now(self) -> u64 {
         self.round().now
+    }
+
+    /// Locks the saved state.
+    pub(super) fn state(self) -> MutexGuard<'a, SavedState> {
+        self.context.state()
     }
 
     /// Whether one request can contain both address families of a name.

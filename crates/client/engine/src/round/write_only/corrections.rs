@@ -1,7 +1,7 @@
 //! Sends an update to a write-only provider again if DNS differs, or if the user forces it. The
 //! record may have expired, or another client may have replaced it.
 
-use crate::event::{ExistingValues, KnowledgeOrigin, RecordEvent, RecordOutcome, RepeatObstacle};
+use crate::event::{ExistingValues, KnowledgeOrigin, RecordEvent, RepeatObstacle};
 use crate::round::desired::target::RecordTarget;
 use crate::round::dns::check::{UnchangedRecord, UnchangedRecords};
 use crate::round::dns::look::{TIME_LIMIT, run_lookups};
@@ -36,7 +36,7 @@ pub(super) fn find<'a>(
         let answer = seen.looks.iter().flatten().flatten().next();
 
         if should_force(record, event, seen) {
-            let wait = record.dns_state().forced_repeat_wait(record.round().now);
+            let wait = record.dns_state().forced_repeat_wait(record.now());
             if wait == 0 {
                 input.forced.insert(record);
             } else {
@@ -117,8 +117,7 @@ pub(super) async fn look_for_effects<'a>(
     let deadline = Instant::now() + EFFECT_DELAY + TIME_LIMIT;
     let mut lookups = Vec::new();
     for (&record, seen) in &*unchanged {
-        if matches!(events[&record].outcome, RecordOutcome::Changed(..)) && has_answer(&seen.looks)
-        {
+        if events[&record].outcome.is_changed() && has_answer(&seen.looks) {
             let facts = seen.facts(record, None);
             lookups.push((record, async move { Some(record.look(None, facts, deadline).await) }));
         }

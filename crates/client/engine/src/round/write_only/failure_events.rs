@@ -30,7 +30,7 @@ pub(super) fn held_event(target: &PushTarget, wait: Option<Wait>) -> RecordEvent
 
 /// Repeats the reply with which the provider has asked to wait.
 fn requested_fault(PushTarget { account, record, .. }: &PushTarget) -> Fault {
-    let state = account.context.state();
+    let state = account.state();
     let reply = state.stops.requested(account.name, record.name(), account.now());
     let reply = reply.expect("invariant: it has named a wait");
 
@@ -41,7 +41,7 @@ fn requested_fault(PushTarget { account, record, .. }: &PushTarget) -> Fault {
 /// Reports an update that would come too soon after the previous one.
 fn interval_fault(target: &PushTarget) -> Fault {
     let account = target.account;
-    let interval = minimum_interval(target, &account.context.state());
+    let interval = minimum_interval(target, &account.state());
     let interval = interval.expect("invariant: the record has been sent");
 
     let what = format!(
@@ -57,7 +57,7 @@ fn interval_fault(target: &PushTarget) -> Fault {
 /// Repeats the failure that pauses a record, or else its own last one.
 fn paused_event(target: &PushTarget) -> RecordEvent {
     let PushTarget { account, record, key, .. } = target;
-    let state = account.context.state();
+    let state = account.state();
     let pause = find_pause(target, &state).unwrap_or_else(|| {
         let failure = state.failed_update(key).expect("invariant: a held record has a failure");
         SavedFailure { target, state: &state, owner: key, failure }.to_pause()
@@ -76,7 +76,7 @@ fn paused_event(target: &PushTarget) -> RecordEvent {
 /// The event of a record whose update the provider has refused, now or earlier.
 pub(super) fn refused_event(target: &PushTarget, mut fault: Fault) -> RecordEvent {
     let PushTarget { account, record, key, .. } = target;
-    let state = account.context.state();
+    let state = account.state();
     let refusal = find_pause(target, &state).filter(Pause::is_known_refusal);
     if let Some(refusal) = &refusal {
         fault.hint = fault.hint.or_else(|| refusal_hint(refusal, account.has_worked(&state)));

@@ -54,7 +54,7 @@ pub(super) fn hold_back(pass: &mut PushPass) {
 /// an unclear result, that request might otherwise bring back the old address.
 fn joins_other_family(PushTarget { account, key, .. }: &PushTarget, wait: Option<Wait>) -> bool {
     account.joins_families()
-        && account.context.state().has_unclear_push(key)
+        && account.state().has_unclear_push(key)
         && wait.is_none_or(|wait| wait.reason() == Some(WaitReason::Failure))
 }
 
@@ -68,7 +68,7 @@ fn postpone_retries(pass: &mut PushPass) {
 
     let may_be_refused = |push: &PendingPush| {
         let Some(failure) = &push.last_failure else { return false };
-        let is_new = account.is_new(&push.target.key, &account.context.state());
+        let is_new = account.is_new(&push.target.key, &account.state());
         failure.is_known_refusal() || (is_new && !failure.is_outage())
     };
     let unrefused = pass.due.iter().filter(|push| !may_be_refused(push));

@@ -51,7 +51,7 @@ pub(super) async fn send(pass: &PushPass<'_, '_>) -> Vec<PushResult> {
 /// allows that. If only one of them is new, they only do so because a second request would come too
 /// soon.
 fn batches(account: WriteOnlyAccount, pushes: &[PendingPush]) -> BTreeMap<Rank, Vec<usize>> {
-    let state = account.context.state();
+    let state = account.state();
     let is_new = |push: &PendingPush| account.is_new(&push.target.key, &state);
 
     let mut requests: BTreeMap<_, Vec<usize>> = BTreeMap::new();
@@ -87,7 +87,7 @@ fn to_update(
     push: &PendingPush,
     sent: &BTreeMap<&RrSetKey, &[String]>,
 ) -> PushUpdate {
-    let state = pass.account.context.state();
+    let state = pass.account.state();
     let other_values =
         other_family(&push.target.key).and_then(|(_, other)| match sent.get(&other.key) {
             Some(values) => Some(*values),

@@ -10,7 +10,7 @@ use dynflare_core::suspension::{Suspension, SuspensionScope};
 /// Removes the failures of this account that have ended, or whose settings have changed.
 pub(super) fn forget(account: WriteOnlyAccount) {
     let now = account.now();
-    let mut state = account.context.state();
+    let mut state = account.state();
 
     state.stops.retain(|scope, suspension| {
         let has_ended = suspension.remaining(now).is_none();

@@ -72,8 +72,7 @@ pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Paus
     let facts = WaitFacts { values, now: account.now(), ..WaitFacts::default() };
     let wait = |pause: &Pause| decide_wait(&WaitFacts { failure: Some(&pause.attempt), ..facts });
     pauses.retain(|pause| wait(pause).is_some());
-    pauses.sort_by_key(|pause| Reverse(wait(pause)));
-    pauses.into_iter().next()
+    pauses.into_iter().min_by_key(|pause| Reverse(wait(pause)))
 }
 
 /// The second row of the table.

@@ -23,7 +23,7 @@ pub(super) fn decide(
     basis: &DecisionBasis,
     in_dns: Option<&RrSet>,
 ) -> RecordDecision {
-    let state = account.context.state();
+    let state = account.state();
     let values = account.accepted_values(&basis.key, &state);
     decide_record(&basis.facts(ObservedRecords::Accepted { values, in_dns }, &state))
 }
@@ -44,7 +44,7 @@ pub(super) fn plan_updates(pass: &mut PushPass) {
             // It keeps its previous value, if it has one.
             UpdateDecision::Block(_) => {
                 pass.blocked.insert(target.desired.key.clone());
-                pass.account.context.state().published(&basis.key).is_some()
+                pass.account.state().published(&basis.key).is_some()
             }
         };
         if is_included {
@@ -93,7 +93,7 @@ fn queue_or_finish<'a>(
         pass.events.insert(*record, failure_events::held_event(&target, Some(Wait::ForUser)));
     } else {
         let mut event = event_without_write(derived.clone(), decision);
-        if matches!(event.outcome, RecordOutcome::Unchanged(_)) {
+        if event.outcome.is_unchanged() {
             event = from_saved_state(event);
         }
         pass.events.insert(*record, event);
@@ -140,7 +140,7 @@ fn endangered_family(push: &PendingPush) -> Option<(Family, RrSetKey)> {
     let (family, other) = other_family(&push.target.key)?;
 
     // After the first request for the name, its values are known unless a result was unclear.
-    let state = account.context.state();
+    let state = account.state();
     let is_first_request = push.step.reason == PushReason::First && account.is_new(&other, &state);
     (is_first_request || state.has_unclear_push(&other)).then_some((family, other.key))
 }

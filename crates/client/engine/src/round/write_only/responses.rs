@@ -18,7 +18,7 @@ pub(super) fn note(pass: &mut PushPass, results: Vec<PushResult>) {
 
     // A task tries settings that the configuration may never get, so its failures pause nothing.
     if !pass.account.round().state.is_for_task {
-        let mut state = pass.account.context.state();
+        let mut state = pass.account.state();
         refusals::note_failures(&pass.due, &results, &mut state);
 
         // For `restored_names.rs`: DNS may have the name again before its next look.
@@ -44,7 +44,7 @@ pub(super) fn note(pass: &mut PushPass, results: Vec<PushResult>) {
 /// Notes that the provider has these values, and forgets the failures that this disproves.
 pub(super) fn note_accepted(push: &PendingPush) {
     let PushTarget { account, key, values, .. } = &push.target;
-    let mut state = account.context.state();
+    let mut state = account.state();
 
     state.note_accepted_push(key, values, account.now(), account.fingerprint(None));
     if !push.is_only_forced {
@@ -72,7 +72,7 @@ fn note_forced_repeat(
 
     if error.is_none_or(|error| error.may_have_been_sent) {
         let mut dns = state.dns_state(key);
-        dns.note_forced_repeat(record.round().now);
+        dns.note_forced_repeat(record.now());
         state.note_dns_state(key, dns);
     }
 }
@@ -86,7 +86,7 @@ pub(super) fn accepted_event(push: PendingPush, outcome: PushOutcome) -> RecordE
     // The provider may have accepted the same update from a run that was interrupted.
     let was_unclear = previous.is_some_and(|previous| previous.outcome == PushCertainty::No);
     if is_changed || was_unclear {
-        record.state().note_change(&target.key, &effect, record.round().now);
+        record.state().note_change(&target.key, &effect, record.now());
     }
 
     let outcome = if is_changed {

@@ -44,7 +44,7 @@ pub(super) async fn find<'a>(
             && restored.contains(record.name())
             && is_unknown_name(record, event)
         {
-            account.context.state().lift_refusal(&record.account_rrset_key());
+            account.state().lift_refusal(&record.account_rrset_key());
             input.targets.push(RecordTarget::new(record, desired.clone()));
         }
     }
@@ -69,7 +69,7 @@ fn note_presence(record: RoundRecord, event: &mut RecordEvent, answers: DnsAnswe
 
     record.state().refusal(&key).is_some_and(|refusal| {
         refusal.was_missing
-            && refusal.suspension.since.abs_diff(record.round().now) >= MIN_REPEAT_INTERVAL
+            && refusal.suspension.since.abs_diff(record.now()) >= MIN_REPEAT_INTERVAL
     })
 }
 

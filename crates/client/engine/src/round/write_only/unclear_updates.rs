@@ -49,7 +49,7 @@ pub(super) async fn find<'a>(
 /// Whether the last update had these values and an unclear result, and DNS can show that it was
 /// applied.
 pub(super) fn can_settle_in_dns(PushTarget { account, record, key, values }: &PushTarget) -> bool {
-    let state = account.context.state();
+    let state = account.state();
 
     let failure = state.failed_update(key).filter(|failure| !failure.is_known_refusal());
     let attempt = failure.and_then(|failure| failure.attempt.as_ref());
@@ -81,5 +81,5 @@ fn may_be_stale(record: RoundRecord, answer: &RrSet) -> bool {
     } else {
         state.changes(&key).iter().rfind(|change| change.from == attempt.values).map(|old| old.at)
     };
-    other_values_at.is_some_and(|at| at.abs_diff(record.round().now) < delay)
+    other_values_at.is_some_and(|at| at.abs_diff(record.now()) < delay)
 }

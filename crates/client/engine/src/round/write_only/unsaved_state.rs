@@ -36,7 +36,7 @@ pub(super) async fn drop_repeats(pass: &mut PushPass<'_, '_>) {
         }
 
         let mut event = from_saved_state(push.target.unchanged_event());
-        let mut state = account.context.state();
+        let mut state = account.state();
         state.note_push_not_sent(&push.target.key, push.previous);
         if is_in_dns {
             // An update of the other family may have to include these values.

@@ -19,7 +19,7 @@ use dynflare_core::waits::{Wait, WaitFacts, WaitPeriod, decide_wait};
 /// Why and until when the values of a record must wait. `None` if they may be sent now.
 pub(super) fn find_wait(target: &PushTarget) -> Option<Wait> {
     let PushTarget { account, record, values, .. } = target;
-    let state = account.context.state();
+    let state = account.state();
     let requested = state.stops.requested(account.name, record.name(), account.now());
     let pause = find_pause(target, &state);
 
