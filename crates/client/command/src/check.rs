@@ -14,7 +14,7 @@ use dynflare_messages::shell::adapt_commands;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::words::{join_and, pluralize};
 use itertools::Itertools;
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// The maximum number of sources that the table of settings lists.
 const MAX_LISTED_SOURCES: usize = 5;
@@ -124,8 +124,7 @@ fn vote_summary(settings: &Settings) -> String {
 pub fn print_settings(settings: &Settings, output: &Output) -> Exit {
     match output.format {
         OutputFormat::Json => {
-            let rows: Vec<Value> =
-                settings.effective().iter().map(EffectiveSetting::to_json).collect();
+            let rows = settings.effective().iter().map(EffectiveSetting::to_json).collect_vec();
             output.json(&json!({ "settings": rows, "exit": 0 }));
         }
         OutputFormat::Text => {

@@ -52,8 +52,7 @@ impl EventLogger {
         let output = Output { cleaner: cleaner.clone(), ..self.output.clone() };
         if output.format == OutputFormat::Json {
             let is_shown = |event: &&LogEvent| {
-                !matches!(event, LogEvent::RepeatedProblem(_))
-                    || output.detail >= DetailLevel::Verbose
+                !event.is_repeated_problem() || output.detail >= DetailLevel::Verbose
             };
             for event in events.iter().filter(is_shown) {
                 output.json_line(&json::event(event, dynflare_engine::now(), cleaner));
@@ -97,9 +96,9 @@ impl EventLogger {
 }
 
 impl LogDestination {
-    #[cfg(target_os = "linux")]
     fn find(environment: &Environment) -> Self {
         // A slow journal must not block the daemon.
+        #[cfg(target_os = "linux")]
         if environment.get("JOURNAL_STREAM").is_some_and(is_standard_output)
             && let Ok(socket) = std::os::unix::net::UnixDatagram::unbound()
             && socket.set_nonblocking(true).is_ok()
@@ -107,11 +106,7 @@ impl LogDestination {
             return Self::Journal(socket, AtomicBool::new(false));
         }
 
-        Self::Timestamped(TimeFormatter::local())
-    }
-
-    #[cfg(not(target_os = "linux"))]
-    fn find(_: &Environment) -> Self {
+        let _ = environment;
         Self::Timestamped(TimeFormatter::local())
     }
 }

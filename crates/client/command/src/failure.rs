@@ -8,6 +8,7 @@ use crate::terminal::colour;
 use dynflare_config::{ConfigNotice, Diagnostic};
 use dynflare_messages::problem::Problem;
 use dynflare_report::words::pluralize;
+use itertools::Itertools;
 use serde_json::{Value, json};
 use std::io;
 
@@ -30,10 +31,7 @@ impl Output {
                 }
             }
             OutputFormat::Json => {
-                self.json_line(&value(
-                    &problems.iter().map(to_diagnostic).collect::<Vec<_>>(),
-                    exit,
-                ));
+                self.json_line(&value(&problems.iter().map(to_diagnostic).collect_vec(), exit));
             }
         }
         exit
@@ -89,7 +87,7 @@ pub fn print_notices(notices: &[ConfigNotice], output: &Output) {
 /// The JSON value is on one line, because some commands print one event per line.
 fn value(errors: &[Diagnostic], exit: Exit) -> Value {
     json!({
-        "mistakes": errors.iter().map(Diagnostic::to_json).collect::<Vec<_>>(),
+        "mistakes": errors.iter().map(Diagnostic::to_json).collect_vec(),
         "exit": exit.code(),
     })
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 #[cfg(unix)]
 pub async fn send_kick(folder: &Path) -> Result<(), String> {
     use dynflare_daemon::status_server::control::{ControlRequest, ask};
-    ask(folder, ControlRequest::Kick).await.map(|_| ()).map_err(|error| error.to_string())
+    ask(folder, ControlRequest::Kick).await.map(drop).map_err(|error| error.to_string())
 }
 
 /// Always fails.

@@ -145,8 +145,7 @@ fn own_names_in_crontab(
     service_names: &[String],
 ) -> Option<Vec<String>> {
     let text = String::from_utf8_lossy(&fs::read(path).ok()?).into_owned();
-    let lines: Vec<&str> =
-        text.lines().filter(|line| updates_records(line, command_names)).collect();
+    let lines = text.lines().filter(|line| updates_records(line, command_names)).collect_vec();
     if lines.is_empty() {
         return None;
     }

@@ -88,7 +88,7 @@ impl Output {
 
     /// Prints an event, unless the format or the verbosity excludes it.
     pub fn event(&self, event: &LogEvent) {
-        if self.format == OutputFormat::Json && !matches!(event, LogEvent::Notice(_)) {
+        if self.format == OutputFormat::Json && !event.is_notice() {
             return;
         }
         match human::render(event, self.detail, &self.cleaner) {
@@ -171,7 +171,7 @@ impl Output {
                 };
                 fields.iter().map(field).collect()
             }
-            Value::Null | Value::Bool(_) | Value::Number(_) => value.clone(),
+            _ => value.clone(),
         }
     }
 }

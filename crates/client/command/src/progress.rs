@@ -32,9 +32,8 @@ impl Drop for ProgressLine {
 }
 
 fn write_to_stderr(text: &str) {
-    let mut stream = io::stderr().lock();
     // Errors are ignored: there is no other place to report them.
-    let _ignored = stream.write_all(text.as_bytes()).and_then(|()| stream.flush());
+    let _ignored = io::stderr().write_all(text.as_bytes());
 }
 
 /// Runs `future`. Meanwhile, it shows a progress line if standard error is a terminal and the

@@ -107,11 +107,10 @@ pub fn configured_records(
 }
 
 fn records_of(settings: &Settings) -> ConfiguredRecords {
-    let identity = |record: &RecordSettings| RecordIdentity::from(&record.account_rrset_key());
     let has_accounts = settings.all_records().all(|record| !record.account.is_empty());
     ConfiguredRecords {
-        all: has_accounts.then(|| settings.all_records().map(identity).collect()),
-        paused: settings.paused.iter().map(identity).collect(),
+        all: has_accounts.then(|| settings.all_records().map(RecordSettings::identity).collect()),
+        paused: settings.paused.iter().map(RecordSettings::identity).collect(),
     }
 }
 

@@ -30,7 +30,7 @@ pub fn wrap_text_to_terminal(text: &str) -> String {
 /// Formats rows for the given width, or without a limit.
 fn layout(headings: &[&str], mut rows: Vec<Vec<String>>, width: Option<usize>) -> String {
     let width = width.map_or(usize::MAX, |width| width.max(MIN_WIDTH));
-    let headings: Vec<String> = headings.iter().map(|heading| heading.to_uppercase()).collect();
+    let headings = headings.iter().map(|heading| heading.to_uppercase()).collect_vec();
     let has_headings = !headings.is_empty();
     if has_headings {
         rows.insert(0, headings);

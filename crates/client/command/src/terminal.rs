@@ -34,12 +34,11 @@ impl TerminalSettings {
     }
 
     fn colour(self, is_terminal: bool) -> ColourMode {
-        match self {
-            Self { no_color: true, .. } => ColourMode::Never,
-            Self { force_color: true, .. } => ColourMode::Ansi,
-            Self { has_sequences: Some(false), .. } => ColourMode::Never,
-            _ if is_terminal => ColourMode::Ansi,
-            _ => ColourMode::Never,
+        let is_supported = is_terminal && self.has_sequences != Some(false);
+        if !self.no_color && (self.force_color || is_supported) {
+            ColourMode::Ansi
+        } else {
+            ColourMode::Never
         }
     }
 }

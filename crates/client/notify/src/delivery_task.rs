@@ -128,10 +128,10 @@ impl DeliveryTask {
             match retry_delay(attempts, &fault, self.channel.is_idempotent(job), random) {
                 Some(wait) if self.wait(wait, job).await => {}
                 Some(_) if self.queue.has_superseding(job) => return None,
-                Some(_) | None if job.kind() == NotificationJobKind::StartPing => {
+                _ if job.kind() == NotificationJobKind::StartPing => {
                     return Some(DeliveryOutcome::StartPingFailed(fault));
                 }
-                Some(_) | None => return Some(DeliveryOutcome::Failed(fault)),
+                _ => return Some(DeliveryOutcome::Failed(fault)),
             }
         }
     }

@@ -97,14 +97,12 @@ impl Notifier {
         cleaner: Cleaner,
     ) -> (Self, mpsc::Receiver<TargetDeliveryReport>) {
         let (outcomes, receiver) = mpsc::channel(REPORT_QUEUE);
-        let tasks = JoinSet::new();
-        let counts = Arc::default();
         let mut notifier = Self {
             targets: Vec::new(),
-            tasks,
+            tasks: JoinSet::new(),
             cleaner: Cleaner::default(),
             outcomes,
-            counts,
+            counts: Arc::default(),
             recent_changes: Mutex::default(),
             alarms: AlarmLog::default(),
         };

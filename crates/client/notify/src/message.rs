@@ -138,7 +138,7 @@ impl NotificationMessage {
         let (from, to) = match self.event().map(|event| &event.details) {
             Some(HistoryEventDetails::Changed { from, to }) => (from.as_ref(), Some(to)),
             Some(HistoryEventDetails::Options { to, .. }) => (Some(to), Some(to)),
-            Some(_) | None => (None, None),
+            _ => (None, None),
         };
         Some(match name {
             "account" => record.account,
@@ -164,8 +164,7 @@ impl NotificationMessage {
     /// The JSON object for programs: the event as in the history, with `id`, `title`, `text` and
     /// `hint`.
     pub fn to_json(&self) -> Value {
-        let event = self.event().and_then(|event| serde_json::to_value(event).ok());
-        let mut value = event.unwrap_or_else(|| json!({ "at": self.at }));
+        let mut value = self.event().map_or_else(|| json!({ "at": self.at }), |event| json!(event));
         let kind = std::mem::replace(&mut value["kind"], json!(self.kind));
         if !kind.is_null() && kind != self.kind {
             value["what"] = kind;
@@ -210,16 +209,9 @@ fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {
     event
 }
 
-/// Without a source of randomness, the time is sufficient: the identifier only has to distinguish
-/// messages.
+/// An identifier only has to distinguish messages, so it need not be unpredictable.
 fn random_id() -> String {
-    let random = || {
-        getrandom::u64().unwrap_or_else(|_| {
-            let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-            now.map_or(0, |since| u64::from(since.subsec_nanos()))
-        })
-    };
-    format!("{:016x}{:016x}", random(), random())
+    format!("{:016x}{:016x}", dynflare_engine::seed(), dynflare_engine::seed())
 }
 
 #[cfg(test)]

@@ -49,7 +49,7 @@ impl NotificationChannel for ProgramChannel {
             limit: None,
             timeout: match settings.values.get("timeout") {
                 Some(ChannelFieldValue::Duration(timeout)) => *timeout,
-                Some(_) | None => TIMEOUT,
+                _ => TIMEOUT,
             },
         };
         let output = command.run().await.map_err(|error| {
@@ -65,7 +65,7 @@ impl NotificationChannel for ProgramChannel {
         let class = match output.status.code() {
             Some(0) => return Ok(()),
             Some(TEMPORARY_FAILURE) => FaultClass::Unavailable,
-            Some(_) | None => FaultClass::Invalid,
+            _ => FaultClass::Invalid,
         };
         let fault = Fault::new(class, format!("{} failed", command.name()))
             .with_status(output.status.to_string());

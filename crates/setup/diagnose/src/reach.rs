@@ -19,8 +19,6 @@ use dynflare_command::output::Output;
 use dynflare_command::progress;
 use dynflare_config::Settings;
 use dynflare_core::address::Family;
-use dynflare_messages::hint::Hint;
-use dynflare_messages::problem::hint_line;
 use dynflare_report::block::Block;
 use dynflare_report::human::DetailLevel;
 use facts::VisitorFacts;
@@ -42,8 +40,7 @@ pub async fn run(target: &ServiceTarget, settings: &Settings, output: &Output) -
     let paths =
         progress::show_while("following the way of a visitor", output, follow(target, settings))
             .await;
-    let broken: Vec<&VisitorPath> =
-        paths.iter().filter(|path| path.first_broken().is_some()).collect();
+    let broken = paths.iter().filter(|path| path.first_broken().is_some()).collect_vec();
     let exit = if broken.is_empty() { Exit::Success } else { Exit::Failed };
 
     match output.format {
@@ -131,7 +128,7 @@ impl VisitorPath {
     /// The result in one sentence.
     pub fn headline(&self) -> String {
         let untested = self.links().filter(|(_, outcome)| outcome.state == LinkState::NotTested);
-        let untested: Vec<&str> = untested.map(|(link, _)| link.title()).collect();
+        let untested = untested.map(|(link, _)| link.title()).collect_vec();
         match self.first_broken() {
             Some((name, outcome)) => {
                 format!("{}: {}", name.consequence(outcome), outcome.message)
@@ -142,15 +139,10 @@ impl VisitorPath {
         }
     }
 
-    /// The fix for the first broken link, or how to test the links that were not tested.
-    fn hints(&self) -> impl Iterator<Item = Hint> {
-        self.outcomes.iter().filter_map(|outcome| outcome.hint.clone())
-    }
-
     fn summary(&self, detail: DetailLevel) -> Block {
+        // The fix for the first broken link, or how to test the links that were not tested.
         let hints =
-            self.hints().map(|hint| if detail.is_brief() { hint.shortened() } else { hint });
-        let hints: String = hints.map(|hint| hint_line(Some(hint))).collect();
+            self.outcomes.iter().map(|outcome| detail.hint_line(outcome.hint.clone())).join("");
         Block::Text(format!("{}: {}{hints}", self.family, self.headline()))
     }
 

@@ -23,13 +23,13 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
     let mut groups = Vec::new();
     let mut add = |purpose: &str, learns, resources: Vec<Resource>| {
         let host = |resource| if let Resource::Host(host) = resource { Some(host) } else { None };
-        let hosts: Vec<String> = resources.into_iter().filter_map(host).sorted().dedup().collect();
+        let hosts = resources.into_iter().filter_map(host).sorted().dedup().collect_vec();
         if !hosts.is_empty() {
             groups.push(ContactGroup { purpose: purpose.to_owned(), learns, hosts });
         }
     };
     let general = &settings.general;
-    let sources: Vec<Resource> = settings.all_sources().flat_map(Source::resources).collect();
+    let sources = settings.all_sources().flat_map(Source::resources).collect_vec();
     let mut of_daemon = Vec::new();
     if general.sentinel.value.is_some() {
         let sentinels = sentinel::sources(&settings.pool, general.privacy.value);
@@ -66,8 +66,7 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
         "your address, the hosts of accounts and targets, and all that is sent without TLS",
         proxies,
     );
-    let platforms = settings.discovery.iter().flat_map(|discovery| &discovery.platforms);
-    let platforms = platforms.flat_map(PlatformSettings::resources).collect();
+    let platforms = settings.platforms().iter().flat_map(PlatformSettings::resources).collect();
     add("`[discovery]`", "that its services are listed", platforms);
     if general.lease.value.is_some() {
         let server = vec![Resource::host("the API server of the cluster")];
@@ -84,8 +83,7 @@ pub(crate) fn contacts(settings: &Settings) -> Vec<ContactGroup> {
         let servers = vec![Resource::host("the name servers of your zones")];
         add("`confirm`", "your address and your names", servers);
     }
-    let mut resolvers: Vec<Resource> =
-        resolv_conf::name_servers().into_iter().map(Resource::Host).collect();
+    let mut resolvers = resolv_conf::name_servers().into_iter().map(Resource::Host).collect_vec();
     if resolvers.is_empty() {
         resolvers.push(Resource::host("the system's resolver"));
     }

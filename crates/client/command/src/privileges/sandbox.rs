@@ -175,8 +175,8 @@ impl SandboxPolicy {
         for (name, target) in &settings.notify {
             policy.add(target.resource(), &format!("notification target {name}"));
         }
-        let platforms = settings.discovery.iter().flat_map(|discovery| &discovery.platforms);
-        policy.add(platforms.flat_map(PlatformSettings::resources), "`[discovery]`");
+        let platforms = settings.platforms().iter().flat_map(PlatformSettings::resources);
+        policy.add(platforms, "`[discovery]`");
         policy
     }
 

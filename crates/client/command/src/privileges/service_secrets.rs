@@ -44,7 +44,7 @@ pub fn repair() {
         Ok(metadata) if metadata.uid() != 0 => {
             ServiceUser { id: metadata.uid(), group: metadata.gid() }
         }
-        Ok(_) | Err(_) => user,
+        _ => user,
     };
 
     for (path, access) in update_list(user, earlier) {

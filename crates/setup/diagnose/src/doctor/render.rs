@@ -5,18 +5,19 @@ use crate::findings::{Finding, worst};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
-use dynflare_messages::problem::{ProblemLevel, hint_line};
+use dynflare_messages::problem::ProblemLevel;
 use dynflare_report::block::Block;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::style::Style;
 use dynflare_report::words::pluralize;
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 /// Prints the findings, which are sorted by subject, and the report of write tests.
 pub(super) fn print_findings(findings: &[Finding], report: &[String], exit: Exit, output: &Output) {
     match output.format {
         OutputFormat::Json => {
-            let values: Vec<Value> = findings.iter().map(to_json).collect();
+            let values = findings.iter().map(to_json).collect_vec();
             let mut all = json!({
                 "findings": values,
                 "worst": worst(findings).to_string(),
@@ -63,8 +64,8 @@ fn to_json(finding: &Finding) -> Value {
 fn blocks(findings: &[Finding], detail: DetailLevel) -> Vec<Block> {
     let min_level =
         if detail >= DetailLevel::Verbose { ProblemLevel::Ok } else { ProblemLevel::Warning };
-    let mut shown: Vec<&Finding> =
-        findings.iter().filter(|finding| finding.problem.level >= min_level).collect();
+    let mut shown =
+        findings.iter().filter(|finding| finding.problem.level >= min_level).collect_vec();
     shown.sort_by_key(|finding| std::cmp::Reverse(finding.problem.level));
 
     let shown = shown.into_iter().map(|finding| Block::Text(finding_text(finding, detail)));
@@ -94,12 +95,7 @@ fn headline(findings: &[Finding]) -> String {
 }
 
 fn finding_text(finding: &Finding, detail: DetailLevel) -> String {
-    let hint = finding
-        .problem
-        .hint()
-        .cloned()
-        .map(|hint| if detail.is_brief() { hint.shortened() } else { hint });
-    let hint = hint_line(hint);
+    let hint = detail.hint_line(finding.problem.hint().cloned());
     format!("{}: {}: {}{hint}", finding.problem.level, finding.subject, finding.message())
 }
 

@@ -23,6 +23,7 @@ use dynflare_report::event::RecordEvent;
 use dynflare_report::status::confirmation_text;
 use dynflare_report::words::join_and;
 use dynflare_round_setup::RoundSetup;
+use itertools::Itertools;
 
 const NARROW_CREDENTIALS: &str = "credentials that are limited to your names can update them, but \
                                   cannot pass this test, which needs a further name";
@@ -66,8 +67,8 @@ pub(super) async fn run(
     setup.close().await;
 
     let Some(results) = results else { return output.cancelled("nothing was written") };
-    let report: Vec<String> = results.iter().map(AccountResults::report).collect();
-    let findings: Vec<Finding> = results.into_iter().flat_map(|results| results.findings).collect();
+    let report = results.iter().map(AccountResults::report).collect_vec();
+    let findings = results.into_iter().flat_map(|results| results.findings).collect_vec();
     let exit = crate::doctor::exit(&findings, true);
     crate::doctor::render::print_findings(&findings, &report, exit, output);
     exit
@@ -98,8 +99,8 @@ impl<'a> WriteTests<'a> {
             tests.push((record, results));
         }
 
-        let names: Vec<String> =
-            tests.iter().filter_map(|(record, _)| Some(record.as_ref()?.name())).collect();
+        let names =
+            tests.iter().filter_map(|(record, _)| Some(record.as_ref()?.name())).collect_vec();
         if let Some(ask) = ask
             && !names.is_empty()
         {

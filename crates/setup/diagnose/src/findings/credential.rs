@@ -15,6 +15,7 @@ use dynflare_report::credential_text::{
     CredentialWarning, expiry_warning, read_only_warning, renewal_hint,
 };
 use dynflare_report::words::{join_some, pluralize};
+use itertools::Itertools;
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
@@ -117,7 +118,7 @@ fn permission_findings(
 
     match &permissions.zones {
         Ok(visible) => {
-            let names: Vec<&DomainName> = visible.iter().map(|zone| &zone.name).collect();
+            let names = visible.iter().map(|zone| &zone.name).collect_vec();
             let names = if names.is_empty() { "no zone".to_owned() } else { join_some(&names) };
             summary.extend(["; it has access to ", &names]);
             findings.extend(inactive_zones(visible, facts, cleaner));
@@ -214,8 +215,7 @@ fn excessive_permissions(
 
     let excess: BTreeSet<&String> = visible.iter().flat_map(|zone| &zone.unneeded).collect();
     if !excess.is_empty() {
-        let excess: Vec<String> =
-            excess.into_iter().map(|permission| cleaner.excerpt(permission)).collect();
+        let excess = excess.into_iter().map(|permission| cleaner.excerpt(permission)).collect_vec();
         let message =
             format!("the {noun} has more permissions than necessary: {}", join_some(&excess));
         let hint =

@@ -20,7 +20,7 @@ pub fn judge(
 ) -> Vec<Finding> {
     let mut failed = Vec::new();
     for event in events {
-        if matches!(event.outcome, RecordOutcome::Pending(..))
+        if event.outcome.is_pending()
             && let Some(IncidentEntry { cause, last, .. }) =
                 incidents.of(&event.account_rrset_key())
         {

@@ -1,7 +1,6 @@
 //! Judges the quorum: whether enough operators agree, and how many more may fail.
 
 use crate::findings::{Finding, FindingSubject};
-use dynflare_core::quorum::Opinion;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
@@ -62,12 +61,10 @@ fn judge_absent_family(
 
 /// How many operators agree on the address, or else on its network. `None` without an agreement.
 fn count_agreeing_operators(report: &DetectionReport) -> Option<usize> {
-    match report.verdict().outcome.agreed() {
-        Some(Opinion::Address(_)) => Some(report.agreeing_operators().len()),
-        Some(Opinion::NoAddress) | None => {
-            report.agreed_networks().iter().map(|(_, operators)| operators.len()).max()
-        }
+    if report.address().is_some() {
+        return Some(report.agreeing_operators().len());
     }
+    report.agreed_networks().iter().map(|(_, operators)| operators.len()).max()
 }
 
 /// Reports how many of the agreeing operators may fail.
@@ -127,7 +124,7 @@ pub(super) mod tests {
     use super::*;
     use dynflare_core::address::Family;
     use dynflare_core::fault::{Fault, FaultClass};
-    use dynflare_core::quorum::{Ballot, QuorumRules, Verdict, VotingRule, count_votes};
+    use dynflare_core::quorum::{Ballot, Opinion, QuorumRules, Verdict, VotingRule, count_votes};
     use dynflare_net::{NetError, RequestEffect, RequestPhase};
     use dynflare_source::{AnswerDetails, Detection, Source, SourceAnswer};
     use std::sync::Arc;

@@ -105,7 +105,7 @@ fn dns_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
 /// One note for each name whose old address stays in the caches of resolvers for long.
 fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
     let mut long_ttls = Vec::new();
-    for event in events.iter().filter(|event| event.key.rtype.family().is_some()) {
+    for event in events.iter().filter(|event| event.is_address()) {
         let listed_ttl = event.existing.as_ref().and_then(|existing| existing.ttl);
         if event.is_proxied() != Some(true)
             && let Some(ttl) = listed_ttl.max(event.dns_ttl)
@@ -204,11 +204,6 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
     for note in &event.notes {
         let (message, hint) = match note {
             _ if is_difference(event, note) => continue,
-            PlanNote::Satisfied(_)
-            | PlanNote::Adopted(_)
-            | PlanNote::Left(..)
-            | PlanNote::Overwritten { .. }
-            | PlanNote::Drift { .. } => continue,
             PlanNote::Unmarked(observed) => (
                 format!(
                     "the comment of {} does not mark it as managed by Dynflare",
@@ -237,6 +232,7 @@ fn note_findings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
                 "write the delegated zone and its provider in the record, or delete the NS records \
                  of this zone",
             ),
+            _ => continue,
         };
         findings.push(Finding::note(Record, format!("{record}: {message}")).hint(hint));
     }

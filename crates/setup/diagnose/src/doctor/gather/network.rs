@@ -60,6 +60,7 @@ pub(super) async fn check_network(
         return CheckResults { findings, is_offline: false };
     }
 
+    // Each report is for one of the paths in `needs`.
     for report in &reports {
         findings.extend(judge_detection(report, needs[&report.path()], &setup, cleaner));
     }

@@ -53,9 +53,7 @@ pub(super) async fn check_skipped_families(
     events: &[RecordEvent],
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
-    let is_skipped = |event: &&RecordEvent| {
-        matches!(event.outcome, RecordOutcome::Absent(_)) && event.key.rtype.family().is_some()
-    };
+    let is_skipped = |event: &&RecordEvent| event.outcome.is_absent() && event.is_address();
     let skipped: BTreeMap<_, _> =
         events.iter().filter(is_skipped).map(|event| (event.account_rrset_key(), event)).collect();
 
@@ -66,18 +64,18 @@ pub(super) async fn check_skipped_families(
 
     let mut findings = Vec::new();
     for (key, event) in skipped {
+        let Some(family) = key.key.rtype.family() else { continue };
         let existing = in_dns.get(&key).or(event.existing.as_ref());
         if let Some(existing) = existing.filter(|existing| !existing.values.is_empty()) {
             let message =
                 describe_other_family(&key.key, &existing.values, event.is_proxied() == Some(true));
-            let other_type =
-                if key.key.rtype == RecordType::A { RecordType::Aaaa } else { RecordType::A };
+            let other_type = RecordType::from(family.other());
             let hint = format!(
                 "delete it at the provider; if you need it, run `dynflare set {} type={other_type} \
                  --keep-records`",
                 shell::quote(key.key.name.as_str())
             );
-            let hint = match key.key.rtype.family().and_then(container::family_hint) {
+            let hint = match container::family_hint(family) {
                 Some(remedy) => format!("{remedy}; otherwise, {hint}"),
                 None => hint,
             };

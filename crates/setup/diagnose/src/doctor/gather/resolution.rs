@@ -7,7 +7,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_net::Network;
-use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::event::RecordEvent;
 use itertools::Itertools;
 use std::collections::BTreeSet;
 
@@ -25,7 +25,7 @@ pub(super) async fn check_resolution(
         compared.contains(&event.key) && is_public(settings, event) && may_have_address(event)
     });
     let keys = public.map(|event| event.key.clone()).sorted_by_key(|key| key.rtype.code());
-    let keys: Vec<RrSetKey> = keys.unique_by(|key| key.name.clone()).collect();
+    let keys = keys.unique_by(|key| key.name.clone()).collect_vec();
 
     let confirmer = Confirmer::new(network.clone(), ConfirmationSettings::default());
     let failing_names = confirmer.find_failing_names(&keys).await;
@@ -60,7 +60,5 @@ fn is_public(settings: &Settings, event: &RecordEvent) -> bool {
 /// not exist.
 fn may_have_address(event: &RecordEvent) -> bool {
     let is_missing = event.existing.as_ref().is_some_and(|existing| existing.values.is_empty());
-    event.key.rtype.family().is_some()
-        && !is_missing
-        && !matches!(event.outcome, RecordOutcome::Absent(_))
+    event.is_address() && !is_missing && !event.outcome.is_absent()
 }
