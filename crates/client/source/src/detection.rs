@@ -22,6 +22,7 @@ use dynflare_net::{
     ConnectionLog, ConnectionRoute, NetError, Network, RequestEffect, RequestPhase, SocketBinding,
     is_unanswered_lookup, local_address,
 };
+use itertools::Itertools;
 use std::collections::VecDeque;
 use std::net::IpAddr;
 use std::sync::{Mutex, PoisonError};
@@ -181,9 +182,7 @@ impl DetectionContext<'_> {
     }
 
     fn serving(&self, family: Family) -> Vec<usize> {
-        (0..self.sources.len())
-            .filter(|index| self.sources[*index].supports_family(family))
-            .collect()
+        self.sources.iter().positions(|source| source.supports_family(family)).collect()
     }
 
     /// The sources that serve the family, as candidates.

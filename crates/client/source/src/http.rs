@@ -232,7 +232,7 @@ fn field<'d>(document: &'d Value, pointer: &str) -> Result<&'d str, Fault> {
 }
 
 fn trace(text: &str, base: &BaseUrl, family: Family) -> Result<IpAddr, Fault> {
-    let fault = |description: &str| Err(unexpected(description).with_reply(excerpt(text)));
+    let fault = |description: &str| unexpected(description).with_reply(excerpt(text));
     let value = |name: &str| {
         let found =
             text.lines().filter_map(|line| line.split_once('=')).filter(|(key, _)| *key == name);
@@ -245,14 +245,13 @@ fn trace(text: &str, base: &BaseUrl, family: Family) -> Result<IpAddr, Fault> {
     if !value("h")
         .is_some_and(|host| host.eq_ignore_ascii_case(base.host()) || host == base.authority())
     {
-        return fault("the answer comes from a different host");
+        return Err(fault("the answer comes from a different host"));
     }
     if matches!(value("warp"), Some("on" | "plus")) {
-        let result = fault("the request came through WARP, so the answer is the tunnel's address");
-        return result.map_err(|fault| fault.with_hint(WARP_HINT));
+        let fault = fault("the request came through WARP, so the answer is the tunnel's address");
+        return Err(fault.with_hint(WARP_HINT));
     }
-    value("ip")
-        .map_or_else(|| fault("the answer contains no address"), |ip| one_address(ip, family))
+    one_address(value("ip").ok_or_else(|| fault("the answer contains no address"))?, family)
 }
 
 #[cfg(test)]

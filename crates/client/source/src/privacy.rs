@@ -2,7 +2,7 @@
 //! them to those that know it anyway.
 
 use crate::table::SOURCES;
-use crate::{BuiltInSource, Source, router};
+use crate::{Source, router};
 
 /// The `operator` that marks a source as run by the user.
 const OWN_OPERATOR: &str = "self";
@@ -49,18 +49,13 @@ impl Source {
     /// The pool if only these operators may learn the address: their sources from the default pool,
     /// then the router, then this machine's interfaces.
     pub fn pool_for_operators(operators: &[&str]) -> Vec<Self> {
-        let is_of_operators =
-            |row: &&BuiltInSource| row.in_default_pool && operators.contains(&row.operator);
-        let local_sources = ["router", "interface"].map(|spec| {
+        let mut pool = Self::default_pool();
+        pool.retain(|source| operators.contains(&source.operator.as_str()));
+        pool.extend(["router", "interface"].map(|spec| {
             Self::parse_spec(spec)
                 .expect("invariant: `router` and `interface` are valid specs, as a test checks")
-        });
-        SOURCES
-            .iter()
-            .filter(is_of_operators)
-            .map(BuiltInSource::source)
-            .chain(local_sources)
-            .collect()
+        }));
+        pool
     }
 }
 

@@ -120,7 +120,7 @@ impl BuiltInSource {
 
     /// Finds a row by its id.
     pub fn find(id: &str) -> Option<&'static Self> {
-        SOURCES.binary_search_by_key(&id, |row| row.id).ok().and_then(|index| SOURCES.get(index))
+        SOURCES.iter().find(|row| row.id == id)
     }
 }
 

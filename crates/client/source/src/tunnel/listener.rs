@@ -3,7 +3,7 @@
 
 use crate::SourceQuestion;
 use crate::failure::unavailable;
-use crate::tunnel::program::{TunnelCommand, TunnelProcess, start_and_find_url};
+use crate::tunnel::program::TunnelProcess;
 use crate::tunnel::{TunnelSettings, TunnelUrlSource, ngrok};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::echo_signature::Nonce;
@@ -133,21 +133,10 @@ impl TunnelListener {
             unavailable(format!("cannot listen on 127.0.0.1:{port}: {reason}"))
                 .with_hint("keep the local port of the tunnel free for Dynflare")
         })?;
-        let port = server.address().port();
-        let hidden_variables = &settings.hidden_variables;
-        let command = settings.command.as_deref().map(|command| TunnelCommand {
-            command,
-            port,
-            hidden_variables,
-        });
-        let (program, url) = match (command, &settings.url_source) {
-            (Some(command), TunnelUrlSource::CommandOutput(url_part)) => {
-                let (process, url) = start_and_find_url(&command, url_part).await?;
-                (Some(process), Some(url))
-            }
-            (command, _) => (command.as_ref().map(TunnelProcess::start).transpose()?, known_url),
-        };
-        let url = url
+
+        let program = TunnelProcess::start(settings, server.address().port()).await?;
+        let url = known_url
+            .or_else(|| program.as_ref()?.url.clone())
             .ok_or_else(|| Fault::new(FaultClass::Invalid, "a tunnel needs a URL or a command"))?;
         Ok(Self { url, expected, _program: program, _server: server })
     }

@@ -3,6 +3,7 @@
 
 use crate::excerpt;
 use crate::failure::unavailable;
+use crate::tunnel::{TunnelSettings, TunnelUrlSource};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::error::os_error_text;
 use dynflare_net::http::BaseUrl;
@@ -16,45 +17,64 @@ use tokio::task::JoinSet;
 #[derive(Debug)]
 pub(super) struct TunnelProcess {
     group: ProcessGroup,
+    /// The URL of the tunnel, if it had to be read from the output.
+    pub(super) url: Option<BaseUrl>,
     /// Tasks that keep reading the output, so that the program never blocks on a full pipe.
     drains: JoinSet<()>,
-}
-
-/// The program to start.
-#[derive(Clone, Copy)]
-pub(super) struct TunnelCommand<'a> {
-    /// The program and its arguments, with the placeholder `{port}`.
-    pub(super) command: &'a [String],
-    /// The local port that the tunnel must forward to.
-    pub(super) port: u16,
-    /// Environment variables that are not passed to the program.
-    pub(super) hidden_variables: &'a [String],
 }
 
 /// How many bytes of each output stream are searched for the URL.
 const MAX_OUTPUT: u64 = 64 * 1024;
 
 impl TunnelProcess {
-    /// Starts a program whose tunnel URL is already known.
-    pub(super) fn start(tunnel_command: &TunnelCommand<'_>) -> Result<Self, Fault> {
-        let (mut process, out, err) = spawn(tunnel_command)?;
+    /// Starts the command of the settings, if they have one, for a tunnel to this local port. If
+    /// the URL of the tunnel comes from its output, waits until it is printed.
+    pub(super) async fn start(settings: &TunnelSettings, port: u16) -> Result<Option<Self>, Fault> {
+        let Some(command) = &settings.command else { return Ok(None) };
+        let name = command.first().map_or("the command", String::as_str);
+        let fault = |reason: &str| {
+            Fault::new(FaultClass::Invalid, format!("cannot start {name}: {reason}"))
+        };
+        let arguments = command.get(1..).ok_or_else(|| fault("it is empty"))?;
+
+        let port = port.to_string();
+        let mut command = Command::new(name);
+        command
+            .args(arguments.iter().map(|argument| argument.replace("{port}", &port)))
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
+        for variable in &settings.hidden_variables {
+            command.env_remove(variable);
+        }
+        let group =
+            ProcessGroup::spawn(&mut command).map_err(|error| fault(&os_error_text(&error)))?;
+        let mut process = Self { group, url: None, drains: JoinSet::new() };
+
+        let output = process.group.0.stdout.take().zip(process.group.0.stderr.take());
+        let (mut out, mut err) = output.ok_or_else(|| fault("cannot read its output"))?;
+        if let TunnelUrlSource::CommandOutput(url_part) = &settings.url_source {
+            process.url = Some(wait_for_url(name, &mut out, &mut err, url_part).await?);
+        }
         process.drains.spawn(drain(out));
         process.drains.spawn(drain(err));
-        Ok(process)
+        Ok(Some(process))
     }
 }
 
-/// Starts a program and waits until it prints a URL without a path that contains `url_part`.
-pub(super) async fn start_and_find_url(
-    tunnel_command: &TunnelCommand<'_>,
+/// Waits until the program prints a URL without a path that contains `url_part`.
+async fn wait_for_url(
+    program: &str,
+    out: &mut ChildStdout,
+    err: &mut ChildStderr,
     url_part: &str,
-) -> Result<(TunnelProcess, BaseUrl), Fault> {
-    let (mut process, mut out, mut err) = spawn(tunnel_command)?;
-    let mut out_lines = BufReader::new((&mut out).take(MAX_OUTPUT)).split(b'\n');
-    let mut err_lines = BufReader::new((&mut err).take(MAX_OUTPUT)).split(b'\n');
+) -> Result<BaseUrl, Fault> {
+    let mut out_lines = BufReader::new(out.take(MAX_OUTPUT)).split(b'\n');
+    let mut err_lines = BufReader::new(err.take(MAX_OUTPUT)).split(b'\n');
 
     let mut last = String::new();
     loop {
+        // A read error counts as the end of that stream.
         let line = tokio::select! {
             Ok(Some(line)) = out_lines.next_segment() => line,
             Ok(Some(line)) = err_lines.next_segment() => line,
@@ -62,47 +82,15 @@ pub(super) async fn start_and_find_url(
         };
         let text = String::from_utf8_lossy(&line).into_owned();
         if let Some(url) = url(&text, url_part) {
-            process.drains.spawn(drain(out));
-            process.drains.spawn(drain(err));
-            return Ok((process, url));
+            return Ok(url);
         }
         if !text.trim().is_empty() {
             last = text;
         }
     }
-    let description =
-        format!("{} did not print the URL of the tunnel", program(tunnel_command.command));
-    let fault = unavailable(description);
+
+    let fault = unavailable(format!("{program} did not print the URL of the tunnel"));
     Err(if last.is_empty() { fault } else { fault.with_reply(excerpt(last.trim())) })
-}
-
-fn program(command: &[String]) -> &str {
-    command.first().map_or("the command", String::as_str)
-}
-
-fn spawn(
-    tunnel_command: &TunnelCommand<'_>,
-) -> Result<(TunnelProcess, ChildStdout, ChildStderr), Fault> {
-    let TunnelCommand { command, port, hidden_variables } = *tunnel_command;
-    let fault = |reason: &str| {
-        Fault::new(FaultClass::Invalid, format!("cannot start {}: {reason}", program(command)))
-    };
-    let (name, arguments) = command.split_first().ok_or_else(|| fault("it is empty"))?;
-    let port = port.to_string();
-    let mut command = Command::new(name);
-    command
-        .args(arguments.iter().map(|argument| argument.replace("{port}", &port)))
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped());
-    for name in hidden_variables {
-        command.env_remove(name);
-    }
-    let group = ProcessGroup::spawn(&mut command).map_err(|error| fault(&os_error_text(&error)))?;
-    let mut process = TunnelProcess { group, drains: JoinSet::new() };
-    let output = process.group.0.stdout.take().zip(process.group.0.stderr.take());
-    let (out, err) = output.ok_or_else(|| fault("cannot read its output"))?;
-    Ok((process, out, err))
 }
 
 async fn drain(mut output: impl AsyncRead + Unpin) {
@@ -125,6 +113,8 @@ fn url(line: &str, url_part: &str) -> Option<BaseUrl> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use dynflare_net::http_server::client_address::ForwardingMethod;
+    use std::num::NonZeroUsize;
 
     fn found(line: &str, url_part: &str) -> Option<String> {
         url(line, url_part).map(|url| url.to_string())
@@ -177,7 +167,17 @@ mod tests {
     }
 
     async fn spoken(command: &[String]) -> Result<(TunnelProcess, BaseUrl), Fault> {
-        start_and_find_url(&TunnelCommand { command, port: 4711, hidden_variables: &[] }, "").await
+        let settings = TunnelSettings {
+            url_source: TunnelUrlSource::CommandOutput(String::new()),
+            port: None,
+            command: Some(command.to_vec()),
+            hidden_variables: Vec::new(),
+            method: ForwardingMethod::default(),
+            hops: NonZeroUsize::MIN,
+        };
+        let process = TunnelProcess::start(&settings, 4711).await?.expect("there is a command");
+        let url = process.url.clone().expect("the URL comes from the output");
+        Ok((process, url))
     }
 
     #[tokio::test]
