@@ -77,7 +77,7 @@ fn adapt(message: &str, privileges: CommandPrivileges) -> Cow<'_, str> {
         CommandPrivileges::Sudo => ("`dynflare ", "`sudo dynflare "),
         CommandPrivileges::Root => ("`sudo ", "`"),
     };
-    if message.contains(from) { message.replace(from, to).into() } else { message.into() }
+    message.replace(from, to).into()
 }
 
 /// The command that changes the permissions of this file, in backquotes. Only its owner can do so

@@ -60,12 +60,10 @@ fn without_foreign_links<'o>(path: &Path, options: &'o mut OpenOptions) -> &'o m
 
 /// Fails if `path` is a named pipe, a socket or a device. It may be missing.
 pub(crate) fn require_regular(path: &Path) -> io::Result<()> {
-    match fs::metadata(path) {
-        Ok(metadata) if !metadata.is_file() && !metadata.is_dir() => {
-            Err(io::Error::new(ErrorKind::InvalidInput, "it is not a regular file"))
-        }
-        Ok(_) | Err(_) => Ok(()),
+    if fs::metadata(path).is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir()) {
+        return Err(io::Error::new(ErrorKind::InvalidInput, "it is not a regular file"));
     }
+    Ok(())
 }
 
 /// Opens a lock file. Only its owner can open it, because a process that can open it can block
@@ -114,9 +112,10 @@ pub fn replace_eventually(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let prefix = format!(".{name}.");
     // The name contains the process ID, so that two processes do not write to the same file.
     let temporary = path.with_file_name(format!("{prefix}{}", std::process::id()));
-    match fs::remove_file(&temporary) {
-        Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
-        Ok(()) | Err(_) => {}
+    if let Err(error) = fs::remove_file(&temporary)
+        && error.kind() != ErrorKind::NotFound
+    {
+        return Err(error);
     }
     let written = create_private(&temporary, OpenOptions::new().write(true))
         .and_then(|file| write_and_sync(file, bytes));

@@ -6,7 +6,7 @@
 
 use crate::base_url::UrlScheme;
 use crate::error::{ProxyError, RequestPhase};
-use crate::header_spelling::{HeaderSpelling, SpellingStream};
+use crate::header_spelling::{HeaderSpelling, SpellingWriter};
 use crate::proxy::Proxy;
 use crate::{BaseUrl, BoxFuture, ByteStream, ConnectionRoute, NetError, Network, tls};
 use http_body_util::{BodyExt, Full};
@@ -257,7 +257,9 @@ async fn connect(
             }
             let mut stream = result?;
             if !header_spelling.is_empty() {
-                stream = Box::new(SpellingStream { stream, names: header_spelling });
+                let (reader, writer) = tokio::io::split(stream);
+                let writer = SpellingWriter { stream: writer, names: header_spelling };
+                stream = Box::new(tokio::io::join(reader, writer));
             }
             let sender = start_http1(stream).await.map_err(to_error)?;
             Ok(Sender::Http1(Http1Sender { sender, is_forwarded }))

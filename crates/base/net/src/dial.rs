@@ -3,7 +3,6 @@
 
 use crate::error::{host_and_port, os_error_text};
 use crate::{ConnectionRoute, NetError, Network, RequestPhase, SocketBinding, local_address};
-use dynflare_core::address::Family;
 use itertools::Itertools;
 use socket2::SockRef;
 use std::collections::VecDeque;
@@ -69,9 +68,9 @@ pub async fn dial_address(
 
 /// Alternates the address families, starting with the one that the system prefers (RFC 8305 §4).
 pub(super) fn interleave(addresses: Vec<SocketAddr>) -> VecDeque<SocketAddr> {
-    let first = addresses.first().map(|address| Family::of(address.ip()));
+    let first = addresses.first().map(SocketAddr::is_ipv4);
     let (preferred, other): (Vec<_>, Vec<_>) =
-        addresses.into_iter().partition(|address| Some(Family::of(address.ip())) == first);
+        addresses.into_iter().partition(|address| Some(address.is_ipv4()) == first);
     preferred.into_iter().interleave(other).collect()
 }
 

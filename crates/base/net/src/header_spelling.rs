@@ -1,20 +1,20 @@
 //! Spells header names in HTTP/1.1 requests as a standard prints them.
 //!
 //! Header names are case-insensitive (RFC 9110 §5.1), and the HTTP library sends them in lower
-//! case. But some routers compare them literally. This stream replaces the names in the requests
+//! case. But some routers compare them literally. This writer replaces the names in the requests
 //! that the library writes.
 
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::AsyncWrite;
 
 /// The names in their usual spelling.
 pub type HeaderSpelling = &'static [&'static str];
 
-/// A connection that replaces the names of headers.
+/// The writing half of a connection, which replaces the names of headers.
 #[derive(Debug)]
-pub(super) struct SpellingStream<T> {
+pub(super) struct SpellingWriter<T> {
     pub(super) stream: T,
     pub(super) names: HeaderSpelling,
 }
@@ -38,17 +38,7 @@ fn spell(bytes: &[u8], names: HeaderSpelling) -> Vec<u8> {
     spelled
 }
 
-impl<T: AsyncRead + Unpin> AsyncRead for SpellingStream<T> {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_read(context, buffer)
-    }
-}
-
-impl<T: AsyncWrite + Unpin> AsyncWrite for SpellingStream<T> {
+impl<T: AsyncWrite + Unpin> AsyncWrite for SpellingWriter<T> {
     /// The library writes the whole head at once, because the stream does not support several
     /// buffers.
     fn poll_write(

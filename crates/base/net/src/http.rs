@@ -15,11 +15,11 @@ use crate::{
     BoxFuture, ConnectionRoute, NetError, Network, RequestEffect, RequestPhase, SocketBinding,
 };
 use http_body_util::Full;
+use hyper::HeaderMap;
 use hyper::body::Bytes;
 use hyper::header::{
     CONTENT_LENGTH, HOST, HeaderName, HeaderValue, PROXY_AUTHORIZATION, USER_AGENT,
 };
-use hyper::{HeaderMap, Uri};
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -252,15 +252,13 @@ impl Client {
     /// Converts the request, except for the parts that depend on the HTTP version.
     fn message(&self, request: HttpRequest) -> Result<Message, NetError> {
         let uri = format!("{}{}", self.target.base, request.path);
-        let uri: Uri = uri.parse().map_err(|_| self.invalid_request("the path is invalid"))?;
         let body = request.body.unwrap_or_default();
         // hyper omits the length of an empty body, but servers may require it for these methods
         // (RFC 9110 §8.6).
         let needs_length =
             body.is_empty() && [Method::POST, Method::PUT, Method::PATCH].contains(&request.method);
-        let mut message = hyper::Request::new(Full::from(body));
-        *message.method_mut() = request.method;
-        *message.uri_mut() = uri;
+        let message = hyper::Request::builder().method(request.method).uri(uri).body(body.into());
+        let mut message = message.map_err(|_| self.invalid_request("the path is invalid"))?;
         let headers = message.headers_mut();
         if needs_length {
             headers.insert(CONTENT_LENGTH, HeaderValue::from(0));

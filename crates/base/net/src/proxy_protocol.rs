@@ -37,6 +37,9 @@ pub enum ProxyHeaderParse {
     Invalid,
 }
 
+/// §2.1: the start of version 1.
+const LINE_START: &[u8] = b"PROXY ";
+
 /// §2.2: the signature of version 2, which no other protocol starts with.
 const SIGNATURE: &[u8; 12] = b"\r\n\r\n\0\r\nQUIT\n";
 
@@ -49,20 +52,18 @@ const MAX_LENGTH: usize = 16 + 2048;
 
 /// Parses a header at the start of `bytes`.
 pub fn parse(bytes: &[u8]) -> ProxyHeaderParse {
-    match bytes.first() {
-        None => ProxyHeaderParse::Incomplete(1),
-        Some(b'P') => version_1(bytes),
-        Some(b'\r') => version_2(bytes),
-        Some(_) => ProxyHeaderParse::Invalid,
+    // The start may still be incomplete.
+    let may_start_with = |start: &[u8]| bytes.iter().zip(start).all(|(one, other)| one == other);
+    if may_start_with(LINE_START) {
+        version_1(bytes)
+    } else if may_start_with(SIGNATURE) {
+        version_2(bytes)
+    } else {
+        ProxyHeaderParse::Invalid
     }
 }
 
 fn version_1(bytes: &[u8]) -> ProxyHeaderParse {
-    let begin = b"PROXY ";
-    let prefix_length = bytes.len().min(begin.len());
-    if bytes[..prefix_length] != begin[..prefix_length] {
-        return ProxyHeaderParse::Invalid;
-    }
     let start = &bytes[..bytes.len().min(MAX_LINE_LENGTH)];
     let Some(end) = start.windows(2).position(|pair| pair == b"\r\n") else {
         // Request single bytes, because the data after the line belongs to the next protocol.
@@ -72,7 +73,7 @@ fn version_1(bytes: &[u8]) -> ProxyHeaderParse {
             ProxyHeaderParse::Invalid
         };
     };
-    let Ok(line) = std::str::from_utf8(&bytes[begin.len()..end]) else {
+    let Ok(line) = std::str::from_utf8(&bytes[LINE_START.len()..end]) else {
         return ProxyHeaderParse::Invalid;
     };
     let header = match line.split(' ').collect::<Vec<_>>().as_slice() {
@@ -100,10 +101,6 @@ fn ports(texts: [&str; 2]) -> bool {
 }
 
 fn version_2(bytes: &[u8]) -> ProxyHeaderParse {
-    let prefix_length = bytes.len().min(SIGNATURE.len());
-    if bytes[..prefix_length] != SIGNATURE[..prefix_length] {
-        return ProxyHeaderParse::Invalid;
-    }
     let Some((head, rest)) = bytes.split_at_checked(16) else {
         return ProxyHeaderParse::Incomplete(16 - bytes.len());
     };

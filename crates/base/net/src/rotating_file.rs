@@ -115,9 +115,10 @@ fn repair_last_line(file: &mut File, is_complete: fn(&[u8]) -> bool) -> io::Resu
 /// Renames every rotated file to the next number, and replaces the oldest one.
 fn rotate(path: &Path, count: usize) -> io::Result<()> {
     for number in (1..count).rev() {
-        match fs::rename(rotated_path(path, number), rotated_path(path, number + 1)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            Ok(()) | Err(_) => {}
+        if let Err(error) = fs::rename(rotated_path(path, number), rotated_path(path, number + 1))
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            return Err(error);
         }
     }
     fs::rename(path, rotated_path(path, 1))

@@ -9,6 +9,7 @@ use crate::forwarded;
 use crate::http_server::{IncomingRequest, header_values};
 use crate::proxy_protocol::ProxyHeader;
 use dynflare_core::address::Prefix;
+use itertools::Itertools;
 use std::net::IpAddr;
 
 /// The message if the address of the client cannot be determined.
@@ -45,22 +46,17 @@ impl ForwardingMethod {
     /// The addresses before the peer, the client's own first. `None` stands for one that cannot be
     /// parsed.
     pub fn hops(self, request: &IncomingRequest<'_>) -> Vec<Option<IpAddr>> {
+        // The methods that use a header are named after it.
+        let lines = header_values(request.headers, self.as_str());
         match self {
-            Self::XForwardedFor => {
-                forwarded::x_forwarded_for(header_values(request.headers, "x-forwarded-for"))
-            }
-            Self::Forwarded => forwarded::forwarded(header_values(request.headers, "forwarded")),
+            Self::XForwardedFor => forwarded::x_forwarded_for(lines),
+            Self::Forwarded => forwarded::forwarded(lines),
             // The proxy replaces this header, so several values mean that the client has added one.
-            Self::CfConnectingIp => {
-                let found: Vec<&str> = header_values(request.headers, "cf-connecting-ip").collect();
-                match found.as_slice() {
-                    [] => Vec::new(),
-                    [one] => vec![
-                        one.trim().parse::<IpAddr>().ok().map(|address| address.to_canonical()),
-                    ],
-                    _ => vec![None],
-                }
-            }
+            Self::CfConnectingIp => match lines.at_most_one() {
+                Ok(None) => Vec::new(),
+                Ok(Some(one)) => vec![one.trim().parse().ok().as_ref().map(IpAddr::to_canonical)],
+                Err(_) => vec![None],
+            },
             Self::ProxyProtocol => match request.proxy_header {
                 Some(ProxyHeader::From(address)) => vec![Some(address)],
                 Some(ProxyHeader::Unknown) => vec![None],
