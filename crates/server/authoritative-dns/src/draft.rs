@@ -47,10 +47,9 @@ impl<'z> ZoneDraft<'z> {
 
     /// Whether the set of a name and type contains exactly these values.
     pub(crate) fn has_exactly(&self, key: &[u8], rtype: u16, data: &[Vec<u8>]) -> bool {
-        let set = self.rrset(key, rtype);
-        let record_count = set.map_or(0, |set| set.records().count());
-        record_count == data.len()
-            && data.iter().all(|data| set.is_some_and(|set| set.has(data)))
+        let Some(set) = self.rrset(key, rtype) else { return data.is_empty() };
+        set.records().count() == data.len()
+            && data.iter().all(|data| set.has(data))
             && data
                 .iter()
                 .enumerate()

@@ -100,7 +100,7 @@ fn check(request: &[u8], answer: &[u8]) {
 /// After any update, the server must be able to serve the zone.
 fn update(server: &NameServer, octets: &[u8]) {
     let Some(request) = ParsedDnsRequest::read(octets) else { return };
-    let state = server.state();
+    let state = server.shared.read();
     let zone = &state.zones.values().next().expect("a zone").zone;
     let Ok(update) = DnsUpdateRequest::read(&request, zone.origin_key(), Arc::new(sender())) else {
         return;

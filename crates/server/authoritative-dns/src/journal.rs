@@ -56,7 +56,7 @@ pub(crate) enum JournalError {
 
 /// An open file.
 pub(crate) struct JournalStore {
-    path: PathBuf,
+    pub(crate) path: PathBuf,
     file: File,
     seed: [u8; SEED_SIZE],
     /// Offset at which the snapshot ends.
@@ -127,10 +127,6 @@ impl JournalStore {
         }
         let path = path.to_owned();
         Ok((Self { path, file, seed, snapshot, end, needs_rewrite: false, _lock: lock }, state))
-    }
-
-    pub(crate) fn path(&self) -> &Path {
-        &self.path
     }
 
     /// Appends the new contents of changed names as one record, and syncs. `state` is the current

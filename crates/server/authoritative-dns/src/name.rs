@@ -121,8 +121,6 @@ impl PartialEq for WireName {
     }
 }
 
-impl Eq for WireName {}
-
 impl fmt::Display for WireName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // The data of a CNAME record is one name. Its text has no final dot.

@@ -57,8 +57,8 @@ impl ReconfigurationPlan {
         keys: Vec<KeySettings>,
     ) -> Result<Self, NameServerSetupError> {
         for (at, key) in keys.iter().enumerate() {
-            if keys[..at].iter().any(|other| other.key.name() == key.key.name()) {
-                return Err(NameServerSetupError::DuplicateKey(key.key.name().to_string()));
+            if keys[..at].iter().any(|other| other.key.name == key.key.name) {
+                return Err(NameServerSetupError::DuplicateKey(key.key.name.to_string()));
             }
         }
         let mut served = BTreeSet::new();
@@ -106,7 +106,7 @@ impl ReconfigurationPlan {
     ) -> Result<(), NameServerSetupError> {
         let Some(journal) = journal.filter(|_| !self.changes.is_empty()) else { return Ok(()) };
         journal.commit(state, &self.changes).map_err(|error| NameServerSetupError::Store {
-            path: journal.path().to_owned(),
+            path: journal.path.clone(),
             reason: format!("could not be written: {error}"),
         })
     }

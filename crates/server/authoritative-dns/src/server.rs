@@ -19,7 +19,7 @@ use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_datagram::JoinedThread;
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, RwLockReadGuard};
+use std::sync::Arc;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 /// The transport over which a request arrived.
@@ -51,7 +51,7 @@ pub enum DnsRequestOutcome {
 #[derive(Clone)]
 pub struct NameServer {
     // Fields are dropped in this order. The commit thread ends when its last sender is dropped.
-    shared: Arc<SharedZoneTable>,
+    pub(crate) shared: Arc<SharedZoneTable>,
     /// The slots for transfers.
     transfers: Arc<Semaphore>,
     jobs: mpsc::Sender<ZoneWriterCommand>,
@@ -82,11 +82,6 @@ impl NameServer {
             JoinedThread::spawn("dns-commit", write).map_err(NameServerSetupError::Thread)?;
         let transfers = Arc::new(Semaphore::new(MAX_TRANSFERS));
         Ok(Self { shared, transfers, jobs, _committer: Arc::new(committer) })
-    }
-
-    /// The state that all threads read.
-    pub(crate) fn state(&self) -> RwLockReadGuard<'_, ZoneTable> {
-        self.shared.read()
     }
 
     /// Answers one request: appends the answer to `out`, or nothing if the request must be ignored.
@@ -171,7 +166,7 @@ impl NameServer {
         let (request, is_tcp) = (&context.request, context.transport == DnsTransport::Tcp);
         let zone =
             state.served_zone(&NameKey::from_wire(&request.question.name)).ok_or(Rcode::NotAuth)?;
-        let key = context.key.map(|settings| settings.key.name());
+        let key = context.key.map(|settings| &settings.key.name);
         if !zone.transfer.iter().any(|permission| permission.is_permitted(context.from.ip(), key)) {
             return Err(Rcode::Refused);
         }

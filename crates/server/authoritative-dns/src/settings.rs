@@ -172,9 +172,8 @@ impl ServedZoneSettings {
     /// A zone with one name server and no secondaries. The times suit names whose addresses change
     /// often.
     pub fn new(name: DomainName, primary: DomainName) -> Self {
-        let contact = DomainName::parse("hostmaster")
-            .and_then(|label| label.with_suffix(&name))
-            .unwrap_or_else(|_| name.clone());
+        let contact =
+            DomainName::parse(&format!("hostmaster.{name}")).unwrap_or_else(|_| name.clone());
         let soa = Soa {
             primary: primary.clone(),
             contact,

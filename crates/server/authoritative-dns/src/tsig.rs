@@ -22,7 +22,8 @@ const FUDGE: u16 = 300;
 /// A shared key. Its debug output does not contain the secret, which the library omits.
 #[derive(Clone, Debug)]
 pub struct TsigHmacKey {
-    name: DomainName,
+    /// The name by which both sides refer to the key.
+    pub(crate) name: DomainName,
     wire: WireName,
     algorithm: TsigAlgorithm,
     secret: hmac::Key,
@@ -60,11 +61,6 @@ impl TsigHmacKey {
     /// Length of a signature, in octets.
     fn signature_length(&self) -> usize {
         self.secret.algorithm().digest_algorithm().output_len()
-    }
-
-    /// The name by which both sides refer to the key.
-    pub fn name(&self) -> &DomainName {
-        &self.name
     }
 }
 

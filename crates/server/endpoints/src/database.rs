@@ -43,7 +43,7 @@ pub use records::{
 use crate::event::ServerEventSink;
 use crate::update::shared_logins::SharedAccounts;
 use arc_swap::ArcSwap;
-use connection::DatabaseConnection;
+use connection::ConnectionState;
 use dynflare_core::name::DomainName;
 use dynflare_net::Network;
 use dynflare_net::secret::Secret;
@@ -54,7 +54,12 @@ use std::sync::Arc;
 #[derive(derive_more::Debug)]
 #[debug("Database")]
 pub struct Database {
-    connection: DatabaseConnection,
+    url: DatabaseUrl,
+    network: Network,
+    event_sink: ServerEventSink,
+    connection: tokio::sync::Mutex<ConnectionState>,
+    /// Why the last statement failed. `None` if it succeeded.
+    current_error: parking_lot::Mutex<Option<DatabaseError>>,
     /// The names of this server, which wildcards in accounts do not include.
     own_names: Arc<[DomainName]>,
     accounts: ArcSwap<SharedAccounts>,
@@ -68,17 +73,27 @@ impl Database {
         own_names: Vec<DomainName>,
         event_sink: ServerEventSink,
     ) -> Result<Self, InvalidDatabaseUrl> {
-        let connection = DatabaseConnection::new(DatabaseUrl::parse(url)?, network, event_sink);
-        Ok(Self { connection, own_names: own_names.into(), accounts: ArcSwap::default() })
+        let url = DatabaseUrl::parse(url)?;
+        let network =
+            url.files.authorities.clone().map(|file| network.with_ca_file(file)).unwrap_or(network);
+        Ok(Self {
+            url,
+            network,
+            event_sink,
+            connection: tokio::sync::Mutex::default(),
+            current_error: parking_lot::Mutex::default(),
+            own_names: own_names.into(),
+            accounts: ArcSwap::default(),
+        })
     }
 
     /// Whether the settings for [`Self::new`] would create the same.
     pub(crate) fn matches(&self, url: &Secret, own_names: &[DomainName]) -> bool {
-        self.connection.url.text.expose() == url.expose().trim() && *self.own_names == *own_names
+        self.url.text.expose() == url.expose().trim() && *self.own_names == *own_names
     }
 
     /// Why the database does not work at the moment, if that is the case.
     pub fn current_error(&self) -> Option<DatabaseError> {
-        self.connection.current_error.lock().clone()
+        self.current_error.lock().clone()
     }
 }

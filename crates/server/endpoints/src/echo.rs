@@ -19,7 +19,7 @@ use dynflare_net::http_server::{EventualResponse, HttpService, IncomingRequest, 
 use serde_json::json;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::UNIX_EPOCH;
 use tokio::net::TcpListener;
 
 /// The echo service.
@@ -73,7 +73,7 @@ impl EchoService {
             return service.reply(request.query.unwrap_or_default(), address).await;
         }
         if request.path.ends_with("/trace") {
-            let time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+            let time = UNIX_EPOCH.elapsed().unwrap_or_default();
             let (seconds, milliseconds) = (time.as_secs(), time.subsec_millis());
             return ServerResponse::text(
                 200,

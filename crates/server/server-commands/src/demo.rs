@@ -35,6 +35,7 @@ use dynflare_report::event::LogEvent;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::json;
 use dynflare_source::{AddressFilters, Source};
+use itertools::Itertools;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::io;
@@ -236,10 +237,10 @@ async fn show(arguments: &Args, output: &Output) -> io::Result<Exit> {
         output.json(&json!({
             "detections": outcome.detections.iter().map(
                 |one| json::detection(one, &output.cleaner)
-            ).collect::<Vec<_>>(),
+            ).collect_vec(),
             "records": outcome.records.iter().map(
                 |one| json::record(one, &output.cleaner)
-            ).collect::<Vec<_>>(),
+            ).collect_vec(),
             "dns": published,
             "dig": demo.dig_command(),
             "exit": exit.code(),

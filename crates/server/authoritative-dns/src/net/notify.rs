@@ -93,7 +93,7 @@ impl ZoneNotifier {
                         attempt = self.open(serial).await.ok();
                     }
                     if let Some(attempt) = &attempt {
-                        let _lost = attempt.socket.send(attempt.message.octets()).await;
+                        let _lost = attempt.socket.send(&attempt.message.octets).await;
                     }
                     schedule.note_sent(serial, began.elapsed());
                 }

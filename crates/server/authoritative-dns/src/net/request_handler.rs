@@ -30,24 +30,15 @@ pub struct DnsListenerSettings {
 
 /// Counters since the start. They wrap around.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct DnsCounters {
+pub struct DnsCounters<T = usize> {
     /// Received datagrams.
-    pub datagrams: usize,
+    pub datagrams: T,
     /// Requests over TCP.
-    pub requests: usize,
+    pub requests: T,
     /// Answers over UDP that were dropped because of the rate limit.
-    pub dropped: usize,
+    pub dropped: T,
     /// Answers over UDP that were replaced by a truncated one because of the rate limit.
-    pub truncated: usize,
-}
-
-/// The counters that all threads share.
-#[derive(Debug, Default)]
-struct Count {
-    datagrams: AtomicUsize,
-    requests: AtomicUsize,
-    dropped: AtomicUsize,
-    truncated: AtomicUsize,
+    pub truncated: T,
 }
 
 /// The name server with the settings of its listener.
@@ -70,7 +61,7 @@ impl DnsBackend {
 pub(super) struct DnsRequestHandler {
     pub(super) backend: watch::Sender<DnsBackend>,
     started: Instant,
-    count: Count,
+    count: DnsCounters<AtomicUsize>,
 }
 
 impl DnsRequestHandler {
@@ -78,7 +69,7 @@ impl DnsRequestHandler {
         Self {
             backend: watch::Sender::new(backend),
             started: Instant::now(),
-            count: Count::default(),
+            count: DnsCounters::default(),
         }
     }
 

@@ -4,7 +4,6 @@
 use crate::database::Database;
 use crate::database::connection::DatabaseError;
 use crate::options::to_update_account;
-use crate::update::account::UpdateAccount;
 use crate::update::permissions::UpdatePermissions;
 use crate::update::shared_logins::SharedAccounts;
 use dynflare_net::secret::Secret;
@@ -50,13 +49,13 @@ impl Database {
         if known.version == Some(version) {
             return Ok(known);
         }
-        let rows = self.connection.query(LOAD, &[]).await?;
+        let rows = self.query(LOAD, &[]).await?;
         let version = rows.first().map(|row| row.try_get(0)).transpose()?;
         let accounts = rows.iter().filter_map(|row| {
             let (name, account) = read_account(row)?;
             to_update_account(&account, &name, &self.own_names).ok()
         });
-        let accounts: Vec<UpdateAccount> = accounts.collect();
+        let accounts = accounts.collect_vec();
         let permissions = UpdatePermissions::of(&accounts);
         let loaded = Arc::new(SharedAccounts { version, accounts, permissions });
         self.accounts.store(Arc::clone(&loaded));
@@ -67,7 +66,7 @@ impl Database {
     pub async fn list_accounts(
         &self,
     ) -> Result<BTreeMap<String, UpdateAccountOptions>, DatabaseError> {
-        let rows = self.connection.query(LOAD, &[]).await?;
+        let rows = self.query(LOAD, &[]).await?;
         Ok(rows.iter().filter_map(read_account).collect())
     }
 
@@ -80,14 +79,14 @@ impl Database {
         let text =
             |secret: &Option<Secret>| secret.as_ref().map(|secret| secret.expose().to_owned());
         let (password, token) = (text(&account.password), text(&account.token));
-        let names: Vec<String> = account.names.iter().map(ToString::to_string).collect();
-        let types: Vec<&str> = account.types.iter().map(|rtype| rtype.as_str()).collect();
-        self.connection.is_true(ADD, &[&name, &password, &token, &names, &types]).await
+        let names = account.names.iter().map(ToString::to_string).collect_vec();
+        let types = account.types.iter().map(|rtype| rtype.as_str()).collect_vec();
+        self.is_true(ADD, &[&name, &password, &token, &names, &types]).await
     }
 
     /// Removes an account and its waiting updates. Returns whether it existed.
     pub async fn remove_account(&self, name: &str) -> Result<bool, DatabaseError> {
-        self.connection.is_true(REMOVE, &[&name]).await
+        self.is_true(REMOVE, &[&name]).await
     }
 }
 

@@ -4,17 +4,16 @@
 //! so a connection pooler between the instances and the database is possible.
 
 use crate::database::parameter::SqlParameter;
-use crate::database::schema;
-use crate::event::{ServerEvent, ServerEventSink};
+use crate::database::{Database, schema};
+use crate::event::ServerEvent;
 use dynflare_net::error::os_error_text;
 use dynflare_net::http_server::tls::load_certified_key;
 use dynflare_net::tls::handshake_error;
-use dynflare_net::{BoxFuture, ByteStream, Network, RequestEffect};
-use dynflare_server_settings::database_url::{DatabaseTlsFiles, DatabaseUrl};
+use dynflare_net::{BoxFuture, ByteStream, RequestEffect};
+use dynflare_server_settings::database_url::DatabaseTlsFiles;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use tokio_postgres::tls::{ChannelBinding, MakeTlsConnect, TlsConnect, TlsStream};
@@ -57,16 +56,6 @@ impl From<tokio_postgres::Error> for DatabaseError {
     }
 }
 
-/// The connection, which is opened when it is needed.
-pub(super) struct DatabaseConnection {
-    pub(super) url: DatabaseUrl,
-    network: Network,
-    event_sink: ServerEventSink,
-    state: Mutex<ConnectionState>,
-    /// Why the last statement failed. `None` if it succeeded.
-    pub(super) current_error: parking_lot::Mutex<Option<DatabaseError>>,
-}
-
 /// An open connection.
 pub(super) struct DatabaseClient {
     client: Client,
@@ -96,25 +85,14 @@ impl DatabaseClient {
     }
 }
 
+/// The connection, or why the last attempt to open it failed.
 #[derive(Default)]
-struct ConnectionState {
+pub(super) struct ConnectionState {
     client: Option<Arc<DatabaseClient>>,
     last_error: Option<(Instant, DatabaseError)>,
 }
 
-impl DatabaseConnection {
-    pub(super) fn new(url: DatabaseUrl, network: Network, event_sink: ServerEventSink) -> Self {
-        let network =
-            url.files.authorities.clone().map(|file| network.with_ca_file(file)).unwrap_or(network);
-        Self {
-            url,
-            network,
-            event_sink,
-            state: Mutex::default(),
-            current_error: parking_lot::Mutex::default(),
-        }
-    }
-
+impl Database {
     /// Reports the beginning and the end of a problem.
     fn note_result(&self, error: Option<&DatabaseError>) {
         let mut current = self.current_error.lock();
@@ -146,7 +124,7 @@ impl DatabaseConnection {
             Err(_) => Err(DatabaseError::new("no response within 5 seconds")),
         };
         if result.is_err() {
-            self.state.lock().await.client.take_if(|current| Arc::ptr_eq(current, &client));
+            self.connection.lock().await.client.take_if(|current| Arc::ptr_eq(current, &client));
         }
         self.note_result(result.as_ref().err());
         result
@@ -175,13 +153,13 @@ impl DatabaseConnection {
 
     /// Reports an error in the data. The next call opens a new connection, which checks the tables.
     pub(super) async fn reject(&self, error: DatabaseError) -> DatabaseError {
-        self.state.lock().await.client = None;
+        self.connection.lock().await.client = None;
         self.note_result(Some(&error));
         error
     }
 
     async fn client(&self) -> Result<Arc<DatabaseClient>, DatabaseError> {
-        let mut state = self.state.lock().await;
+        let mut state = self.connection.lock().await;
         if let Some(client) = state.client.as_ref().filter(|open| !open.client.is_closed()) {
             return Ok(Arc::clone(client));
         }

@@ -32,7 +32,7 @@ now() - interval '2 hours'),
 
 impl Database {
     async fn past_logins(&self, client_network: IpAddr) -> Result<Vec<PastLogin>, DatabaseError> {
-        let rows = self.connection.query(READ, &[&client_network.to_string()]).await?;
+        let rows = self.query(READ, &[&client_network.to_string()]).await?;
         let mut logins = Vec::new();
         let mut version = 0;
         for row in &rows {
@@ -69,10 +69,10 @@ impl SharedLoginStore for Database {
         let account = account.cast_signed();
         let wrong = wrong.map(CredentialDigest::cast_signed);
         // The connection reports its errors.
-        let _saved = self.connection.query(ADD, &[&network.to_string(), &account, &wrong]).await;
+        let _saved = self.query(ADD, &[&network.to_string(), &account, &wrong]).await;
     }
 
     fn shared_secret(&self) -> &[u8] {
-        self.connection.url.password()
+        self.url.password()
     }
 }

@@ -345,11 +345,11 @@ impl Database {
             ];
             client.query(STORE, parameters).await
         };
-        let rows = self.connection.run(run).await?;
+        let rows = self.run(run).await?;
         if self.check_version(rows.first(), 0).await?.try_get(5)? {
             // The next connection reads the clock of the database again.
             let error = DatabaseError::new("it has responded too late, or its clock has changed");
-            return Err(self.connection.reject(error).await);
+            return Err(self.reject(error).await);
         }
         let mut stored = HashMap::new();
         for row in &rows {
@@ -379,7 +379,7 @@ impl Database {
             (_, Some(..=0)) => "it was restored from a backup",
             (..) => TOO_OLD,
         };
-        Err(self.connection.reject(DatabaseError::new(reason)).await)
+        Err(self.reject(DatabaseError::new(reason)).await)
     }
 
     /// Tries to get the right to write a zone for this time (at most [`MAX_LEASE`]), and reads the
@@ -393,15 +393,14 @@ impl Database {
     ) -> Result<ZoneClaim, DatabaseError> {
         let (zone, lease, max_lease) =
             (zone.as_str(), lease.as_secs_f64(), MAX_LEASE.as_secs_f64());
-        let rows =
-            self.connection.query(CLAIM, &[&zone, &holder, &lease, &max_lease, &VERSION]).await?;
+        let rows = self.query(CLAIM, &[&zone, &holder, &lease, &max_lease, &VERSION]).await?;
         let row = self.check_version(rows.first(), 9).await?;
         let (is_due, is_held): (bool, bool) = (row.try_get(2)?, row.try_get(3)?);
         let is_paused = row.try_get::<_, Option<bool>>(5)? == Some(true);
         let state = match row.try_get::<_, Option<String>>(6)? {
             _ if is_held => {
                 if row.try_get(4)? {
-                    self.connection.query(RECHECK_OPEN, &[&zone]).await?;
+                    self.query(RECHECK_OPEN, &[&zone]).await?;
                 }
                 ZoneClaimState::Held(self.load(zone).await?)
             }
@@ -421,11 +420,11 @@ impl Database {
     /// Checks these records again, because their last round was interrupted.
     pub async fn recheck(&self, zone: &DomainName, keys: &[RrSetKey]) -> Result<(), DatabaseError> {
         let (names, types) = key_columns(keys);
-        self.connection.query(RECHECK, &[&zone.as_str(), &names, &types]).await.map(drop)
+        self.query(RECHECK, &[&zone.as_str(), &names, &types]).await.map(drop)
     }
 
     async fn load(&self, zone: &str) -> Result<Vec<OpenRecord>, DatabaseError> {
-        let rows = self.connection.query(LOAD, &[&zone, &MAX_RECORDS]).await?;
+        let rows = self.query(LOAD, &[&zone, &MAX_RECORDS]).await?;
         let mut records = Vec::with_capacity(rows.len());
         for row in &rows {
             let Some(key) = read_key(row, 0)? else { continue };
@@ -456,7 +455,7 @@ impl Database {
         holder: &str,
         lease: Duration,
     ) -> Result<bool, DatabaseError> {
-        self.connection.is_true(RENEW, &[&zone.as_str(), &holder, &lease.as_secs_f64()]).await
+        self.is_true(RENEW, &[&zone.as_str(), &holder, &lease.as_secs_f64()]).await
     }
 
     /// Saves what a later round needs if this one is interrupted. Returns whether the caller may
@@ -468,10 +467,8 @@ impl Database {
         states: &[(RrSetKey, String)],
     ) -> Result<bool, DatabaseError> {
         let (names, types) = key_columns(states.iter().map(|(key, _)| key));
-        let states: Vec<&str> = states.iter().map(|(_, state)| state.as_str()).collect();
-        self.connection
-            .is_true(SAVE_STATES, &[&zone.as_str(), &holder, &names, &types, &states])
-            .await
+        let states = states.iter().map(|(_, state)| state.as_str()).collect_vec();
+        self.is_true(SAVE_STATES, &[&zone.as_str(), &holder, &names, &types, &states]).await
     }
 
     /// Saves the results of a round and ends the right to write the zone. With a fault, the whole
@@ -501,7 +498,7 @@ impl Database {
             &results.iter().map(|result| result.state.as_deref()).collect_vec(),
             &results.iter().map(|result| seconds(result.recheck)).collect_vec(),
         ];
-        self.connection.is_true(FINISH, parameters).await
+        self.is_true(FINISH, parameters).await
     }
 
     /// The last outcomes of these records.
@@ -512,7 +509,7 @@ impl Database {
     ) -> Result<HashMap<RrSetKey, RecordAnswer>, DatabaseError> {
         let (names, types) = key_columns(keys);
         let mut answers = HashMap::new();
-        for row in &self.connection.query(ANSWERS, &[&zone.as_str(), &names, &types]).await? {
+        for row in &self.query(ANSWERS, &[&zone.as_str(), &names, &types]).await? {
             let Some(key) = read_key(row, 0)? else { continue };
             let is_waiting = row.try_get::<_, Option<bool>>(4)? == Some(true);
             let answer =
@@ -525,7 +522,7 @@ impl Database {
     /// Ends all delays after failures, because the settings may have changed.
     pub async fn retry_now(&self, zone: &DomainName) -> Result<(), DatabaseError> {
         for statement in [RETRY_ZONE, RETRY_RECORDS] {
-            self.connection.query(statement, &[&zone.as_str()]).await?;
+            self.query(statement, &[&zone.as_str()]).await?;
         }
         Ok(())
     }

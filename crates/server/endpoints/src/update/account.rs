@@ -54,10 +54,9 @@ impl UpdateAccount {
 
     /// The identity of the account for updates, which changes with its credentials.
     pub fn identity(&self) -> UpdateAccountIdentity {
-        let mut hashes = digest::Context::new(&digest::SHA256);
-        hashes.update(self.password.as_ref().map_or("", HashedPassword::as_str).as_bytes());
-        hashes.update(self.token.map_or_else(String::new, |token| token.to_string()).as_bytes());
-        let digest = hashes.finish();
+        let password = self.password.as_ref().map_or("", HashedPassword::as_str);
+        let token = self.token.map_or_else(String::new, |token| token.to_string());
+        let digest = digest::digest(&digest::SHA256, format!("{password}{token}").as_bytes());
         let digest = digest.as_ref().first_chunk().expect("invariant: SHA-256 has 32 octets");
         UpdateAccountIdentity {
             account: Arc::clone(&self.name),
@@ -71,7 +70,7 @@ pub struct UpdateAccounts {
     by_name: HashMap<Arc<str>, AccountEntry>,
     by_token: HashMap<HashedToken, Arc<UpdateAccount>>,
     decoy: HashedPassword,
-    key: DigestKey,
+    pub(super) key: DigestKey,
 }
 
 struct AccountEntry {
@@ -163,11 +162,6 @@ impl UpdateAccounts {
             by_name.insert(Arc::clone(&entry.account.name), entry);
         }
         Ok(Self { by_name, by_token, decoy, key })
-    }
-
-    /// The key for digests.
-    pub fn digest_key(&self) -> &DigestKey {
-        &self.key
     }
 
     /// The digests of a credential. That of the secret changes with the account's password, because

@@ -98,7 +98,7 @@ impl State {
         let key = match (&settings.shared_logins, previous) {
             (Some(store), _) => DigestKey::from_shared_secret(store.shared_secret()),
             (None, Some(previous)) if previous.settings.shared_logins.is_none() => {
-                previous.accounts.digest_key().clone()
+                previous.accounts.key.clone()
             }
             (None, _) => DigestKey::fresh()?,
         };
@@ -157,8 +157,8 @@ impl UpdateEndpoint {
         let (per_account, per_address) = (settings.per_account, settings.per_address);
         let state = State::new(settings, Some(&self.state()))?;
         *self.state.write() = Arc::new(state);
-        self.account_rates.lock().reconfigure(per_account);
-        self.address_rates.lock().reconfigure(per_address);
+        self.account_rates.lock().rate = per_account;
+        self.address_rates.lock().rate = per_address;
         self.lockouts.lock().forget_secrets();
         Ok(())
     }

@@ -50,7 +50,7 @@ struct KeyState {
 /// The rate limiter for all keys.
 #[derive(Debug)]
 pub struct ClientRateLimiter<K: Hash + Eq> {
-    rate: ClientRateLimit,
+    pub(super) rate: ClientRateLimit,
     clients: LruCache<K, KeyState>,
 }
 
@@ -58,11 +58,6 @@ impl<K: Hash + Eq> ClientRateLimiter<K> {
     /// Creates a limiter with the same limit for each key.
     pub fn new(rate: ClientRateLimit) -> Self {
         Self { rate, clients: bounded_cache() }
-    }
-
-    /// Changes the limit.
-    pub fn reconfigure(&mut self, rate: ClientRateLimit) {
-        self.rate = rate;
     }
 
     /// Checks a request at the time `now` of a monotonic clock.

@@ -16,7 +16,7 @@ const AUTHORITATIVE: u8 = 0x04;
 
 /// A NOTIFY message.
 pub(super) struct DnsNotifyMessage {
-    octets: Vec<u8>,
+    pub(super) octets: Vec<u8>,
     /// Its signature, which is needed to verify the response.
     mac: Vec<u8>,
 }
@@ -32,10 +32,6 @@ impl DnsNotifyMessage {
         octets.extend_from_slice(&IN.to_be_bytes());
         let mac = key.map(|key| tsig::sign_request(key, &mut octets, now)).unwrap_or_default();
         Self { octets, mac }
-    }
-
-    pub(super) fn octets(&self) -> &[u8] {
-        &self.octets
     }
 
     /// Whether this is the response to the message. It must be signed with the same key, if there
@@ -66,7 +62,7 @@ mod tests {
     }
 
     fn answer(to: &DnsNotifyMessage, rcode: u8) -> Vec<u8> {
-        let mut octets = to.octets().to_vec();
+        let mut octets = to.octets.clone();
         octets[2] |= RESPONSE;
         octets[3] = rcode;
         octets
@@ -75,12 +71,12 @@ mod tests {
     #[test]
     fn the_notification_asks_for_the_soa_record() {
         let message = DnsNotifyMessage::new(&zone(), None, 0);
-        assert_eq!(message.octets()[2..12], [0x24, 0, 0, 1, 0, 0, 0, 0, 0, 0]);
-        assert_eq!(&message.octets()[12..], b"\x03dyn\x07example\x03org\x00\x00\x06\x00\x01");
+        assert_eq!(message.octets[2..12], [0x24, 0, 0, 1, 0, 0, 0, 0, 0, 0]);
+        assert_eq!(&message.octets[12..], b"\x03dyn\x07example\x03org\x00\x00\x06\x00\x01");
         let other = DnsNotifyMessage::new(&zone(), None, 0);
         let third = DnsNotifyMessage::new(&zone(), None, 0);
         assert!(
-            [other, third].iter().any(|one| one.octets()[..2] != message.octets()[..2]),
+            [other, third].iter().any(|one| one.octets[..2] != message.octets[..2]),
             "ids differ"
         );
     }
@@ -94,7 +90,7 @@ mod tests {
         other[0] ^= 1;
         assert!(!message.is_response(&other, None, 0));
         assert!(
-            !message.is_response(message.octets(), None, 0),
+            !message.is_response(&message.octets, None, 0),
             "an echo of the message is not a response"
         );
         assert!(!message.is_response(&answer(&message, 0)[..11], None, 0));
