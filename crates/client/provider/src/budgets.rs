@@ -127,7 +127,7 @@ struct State {
 }
 
 /// What the result of a request shows about the provider's limits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(super) enum LimitSignal {
     /// The provider has processed the request.
     Processed,

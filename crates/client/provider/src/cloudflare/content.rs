@@ -4,20 +4,13 @@
 //! written in `data`, and their `content` is read-only. Source: the record models at
 //! <https://developers.cloudflare.com/api/resources/dns/subresources/records/>.
 
+use crate::cloudflare::json::CloudflareRecord;
 use crate::json_body::JsonBody;
 use dynflare_core::record::RecordType;
 use dynflare_record_data::canonical_rdata;
 use serde_json::{Value, json};
 
-/// The fields of a listed record that contain its data.
-#[derive(Clone, Debug)]
-pub(super) struct ContentFields {
-    pub(super) content: Option<String>,
-    pub(super) priority: Option<u16>,
-    pub(super) data: Option<Value>,
-}
-
-impl ContentFields {
+impl CloudflareRecord {
     /// The data in canonical text form. Invalid data is returned unchanged; `None` if there is
     /// none.
     pub(super) fn canonical_text(&self, rtype: RecordType) -> Option<String> {
@@ -124,10 +117,9 @@ fn unquoted(text: &str) -> Option<String> {
 mod tests {
     use super::*;
 
-    fn shown(fields: &Value) -> ContentFields {
-        let content = fields["content"].as_str().map(str::to_owned);
-        let priority = fields["priority"].as_u64().and_then(|number| u16::try_from(number).ok());
-        ContentFields { content, priority, data: fields.get("data").cloned() }
+    fn shown(fields: &Value) -> CloudflareRecord {
+        let record = fields.clone().with("id", "1").with("name", "example.org").with("type", "");
+        serde_json::from_value(record).expect("a record")
     }
 
     #[test]

@@ -21,7 +21,7 @@ use std::time::Duration;
 const BLOCK_TIME: Duration = Duration::from_secs(300);
 
 /// What a request was about, for error messages.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct CloudflareErrorContext<'a> {
     pub(super) credential: &'a CloudflareCredential,
     pub(super) zone: Option<&'a str>,
@@ -155,7 +155,7 @@ pub(super) enum CloudflareErrorKind {
 }
 
 /// A failed request.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct CloudflareError {
     pub(super) fault: Box<Fault>,
     pub(super) kind: CloudflareErrorKind,

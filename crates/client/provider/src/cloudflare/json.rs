@@ -3,7 +3,7 @@
 //! Only reads the necessary fields, so that changes to other fields do not matter. The format
 //! matches exchanges recorded in August 2025.
 
-use crate::cloudflare::content::{self, ContentFields};
+use crate::cloudflare::content;
 use crate::json_body::JsonBody;
 use crate::rest::parse_name;
 use dynflare_core::plan::RecordChange;
@@ -13,7 +13,7 @@ use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
 /// The envelope of every response.
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 pub(super) struct Envelope<T> {
     pub(super) success: bool,
     #[serde(default, deserialize_with = "null_as_empty")]
@@ -29,7 +29,7 @@ fn null_as_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
 }
 
 /// An error with its more specific cause.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Deserialize)]
 pub(super) struct EnvelopeError {
     #[serde(default)]
     pub(super) code: i64,
@@ -40,7 +40,7 @@ pub(super) struct EnvelopeError {
 }
 
 /// The pagination data of a list.
-#[derive(Clone, Copy, Debug, Deserialize)]
+#[derive(Clone, Copy, Deserialize)]
 pub(super) struct ResultInfo {
     pub(super) per_page: u64,
     pub(super) total_count: u64,
@@ -55,7 +55,7 @@ impl ResultInfo {
 }
 
 /// A zone in a list.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Deserialize)]
 pub(super) struct CloudflareZone {
     pub(super) id: String,
     pub(super) name: String,
@@ -68,28 +68,28 @@ pub(super) struct CloudflareZone {
 }
 
 /// The account that a zone belongs to.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Deserialize)]
 pub(super) struct CloudflareZoneAccount {
     #[serde(default)]
     pub(super) id: String,
 }
 
 /// The plan of a zone.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Deserialize)]
 pub(super) struct CloudflarePlan {
     pub(super) legacy_id: Option<String>,
 }
 
 /// A record in a list.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Deserialize)]
 pub(super) struct CloudflareRecord {
     pub(super) id: String,
     pub(super) name: String,
     #[serde(rename = "type")]
     pub(super) rtype: String,
     pub(super) content: Option<String>,
-    priority: Option<u16>,
-    data: Option<Value>,
+    pub(super) priority: Option<u16>,
+    pub(super) data: Option<Value>,
     ttl: Option<u32>,
     proxied: Option<bool>,
     comment: Option<String>,
@@ -103,9 +103,7 @@ impl CloudflareRecord {
     pub(super) fn into_record(self) -> Option<Record> {
         let rtype = self.rtype.parse().ok()?;
         let name = parse_name(&self.name)?;
-        let fields =
-            ContentFields { content: self.content, priority: self.priority, data: self.data };
-        let content = fields.canonical_text(rtype)?;
+        let content = self.canonical_text(rtype)?;
 
         let attributes = RecordAttributes {
             ttl: self.ttl,
@@ -118,7 +116,7 @@ impl CloudflareRecord {
 }
 
 /// Which fields of a record an update contains.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(super) enum PatchScope {
     /// Only the changed fields.
     Partial,

@@ -25,7 +25,7 @@ use std::collections::BTreeSet;
 /// The maximum number of accounts in which a token is verified.
 const MAX_ACCOUNTS: usize = 3;
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 struct VerifiedToken {
     #[serde(default)]
     status: String,

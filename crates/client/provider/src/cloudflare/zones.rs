@@ -33,7 +33,7 @@ const MAX_PAID_COMMENT_LENGTH: usize = 500;
 const STATUSES: [&str; 4] = ["moved", "initializing", "pending", "active"];
 
 /// A zone with its status and plan, as the API has listed it.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 struct CachedZone {
     zone: ProviderZone,
     listed: CloudflareZone,

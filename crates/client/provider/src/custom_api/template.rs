@@ -113,7 +113,7 @@ impl CustomApiTemplate {
 }
 
 impl ValueEncoding {
-    fn encode(self, value: &str) -> String {
+    pub(crate) fn encode(self, value: &str) -> String {
         match self {
             Self::Plain => value.to_owned(),
             Self::Json => encoding::json(value),

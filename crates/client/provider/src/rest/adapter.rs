@@ -60,14 +60,9 @@ impl RestAdapter {
         RecordQuery { account: &self.client.account, zone, key, page: None, is_shared: false }
     }
 
-    /// Reads the records with this name and type.
-    async fn read(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<ReadOutcome, Fault> {
-        self.read_with(zone, key, None).await
-    }
-
-    /// Like [`Self::read`]. With `shared`, the responses may be those to other reads of the same
-    /// listing.
-    async fn read_with(
+    /// Reads the records with this name and type. With `shared`, the responses may be those to
+    /// other reads of the same listing.
+    async fn read(
         &self,
         zone: &ProviderZone,
         key: &RrSetKey,
@@ -114,7 +109,7 @@ impl RestAdapter {
             });
         }
 
-        let outcome = self.read_with(zone, key, shared).await;
+        let outcome = self.read(zone, key, shared).await;
         let current = outcome.inspect_err(|fault| self.zones.forget_after(fault))?.current;
 
         let set = current.rrset(self.client.info.min_ttl)?;
@@ -185,7 +180,7 @@ impl RestAdapter {
     ) -> Result<(), Fault> {
         let _guard = self.client.write_lock.lock().await;
         let fresh = SharedResponses::default();
-        let reads = steps.iter().map(|step| self.read_with(zone, &step.expect.key, Some(&fresh)));
+        let reads = steps.iter().map(|step| self.read(zone, &step.expect.key, Some(&fresh)));
         let outcomes = join_all(reads).await;
 
         let mut all_edits = Vec::new();
@@ -256,7 +251,7 @@ impl RrSetAdapter for RestAdapter {
     }
 
     async fn list(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<Vec<ListedRecord>, Fault> {
-        self.read(zone, key).await?.current.listing()
+        self.read(zone, key, None).await?.current.listing()
     }
 
     async fn find_alias(&self, zone: &ProviderZone, name: &DomainName) -> Option<String> {
@@ -264,7 +259,7 @@ impl RrSetAdapter for RestAdapter {
         if !self.client.api.has_aliases {
             return None;
         }
-        self.read(zone, &key).await.ok()?.current.alias_target()
+        self.read(zone, &key, None).await.ok()?.current.alias_target()
     }
 
     fn has_public_zones(&self) -> bool {
@@ -292,7 +287,7 @@ impl RrSetAdapter for RestAdapter {
         let query = self.query(zone, &step.expect.key);
 
         let _guard = client.write_lock.lock().await;
-        let ReadOutcome { current, other_data } = self.read(zone, query.key).await?;
+        let ReadOutcome { current, other_data } = self.read(zone, query.key, None).await?;
         let edits = current.edits(step, |ttl| client.valid_ttl(ttl))?;
 
         if let Some(reason) = (client.api.value_error)(query.account, &step.values) {
@@ -333,7 +328,7 @@ impl RrSetAdapter for RestAdapter {
             return self.replace(zone, &unchanged(set)).await.map(|()| true);
         };
 
-        let current = self.read(zone, &set.key).await?.current;
+        let current = self.read(zone, &set.key, None).await?.current;
         let Some(CurrentRecord { record, .. }) = current.first(RecordWritability::Active) else {
             return Ok(false);
         };

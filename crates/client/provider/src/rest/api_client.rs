@@ -96,7 +96,7 @@ enum LoginOutcome {
 }
 
 /// What a request is about, which determines the message and class of its fault.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum RequestSubject {
     /// The list of zones, or a zone.
     Zone,
@@ -390,10 +390,8 @@ impl ApiClient {
             Err(_) => LimitSignal::Unknown,
         };
 
-        match self.budget.send_throttled(effect, attempt, signal).await {
-            Ok(last_attempt) => last_attempt,
-            Err(budget_error) => Err(budget_error.into_fault(self.info.name)),
-        }
+        let last_attempt = self.budget.send_throttled(effect, attempt, signal).await;
+        last_attempt.map_err(|error| error.into_fault(self.info.name))?
     }
 
     /// What a refusal of this class shows about the API's limits.

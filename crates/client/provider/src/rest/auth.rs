@@ -8,7 +8,7 @@ use dynflare_net::secret::Secret;
 use serde_json::{Value, json};
 
 /// How credentials are added to a request. Fields of the account are named by their keys.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) enum ApiAuth {
     /// A field is the bearer token.
     Bearer(&'static str),
@@ -82,7 +82,7 @@ pub(super) struct ApiLogin {
 }
 
 /// The data that signatures need.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct SigningContext<'a> {
     /// Seconds since 1970-01-01 UTC.
     pub(super) now: u64,
@@ -136,7 +136,7 @@ pub(super) fn keystone_login(user: &Value, project_id: &str) -> Value {
 }
 
 /// A session that a login started.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(super) struct Session {
     /// The token that authorizes requests. It is secret.
     pub(super) token: Secret,

@@ -52,7 +52,6 @@ pub(super) enum RecordEdit {
 }
 
 /// An update of all records with one name and type.
-#[derive(Debug)]
 pub(super) struct RecordEdits<'a> {
     /// Every current record, in the order of the response.
     pub(super) records: Vec<EditedRecord<'a>>,
@@ -79,7 +78,6 @@ impl RecordEdits<'_> {
 }
 
 /// A current record with its change.
-#[derive(Debug)]
 pub(super) struct EditedRecord<'a> {
     pub(super) record: &'a ApiRecord,
     pub(super) edit: RecordEdit,

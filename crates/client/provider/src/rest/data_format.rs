@@ -22,7 +22,7 @@ pub(super) enum HostNameFormat {
 }
 
 /// How an API writes the data of TXT records.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum TextFormat {
     /// As quoted strings, like in a zone file.
     Quoted,

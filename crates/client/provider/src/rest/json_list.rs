@@ -37,7 +37,7 @@ pub(super) fn client_selectors(record: &Value, names: &[&str]) -> Vec<String> {
 }
 
 /// How an API writes the name of a record, and the JSON Pointer to it.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) enum JsonNamePointer {
     /// Relative to the zone.
     Relative(&'static str),
@@ -83,7 +83,7 @@ impl RecordQuery<'_> {
 }
 
 /// JSON Pointers to the fields of an item in a list: a record, or an RRset.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct RecordPointers {
     /// `None` if items have no identifiers.
     pub(super) id: Option<&'static str>,

@@ -36,7 +36,7 @@ pub(super) struct ZoneListQuery<'a> {
 }
 
 /// How to find a zone by its name.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) enum ZoneSearch {
     /// The zone's name is its identifier.
     ByName,
@@ -52,7 +52,7 @@ pub(super) enum ZoneSearch {
 }
 
 /// How to read the zones in a response.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) enum ZoneListReader {
     /// From an array, with JSON Pointers to it and to the identifier and name in each item.
     Json { list: &'static str, id: &'static str, name: &'static str, next: NextPage },
@@ -86,7 +86,7 @@ impl ZoneListReader {
 
 /// How to read all records with exactly the requested name and type in a response. Records of an
 /// RRset have its TTL. The response may have status 404.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) enum RecordListReader {
     /// From the array at the JSON Pointer `list`.
     Json { list: &'static str, item: RecordPointers, next: NextPage },

@@ -33,7 +33,7 @@ pub(super) fn page_offset(page: Option<&str>) -> usize {
 }
 
 /// How to find the next page of a list.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) enum NextPage {
     /// The list has only one page.
     None,
@@ -50,6 +50,8 @@ pub(super) enum NextPage {
     InLink(&'static str),
     /// The text at this JSON Pointer is the parameter for the next page, if there is one.
     AtPointer(&'static str),
+    /// The number at this JSON Pointer is the parameter for the next page, unless it is 0.
+    NumberAtPointer(&'static str),
     /// The response contains the parameter for the next page, if there is one.
     InResponse(fn(&ApiResponse) -> Option<String>),
 }
@@ -77,6 +79,9 @@ impl NextPage {
             Self::UpToLast(current, last) => response.next_page_number(current, last),
             Self::InLink(parameter) => response.next_page_parameter(parameter),
             Self::AtPointer(at) => response.optional_text(at).map(str::to_owned),
+            Self::NumberAtPointer(at) => {
+                response.number(at).filter(|next| *next > 0).map(|next| next.to_string())
+            }
             Self::InResponse(next) => next(response),
         };
         ListPage { items, next }
@@ -85,7 +90,7 @@ impl NextPage {
 
 /// The usual kind of pages: the query of a request ends with their size and with the parameter that
 /// selects one.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct Paging {
     /// The name and the value of the parameter for the size.
     size: (&'static str, usize),

@@ -6,11 +6,10 @@ use crate::rest::text::{name_segment, parse_name};
 use crate::{ProviderAccount, ProviderZone};
 use dynflare_core::record::RrSetKey;
 use serde_json::{Value, json};
-use std::ops::Deref;
 
 /// Which records are requested. [`NewRecord`] and [`NewRrSet`] dereference to the query that has
 /// read their RRset.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct RecordQuery<'a> {
     pub(super) account: &'a ProviderAccount,
     pub(super) zone: &'a ProviderZone,
@@ -165,7 +164,9 @@ impl ApiRecord {
 }
 
 /// The desired state of a record.
+#[derive(derive_more::Deref)]
 pub(super) struct NewRecord<'a> {
+    #[deref]
     pub(super) query: RecordQuery<'a>,
     /// Its data in the format of the API.
     pub(super) value: &'a str,
@@ -174,14 +175,6 @@ pub(super) struct NewRecord<'a> {
     pub(super) ttl: Option<u32>,
     /// The record that it replaces. A new record takes over its other attributes.
     pub(super) previous: Option<&'a ApiRecord>,
-}
-
-impl<'a> Deref for NewRecord<'a> {
-    type Target = RecordQuery<'a>;
-
-    fn deref(&self) -> &RecordQuery<'a> {
-        &self.query
-    }
 }
 
 impl NewRecord<'_> {
@@ -202,7 +195,9 @@ impl NewRecord<'_> {
 }
 
 /// The desired state of an RRset.
+#[derive(derive_more::Deref)]
 pub(super) struct NewRrSet<'a> {
+    #[deref]
     pub(super) query: RecordQuery<'a>,
     /// All of its records, including disabled ones and those for other lines.
     pub(super) records: Vec<RrSetMember<'a>>,
@@ -221,18 +216,15 @@ pub(super) struct RrSetMember<'a> {
     pub(super) previous: Option<&'a ApiRecord>,
 }
 
-impl<'a> Deref for NewRrSet<'a> {
-    type Target = RecordQuery<'a>;
-
-    fn deref(&self) -> &RecordQuery<'a> {
-        &self.query
-    }
-}
-
 impl<'a> NewRrSet<'a> {
     /// The data of all records, for APIs whose records have no other attributes.
     pub(super) fn values(&self) -> Vec<&str> {
         self.records.iter().map(|member| member.value.as_str()).collect()
+    }
+
+    /// A JSON array with an item for the data of each record.
+    pub(super) fn map_values(&self, to_json: impl Fn(&str) -> Value) -> Value {
+        self.values().into_iter().map(to_json).collect()
     }
 
     /// The first current record, which contains the identifier and attributes of the RRset; `None`

@@ -4,7 +4,7 @@ use crate::rest::response::{ApiResponse, JsonExt};
 use dynflare_core::fault::FaultClass;
 
 /// Why an API rejected a request.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone)]
 pub(super) struct ApiRefusal {
     pub(super) class: FaultClass,
     /// The API's message.

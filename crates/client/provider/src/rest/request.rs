@@ -6,7 +6,7 @@ use form_urlencoded::Serializer;
 use itertools::Itertools;
 use serde_json::Value;
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, PartialEq)]
 pub(super) struct ApiRequest {
     pub(super) method: Method,
     /// The path below the base URL, percent-encoded, without the query.
@@ -18,7 +18,7 @@ pub(super) struct ApiRequest {
 }
 
 /// The body of a request.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, PartialEq)]
 pub(super) enum RequestBody {
     None,
     Json(Value),

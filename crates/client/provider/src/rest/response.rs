@@ -7,7 +7,6 @@ use serde_json::Value;
 use std::time::Duration;
 
 /// A response with its parsed body.
-#[derive(Clone, Debug)]
 pub(super) struct ApiResponse {
     pub(super) status: u16,
     /// The body as JSON; `Null` if it is not JSON.
@@ -16,7 +15,7 @@ pub(super) struct ApiResponse {
 }
 
 /// What is missing or invalid in a response.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub(super) struct InvalidResponse(pub(super) String);
 
 impl From<&str> for InvalidResponse {

@@ -41,7 +41,6 @@ pub struct RestProvider {
 }
 
 /// How to talk to an API: authentication, formats, errors, limits, and the steps around a write.
-#[derive(Clone, Copy)]
 pub(super) struct RestApi {
     /// The base URL of the API, if a field of the account determines it: a region, or a server of
     /// the user. The setting `base_url` takes precedence, and the provider's default URL is the

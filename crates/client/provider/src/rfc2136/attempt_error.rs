@@ -5,7 +5,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::{Endpoint, NetError, RequestEffect};
 
 /// Why there is no valid response.
-#[derive(Debug, derive_more::From)]
+#[derive(derive_more::From)]
 pub(super) enum AttemptError {
     Net(NetError),
     Unverified(TsigVerifyError),

@@ -105,7 +105,7 @@ pub(super) async fn exchange(
 ) -> Result<Rfc2136Response, AttemptError> {
     let closed = |_: io::Error| NetError::ConnectionClosed { to: to.to_owned() };
     let exchange = async {
-        write_message(stream, request.octets()).await.map_err(|error| match error.kind() {
+        write_message(stream, &request.octets).await.map_err(|error| match error.kind() {
             io::ErrorKind::InvalidInput => {
                 let reason = "it is longer than 65535 octets".to_owned();
                 NetError::InvalidRequest { to: to.to_owned(), reason }

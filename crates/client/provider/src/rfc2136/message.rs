@@ -80,7 +80,7 @@ pub(super) fn encoded(rtype: RecordType, values: &[String]) -> Result<Vec<Vec<u8
 
 /// An encoded message. It can be sent several times.
 pub(super) struct Rfc2136Request {
-    octets: Vec<u8>,
+    pub(super) octets: Vec<u8>,
     id: u16,
     opcode: Opcode,
     question: Question<EncodedName>,
@@ -99,7 +99,7 @@ pub(super) enum Rfc2136ResponseMatch {
 }
 
 /// Why a response fails verification.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum TsigVerifyError {
     /// It reports success but is not signed.
     Unsigned,
@@ -108,7 +108,6 @@ pub(super) enum TsigVerifyError {
 }
 
 /// The response to a request.
-#[derive(Debug)]
 pub(super) struct Rfc2136Response {
     pub(super) message: Message<Vec<u8>>,
     pub(super) rcode: Rcode,
@@ -118,7 +117,7 @@ pub(super) struct Rfc2136Response {
 }
 
 /// Whether a response is authenticated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ResponseAuthentication {
     /// It is signed with the configured key.
     Valid,
@@ -216,11 +215,6 @@ impl Rfc2136Request {
                 .expect(has_room)
         });
         Self { octets: message.finish(), id, opcode, question, transaction }
-    }
-
-    /// The encoded message.
-    pub(super) fn octets(&self) -> &[u8] {
-        &self.octets
     }
 
     /// Compares a message that was received from the server's address with this request.

@@ -13,7 +13,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::RequestEffect;
 
 /// The codes of an error response.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(super) struct Rfc2136Refusal {
     pub(super) rcode: Rcode,
     pub(super) tsig: Option<TsigRcode>,

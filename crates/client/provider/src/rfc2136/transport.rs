@@ -77,7 +77,7 @@ impl Rfc2136 {
     }
 
     async fn exchange_at(&self, address: SocketAddr, request: &Rfc2136Request) -> AttemptResult {
-        let fits_datagram = request.octets().len() <= usize::from(PAYLOAD);
+        let fits_datagram = request.octets.len() <= usize::from(PAYLOAD);
         let response = match self.transport {
             Rfc2136Transport::Tcp | Rfc2136Transport::Tls => {
                 self.over_tcp(address, request).await?
@@ -115,7 +115,7 @@ impl Rfc2136 {
                 if copy == 0 { socket_error(address, &error) } else { self.timeout_error(address) }
             };
             self.network.request_counter().increment();
-            socket.send(request.octets()).await.map_err(failed)?;
+            socket.send(&request.octets).await.map_err(failed)?;
 
             let end = Instant::now() + self.udp_time_limit() / MAX_SENDS;
             while let Ok(received) = timeout_at(end, socket.recv(&mut buffer)).await {

@@ -4,6 +4,7 @@
 use crate::ProviderAccount;
 use crate::account::credential_header;
 use crate::budgets::{CredentialRequestBudget, short_rate_limit_wait};
+use crate::custom_api::template::ValueEncoding;
 use crate::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError,
     RedirectedUpdate, RefusalKind, ReplyScope, ShortDigest,
@@ -15,7 +16,7 @@ use crate::update_url::definition::{
 };
 use crate::update_url::reply::ProviderReply;
 use crate::update_url::settings_text;
-use crate::update_url::template::{TemplateTarget, UpdateUrlTemplate, UpdateUrlValues};
+use crate::update_url::template::{UpdateUrlTemplate, UpdateUrlValues};
 use async_trait::async_trait;
 use domain::utils::base64;
 use dynflare_core::address::Family;
@@ -306,7 +307,7 @@ impl UpdateUrlAdapter {
             query = [query, format!("&{key}={label}")].concat();
         }
 
-        let Some(path) = url.path.fill(&values, TemplateTarget::Url) else {
+        let Some(path) = url.path.fill(&values, ValueEncoding::Percent) else {
             let description = "the URL contains a placeholder that has no value for this record";
             return Err(Fault::new(FaultClass::Invalid, description));
         };
@@ -372,13 +373,13 @@ impl UpdateUrlAdapter {
     ) -> Result<Vec<(HeaderName, HeaderValue)>, Fault> {
         let mut headers = Vec::from_iter(self.user_agent()?);
         if let Some(basic) = &self.variant.basic
-            && let Some(text) = basic.fill(values, TemplateTarget::Plain)
+            && let Some(text) = basic.fill(values, ValueEncoding::Plain)
         {
             let value = format!("Basic {}", base64::encode_string(&text));
             headers.push((AUTHORIZATION, credential_header(&value)?));
         }
         for (name, template) in &self.variant.headers {
-            if let Some(text) = template.fill(values, TemplateTarget::Plain) {
+            if let Some(text) = template.fill(values, ValueEncoding::Plain) {
                 headers.push((name.clone(), credential_header(&text)?));
             }
         }
@@ -501,7 +502,7 @@ fn secret_masker(
         let fields = &account.fields;
         let values =
             UpdateUrlValues { fqdn: "", host: None, zone: None, ipv4: None, ipv6: None, fields };
-        secrets.extend(basic.fill(&values, TemplateTarget::Plain));
+        secrets.extend(basic.fill(&values, ValueEncoding::Plain));
     }
     if definition.id == crate::update_url::OWN.id {
         // The user's own definition may contain credentials directly. They must be masked, too.
@@ -580,7 +581,7 @@ fn parameter_values(
     families: &[Family],
     values: &UpdateUrlValues<'_>,
 ) -> Vec<String> {
-    let fill = |template: &UpdateUrlTemplate| template.fill(values, TemplateTarget::Url);
+    let fill = |template: &UpdateUrlTemplate| template.fill(values, ValueEncoding::Percent);
     match parameter {
         QueryParameterValue::PerFamily(PerFamily::Same(template)) => Vec::from_iter(fill(template)),
         QueryParameterValue::PerFamily(each) => {
@@ -589,7 +590,8 @@ fn parameter_values(
                 if families.contains(&family)
                     && let Some(template) = each.get(family)
                 {
-                    filled.extend(template.fill(&values.only_family(family), TemplateTarget::Url));
+                    filled
+                        .extend(template.fill(&values.only_family(family), ValueEncoding::Percent));
                 }
             }
             filled

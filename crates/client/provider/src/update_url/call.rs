@@ -17,7 +17,7 @@ use std::iter::successors;
 use std::net::IpAddr;
 
 /// The content of one request.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone)]
 pub(super) struct UpdateUrlCall {
     /// The names, each with the indices of its updates.
     pub(super) names: Vec<(DomainName, Vec<usize>)>,
@@ -38,7 +38,7 @@ impl UpdateUrlCall {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum UpdateUrlCallKind {
     /// Sends addresses.
     Update,

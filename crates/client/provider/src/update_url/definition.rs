@@ -158,9 +158,15 @@ pub(super) struct QueryParameter {
 )]
 pub(super) enum QueryParameterValue {
     PerFamily(PerFamily<UpdateUrlTemplate>),
-    WithFallback { with: UpdateUrlTemplate, without: UpdateUrlTemplate },
+    WithFallback {
+        with: UpdateUrlTemplate,
+        without: UpdateUrlTemplate,
+    },
     /// Depends on whether the name is the zone apex or below it.
-    ByApex { apex: UpdateUrlTemplate, below: UpdateUrlTemplate },
+    ByApex {
+        apex: UpdateUrlTemplate,
+        below: UpdateUrlTemplate,
+    },
 }
 
 /// How names that begin with `*` are sent.
@@ -210,7 +216,7 @@ impl DefinitionErrors {
     }
 
     /// Returns the value, or adds the error under this key.
-    pub(super) fn ok_or_add<T>(&mut self, key: &str, result: Result<T, String>) -> Option<T> {
+    fn ok_or_add<T>(&mut self, key: &str, result: Result<T, String>) -> Option<T> {
         result.map_err(|description| self.add(key, description)).ok()
     }
 

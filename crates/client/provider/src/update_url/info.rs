@@ -8,7 +8,7 @@ use crate::update_url::ROWS;
 use crate::update_url::definition::{
     RequestVariant, UpdateUrlDefinition, UpdateUrlField, WildcardHandling,
 };
-use dynflare_core::address::Family;
+
 use dynflare_core::record::RecordType;
 use std::sync::OnceLock;
 
@@ -87,11 +87,7 @@ pub(super) fn parse_evidence(text: &str) -> Option<ProviderTestEvidence> {
 }
 
 fn provider_info(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
-    let types: &'static [RecordType] = match definition.families.as_slice() {
-        [Family::V4] => &[RecordType::A],
-        [Family::V6] => &[RecordType::Aaaa],
-        _ => ADDRESSES,
-    };
+    let types: Vec<_> = definition.families.iter().copied().map(RecordType::from).collect();
     let fields: Vec<AccountField> =
         definition.fields.iter().map(|one| account_field(one, definition)).collect();
 
@@ -118,7 +114,7 @@ fn provider_info(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
         id: &definition.id,
         name: &definition.name,
         source_operator: definition.stored.source_operator.as_deref(),
-        types,
+        types: types.leak(),
         // Users cannot have the apex of a provider's own zone.
         capabilities: ProviderCapabilities {
             wildcard,

@@ -59,7 +59,7 @@ enum TextOrList {
 }
 
 /// The parts of a reply that rules examine.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(super) struct ProviderReply<'a> {
     pub(super) status: u16,
     pub(super) body: &'a str,

@@ -3,9 +3,10 @@
 //! Defines the value of each placeholder and its encoding. `check` verifies that the placeholders
 //! of a definition exist.
 
+use crate::custom_api::template::ValueEncoding;
 use crate::settings_text;
 use dynflare_core::address::Family;
-use dynflare_net::encoding::percent;
+
 use dynflare_net::secret::Secret;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -57,7 +58,7 @@ enum Part {
 }
 
 /// Text with placeholders.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 #[serde(from = "String")]
 pub(super) struct UpdateUrlTemplate {
     written: String,
@@ -73,15 +74,6 @@ pub(super) struct UpdateUrlValues<'a> {
     pub(super) ipv4: Option<&'a str>,
     pub(super) ipv6: Option<&'a str>,
     pub(super) fields: &'a BTreeMap<&'static str, Secret>,
-}
-
-/// Where the text is used, which determines its encoding.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum TemplateTarget {
-    /// In a path or query, where credentials are percent-encoded.
-    Url,
-    /// Elsewhere, without encoding.
-    Plain,
 }
 
 /// An unmatched brace stays in the text, so that the definition can report it with its key.
@@ -147,14 +139,15 @@ impl UpdateUrlTemplate {
     }
 
     /// The text with all placeholders replaced; `None` if one of them has no value in this call.
+    /// Only credentials are encoded.
     pub(super) fn fill(
         &self,
         values: &UpdateUrlValues<'_>,
-        target: TemplateTarget,
+        encoding: ValueEncoding,
     ) -> Option<String> {
         let fill = |part: &Part| match part {
             Part::Text(written) => Some(written.clone()),
-            Part::Placeholder(placeholder) => values.value_of(placeholder, target),
+            Part::Placeholder(placeholder) => values.value_of(placeholder, encoding),
         };
         self.parts.iter().map(fill).collect()
     }
@@ -172,7 +165,7 @@ impl UpdateUrlValues<'_> {
     fn value_of(
         &self,
         placeholder: &UpdateUrlPlaceholder,
-        target: TemplateTarget,
+        encoding: ValueEncoding,
     ) -> Option<String> {
         match placeholder {
             UpdateUrlPlaceholder::Fqdn => Some(self.fqdn.to_owned()),
@@ -187,11 +180,7 @@ impl UpdateUrlValues<'_> {
             UpdateUrlPlaceholder::Ipv6 => self.ipv6.map(str::to_owned),
             UpdateUrlPlaceholder::Field(key) => {
                 let secret = self.fields.get(key.as_str())?.expose();
-                Some(if target == TemplateTarget::Url {
-                    percent(secret)
-                } else {
-                    secret.to_owned()
-                })
+                Some(encoding.encode(secret))
             }
         }
     }
@@ -201,7 +190,7 @@ impl UpdateUrlValues<'_> {
 mod tests {
     use super::*;
 
-    fn fill(text: &str, target: TemplateTarget) -> Option<String> {
+    fn fill(text: &str, encoding: ValueEncoding) -> Option<String> {
         let fields = BTreeMap::from([("key", Secret::new("a b&c"))]);
         let values = UpdateUrlValues {
             fqdn: "home.example.org",
@@ -211,23 +200,23 @@ mod tests {
             ipv6: Some("2001:db8::1"),
             fields: &fields,
         };
-        UpdateUrlTemplate::parse(text).expect("a template").fill(&values, target)
+        UpdateUrlTemplate::parse(text).expect("a template").fill(&values, encoding)
     }
 
     #[test]
     fn credentials_are_encoded_in_a_url_and_nowhere_else() {
         assert_eq!(
-            fill("{fqdn}:{key}", TemplateTarget::Plain).as_deref(),
+            fill("{fqdn}:{key}", ValueEncoding::Plain).as_deref(),
             Some("home.example.org:a b&c")
         );
-        assert_eq!(fill("/u/{key}/", TemplateTarget::Url).as_deref(), Some("/u/a%20b%26c/"));
-        assert_eq!(fill("{ip}", TemplateTarget::Url).as_deref(), Some("192.0.2.1,2001:db8::1"));
+        assert_eq!(fill("/u/{key}/", ValueEncoding::Percent).as_deref(), Some("/u/a%20b%26c/"));
+        assert_eq!(fill("{ip}", ValueEncoding::Percent).as_deref(), Some("192.0.2.1,2001:db8::1"));
     }
 
     #[test]
     fn a_placeholder_without_a_value_yields_no_text() {
-        assert_eq!(fill("{zone}", TemplateTarget::Plain), None);
-        assert_eq!(fill("{other}", TemplateTarget::Plain), None);
+        assert_eq!(fill("{zone}", ValueEncoding::Plain), None);
+        assert_eq!(fill("{other}", ValueEncoding::Plain), None);
     }
 
     #[test]

@@ -115,28 +115,13 @@ fn rrset(method: Method, query: &RecordQuery<'_>) -> ApiRequest {
     ApiRequest::new(method, path).query(VERSION.0, VERSION.1)
 }
 
-/// The member with the records of a type.
-fn list_member(rtype: RecordType) -> &'static str {
+/// The member with the records of a type, and the member of a record with its value.
+fn members(rtype: RecordType) -> (&'static str, &'static str) {
     match rtype {
-        RecordType::A => "ARecords",
-        RecordType::Aaaa => "AAAARecords",
-        _ => "TXTRecords",
+        RecordType::A => ("ARecords", "ipv4Address"),
+        RecordType::Aaaa => ("AAAARecords", "ipv6Address"),
+        _ => ("TXTRecords", "value"),
     }
-}
-
-/// The member of a record with its value.
-fn value_member(rtype: RecordType) -> &'static str {
-    match rtype {
-        RecordType::A => "ipv4Address",
-        RecordType::Aaaa => "ipv6Address",
-        _ => "value",
-    }
-}
-
-fn shown(rtype: RecordType, value: &str) -> Value {
-    let value =
-        if rtype == RecordType::Txt { json!(character_strings(value)) } else { json!(value) };
-    json!({ value_member(rtype): value })
 }
 
 /// A write with its condition: the RRset has not changed, or still does not exist.
@@ -211,7 +196,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<A
     if query.key.rtype == RecordType::Cname {
         return Ok(vec![ApiRecord::new(properties.text("/CNAMERecord/cname")?)]);
     }
-    let (list, member) = (list_member(query.key.rtype), value_member(query.key.rtype));
+    let (list, member) = members(query.key.rtype);
     let (id, json) = (response.text("/etag")?.to_owned(), properties["metadata"].clone());
     let set = ApiRecord { id, ttl: properties.ttl("/TTL"), json, ..ApiRecord::default() };
     let mut items = Vec::new();
@@ -227,10 +212,12 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<A
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
-    let rtype = set.key.rtype;
-    let records = set.values().into_iter().map(|value| shown(rtype, value)).collect_vec();
+    let (list, member) = members(set.key.rtype);
+    let records = set.map_values(|value| match set.key.rtype {
+        RecordType::Txt => json!({ member: character_strings(value) }),
+        _ => json!({ member: value }),
+    });
     let metadata = set.json().cloned();
-    let properties =
-        json!({ "TTL": set.ttl, list_member(rtype): records }).with_optional("metadata", metadata);
+    let properties = json!({ "TTL": set.ttl, list: records }).with_optional("metadata", metadata);
     write(Method::PUT, set).json(json!({ "properties": properties }))
 }

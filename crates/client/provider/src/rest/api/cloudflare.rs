@@ -12,7 +12,7 @@ pub(super) mod resources;
 
 use crate::rest::prelude::*;
 use dynflare_core::address::Family;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv6Addr};
 
 /// The default base URL of the API.
 const BASE: &str = "https://api.cloudflare.com/client/v4";
@@ -90,15 +90,16 @@ fn read_things(page: Option<&str>, response: &ApiResponse) -> PageResult<Provide
 
 /// Parses an address or a prefix. `None` if it has another address family, or if an IPv6 prefix has
 /// another length.
-fn address(text: &str, key: &RrSetKey, length: u8) -> Option<IpAddr> {
+fn address(query: &RecordQuery<'_>, text: &str) -> Option<String> {
     let (address, given) = match text.split_once('/') {
         Some((address, length)) => (address, Some(length.parse::<u8>().ok()?)),
         None => (text, None),
     };
     let address: IpAddr = address.parse().ok()?;
-    let full_length = if address.is_ipv4() { 32 } else { 128 };
-    let is_valid = given.unwrap_or(full_length) == if address.is_ipv4() { 32 } else { length };
-    (is_valid && Some(Family::of(address)) == key.rtype.family()).then_some(address)
+    let (full_length, expected) =
+        if address.is_ipv4() { (32, 32) } else { (128, length(query.account)) };
+    let is_valid = given.unwrap_or(full_length) == expected;
+    (is_valid && Some(Family::of(address)) == query.key.rtype.family()).then(|| address.to_string())
 }
 
 /// The configured length of IPv6 prefixes.
@@ -115,14 +116,15 @@ fn unfit_length(account: &ProviderAccount, least: u8) -> Option<String> {
 
 /// Why a value cannot be written: it has bits after the prefix. The API would store the prefix, and
 /// the value would never be found again.
-fn beyond(value: &str, length: u8) -> Option<String> {
-    let IpAddr::V6(address) = value.parse().ok()? else { return None };
+fn beyond(account: &ProviderAccount, values: &[String]) -> Option<String> {
+    let length = length(account);
     let host = u128::MAX.checked_shr(u32::from(length)).unwrap_or(0);
-    (address.to_bits() & host != 0).then(|| {
-        format!(
-            "{value} is not a /{length} prefix; add `?host_id=::&prefix_len={length}` to the record"
-        )
-    })
+    let has_host_bits = |address: Ipv6Addr| address.to_bits() & host != 0;
+
+    let value = values.iter().find(|value| value.parse().is_ok_and(has_host_bits))?;
+    Some(format!(
+        "{value} is not a /{length} prefix; add `?host_id=::&prefix_len={length}` to the record"
+    ))
 }
 
 /// An address as a prefix, such as `203.0.113.7/32`.

@@ -84,10 +84,9 @@ const SESSION_LIFETIME: u64 = 45 * 60;
 
 const RRSET: RecordPointers = RecordPointers {
     // A `*` in the request's filter matches any text, so the response can contain other names.
-    name: JsonNamePointer::Absolute("/name"),
     records: Some("/records"),
     value: "",
-    ..RecordPointers::DEFAULT
+    ..RecordPointers::WITH_FULL_NAME
 };
 
 /// The next page starts after the last item of this one.

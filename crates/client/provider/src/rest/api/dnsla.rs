@@ -42,7 +42,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     list_records: |query| {
         let request = ApiRequest::get("/recordList")
             .query("domainId", &query.zone.id)
-            .query("type", number(query.key.rtype));
+            .query("type", query.key.rtype.code());
         paged(request, query.page)
     },
     read_records: RecordListReader::CustomPage(read_records),
@@ -59,19 +59,9 @@ const PAGE: usize = 100;
 /// The ID of the default line.
 const DEFAULT_LINE: &str = "0";
 
-/// A type's number (RFC 1035 §3.2.2, RFC 3596 §2.1).
-fn number(rtype: RecordType) -> u64 {
-    match rtype {
-        RecordType::A => 1,
-        RecordType::Aaaa => 28,
-        RecordType::Cname => 5,
-        _ => 16,
-    }
-}
-
 fn record(new: &NewRecord<'_>) -> Value {
     json!({
-        "type": number(new.key.rtype), "host": new.relative_name("@"), "data": new.value,
+        "type": new.key.rtype.code(), "host": new.relative_name("@"), "data": new.value,
         "ttl": new.ttl,
     })
 }
@@ -98,7 +88,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     let all = response.nullable_items("/data/results")?;
     let mut items = Vec::new();
     for record in all {
-        if record.number("/type") == Some(number(query.key.rtype))
+        if record.number("/type") == Some(query.key.rtype.code().into())
             && query.has_relative_name(record.text("/host")?)
         {
             let json = record.clone();

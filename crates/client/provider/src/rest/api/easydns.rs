@@ -58,7 +58,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         create: |new| {
             ApiRequest::put(
                 format!("/zones/records/add/{}/{}", new.zone.id, new.rtype()),
-                record(new),
+                record(new).with("domain", &*new.zone.id).with("prio", "0"),
             )
         },
         update: |new, item| Some(update_request(new, item)),
@@ -69,10 +69,7 @@ pub(super) const ROW: RestProvider = RestProvider {
 };
 
 fn record(new: &NewRecord<'_>) -> Value {
-    json!({
-        "domain": new.zone.id, "host": new.relative_name("@"), "ttl": new.ttl_text(), "prio": "0",
-        "type": new.rtype(), "rdata": new.value,
-    })
+    new.usual_body("rdata").with("host", new.relative_name("@")).with("ttl", new.ttl_text())
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
@@ -81,7 +78,7 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         None => ApiRefusal::new(FaultClass::Unexpected, error_message(response)),
         Some(refusal) => refusal,
     };
-    let calm = error_message(response).to_ascii_lowercase().starts_with("enhance your calm");
+    let calm = refusal.message.to_ascii_lowercase().starts_with("enhance your calm");
     if response.status != 420 && !calm {
         return Some(refusal);
     }
@@ -108,11 +105,6 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let host = new.relative_name("@");
-    let body =
-        json!({ "host": host, "ttl": new.ttl_text(), "type": new.rtype(), "rdata": new.value });
-    ApiRequest::post(
-        format!("/zones/records/{}", item.id),
-        body.with_optional("geozone_id", item.json.clone()),
-    )
+    let body = record(new).with_optional("geozone_id", item.json.clone());
+    ApiRequest::post(format!("/zones/records/{}", item.id), body)
 }

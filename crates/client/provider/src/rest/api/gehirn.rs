@@ -76,10 +76,10 @@ fn member(rtype: RecordType) -> &'static str {
 }
 
 fn set(set: &NewRrSet<'_>) -> Value {
-    let records = set.values().into_iter().map(|value| json!({ member(set.key.rtype): value }));
+    let records = set.map_values(|value| json!({ member(set.key.rtype): value }));
     let new = json!({ "type": set.rtype(), "name": set.absolute_name(), "enable_alias": false });
     let body = set.json().cloned().unwrap_or(new);
-    body.with("ttl", set.ttl).with("records", records.collect::<Value>())
+    body.with("ttl", set.ttl).with("records", records)
 }
 
 fn create_request(new: &NewRrSet<'_>, zones: &ApiResponse) -> Result<ApiRequest, InvalidResponse> {

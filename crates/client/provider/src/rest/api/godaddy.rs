@@ -112,9 +112,8 @@ const CLASSIC: RestProvider = RestProvider {
     read_records: RecordListReader::CustomIfFound(classic_read_records),
     writes: ApiWrites::RrSets {
         replace: |set| {
-            let record = |value: &str| json!({ "data": value, "ttl": set.ttl });
-            let records = set.values().into_iter().map(record).collect_vec();
-            ApiRequest::put(path(set), Value::Array(records))
+            let records = set.map_values(|value| json!({ "data": value, "ttl": set.ttl }));
+            ApiRequest::put(path(set), records)
         },
         delete: |set| ApiRequest::delete(path(set)),
     },

@@ -47,7 +47,17 @@ pub(super) const ROW: RestProvider = RestProvider {
     zones: Some(ZoneList {
         search: ZoneSearch::ByRequest(|_, name| ApiRequest::get(format!("/zones/{name}"))),
         request: |query| ApiRequest::get("/zones").paged(PAGES, query.page),
-        read: ZoneListReader::CustomPage(read_zones),
+        read: ZoneListReader::CustomArray {
+            list: |response| match response.pointer("/zone") {
+                Some(single) => Ok(std::slice::from_ref(single)),
+                None => response.items("/zones"),
+            },
+            id: "/id",
+            name: "/name",
+            next: NextPage::InResponse(|response| {
+                response.number("/meta/pagination/next_page").map(|next| next.to_string())
+            }),
+        },
     }),
     list_records: records_request,
     read_records: RecordListReader::Json { list: "/rrsets", item: RRSET, next: NextPage::None },
@@ -122,15 +132,6 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         ),
         _ => refusal,
     })
-}
-
-fn read_zones(_page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
-    if let Some(one) = response.pointer("/zone") {
-        return json_list::zones([one], "/id", "/name").map(ListPage::last);
-    }
-    let zones = json_list::zones(response.items("/zones")?, "/id", "/name")?;
-    let next = response.number("/meta/pagination/next_page").map(|next| next.to_string());
-    Ok(ListPage { items: zones, next })
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

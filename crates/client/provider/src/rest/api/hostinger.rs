@@ -59,8 +59,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     read_records: RecordListReader::Json { list: "", item: RRSET, next: NextPage::None },
     writes: ApiWrites::RrSets {
         replace: |set| {
-            let records =
-                set.values().into_iter().map(|value| json!({ "content": value })).collect_vec();
+            let records = set.map_values(|value| json!({ "content": value }));
             let name = set.relative_name("@");
             let new =
                 json!({ "name": name, "type": set.rtype(), "ttl": set.ttl, "records": records });

@@ -61,7 +61,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         },
     }),
     list_records: |query| {
-        ApiRequest::get(path(query.key))
+        ApiRequest::get(path(query))
             .query("name", &query.key.name)
             .query("view", view(query.account))
             .query("_return_fields", format!("{},ttl,use_ttl,disable", value_member(query.key)))
@@ -70,7 +70,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| {
             let record = data(new).with("name", new.full_name()).with("view", view(new.account));
-            ApiRequest::post(path(new.key), record)
+            ApiRequest::post(path(new), record)
         },
         update: |new, item| Some(ApiRequest::put(format!("/{}", item.id), data(new))),
         delete: |_, item| ApiRequest::delete(format!("/{}", item.id)),
@@ -81,13 +81,8 @@ pub(super) const ROW: RestProvider = RestProvider {
 const PAGE: u64 = 500;
 
 /// The path of records of a type.
-fn path(key: &RrSetKey) -> &'static str {
-    match key.rtype {
-        RecordType::A => "/record:a",
-        RecordType::Aaaa => "/record:aaaa",
-        RecordType::Cname => "/record:cname",
-        _ => "/record:txt",
-    }
+fn path(query: &RecordQuery<'_>) -> String {
+    format!("/record:{}", query.rtype().to_ascii_lowercase())
 }
 
 /// The member of a record with its value.

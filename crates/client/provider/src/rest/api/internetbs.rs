@@ -48,7 +48,14 @@ pub(super) const ROW: RestProvider = RestProvider {
     list_records: |query| {
         call("DnsRecord/List").field("Domain", &query.zone.id).field("FilterType", query.rtype())
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomArray {
+        list: |response| {
+            let is_empty = response.number("/total_records") == Some(0);
+            if is_empty { Ok(&[]) } else { response.items("/records") }
+        },
+        item: RECORD,
+        next: NextPage::None,
+    },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: |new| change("Add", new).field("Value", new.value).field("Ttl", new.ttl_text()),
         update: |new, item| {
@@ -81,11 +88,4 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
         _ => FaultClass::Unexpected,
     };
     Some(ApiRefusal::new(class, response.text_or_empty("/message")).with_optional_code(code))
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
-    if response.number("/total_records") == Some(0) {
-        return Ok(Vec::new());
-    }
-    RECORD.read_records(response.items("/records")?, query)
 }

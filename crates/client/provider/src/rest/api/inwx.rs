@@ -75,7 +75,15 @@ pub(super) const ROW: RestProvider = RestProvider {
         });
         method("nameserver.info", &params)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomArray {
+        list: |response| {
+            response.text("/resData/domain")?;
+            // The field is missing if no record matches.
+            Ok(response.items_or_empty("/resData/record"))
+        },
+        item: RecordPointers::WITH_FULL_NAME,
+        next: NextPage::None,
+    },
     writes: ApiWrites::Records(RecordWrites::Custom {
         create: create_request,
         update: |new, item| {
@@ -145,13 +153,6 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         ),
         _ => refusal,
     })
-}
-
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
-    response.text("/resData/domain")?;
-    // The field is missing if no record matches.
-    let records = response.items_or_empty("/resData/record");
-    RecordPointers::WITH_FULL_NAME.read_records(records, query)
 }
 
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {

@@ -42,11 +42,20 @@ pub(super) const ROW: RestProvider = RestProvider {
             .query("recordName", &query.key.name)
             .query("recordType", types)
     },
-    read_records: RecordListReader::Custom(read_records),
+    read_records: RecordListReader::CustomArray {
+        list: |response| {
+            response.id("/id")?;
+
+            // The documentation does not promise an empty list if there are no records.
+            Ok(response.items_or_empty("/records"))
+        },
+        item: RECORD,
+        next: NextPage::None,
+    },
     writes: ApiWrites::Records(RecordWrites::Collection {
         path: |query| format!("/zones/{}/records", query.zone.id),
         create: create_body,
-        update: |new| json!({ "content": new.value, "ttl": new.ttl, "prio": 0, "disabled": false }),
+        update: update_body,
         update_method: ApiRequest::put,
     }),
 };
@@ -72,17 +81,10 @@ const RECORD: RecordPointers = RecordPointers {
     ..RecordPointers::WITH_FULL_NAME
 };
 
-fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
-    response.id("/id")?;
-
-    // The documentation does not promise an empty list if there are no records.
-    RECORD.read_records(response.items_or_empty("/records"), query)
+fn create_body(new: &NewRecord<'_>) -> Value {
+    json!([update_body(new).with("name", new.full_name()).with("type", new.rtype())])
 }
 
-fn create_body(new: &NewRecord<'_>) -> Value {
-    let record = json!({
-        "name": new.full_name(), "type": new.rtype(), "content": new.value, "ttl": new.ttl,
-        "prio": 0, "disabled": false,
-    });
-    json!([record])
+fn update_body(new: &NewRecord<'_>) -> Value {
+    json!({ "content": new.value, "ttl": new.ttl, "prio": 0, "disabled": false })
 }

@@ -63,25 +63,12 @@ pub(super) const ROW: RestProvider = RestProvider {
         next: NextPage::None,
     },
     writes: ApiWrites::Records(RecordWrites::Custom {
-        create: |new| {
-            call(
-                "CreateDomainEntry",
-                &json!({ "domainName": new.zone.id, "domainEntry": entry(new) }),
-            )
-        },
+        create: |new| change("CreateDomainEntry", new, &entry(new)),
         update: |new, item| {
             let entry = entry(new).with("id", &*item.id);
-            Some(call(
-                "UpdateDomainEntry",
-                &json!({ "domainName": new.zone.id, "domainEntry": entry }),
-            ))
+            Some(change("UpdateDomainEntry", new, &entry))
         },
-        delete: |query, item| {
-            call(
-                "DeleteDomainEntry",
-                &json!({ "domainName": query.zone.id, "domainEntry": item.json }),
-            )
-        },
+        delete: |query, item| change("DeleteDomainEntry", query, &item.json),
     }),
 };
 
@@ -102,6 +89,10 @@ fn call(action: &str, body: &Value) -> ApiRequest {
     let body = RequestBody::Text("application/x-amz-json-1.1", body.to_string());
     let target = format!("Lightsail_20161128.{action}");
     ApiRequest::new(Method::POST, "/").body(body).with_header("x-amz-target", target)
+}
+
+fn change(action: &str, query: &RecordQuery<'_>, entry: &Value) -> ApiRequest {
+    call(action, &json!({ "domainName": query.zone.id, "domainEntry": entry }))
 }
 
 fn entry(new: &NewRecord<'_>) -> Value {
@@ -126,5 +117,5 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
         Some("ServiceException") => FaultClass::Unavailable,
         _ => refusal.class,
     };
-    Some(ApiRefusal::new(class, error_message(response)).with_optional_code(name))
+    Some(refusal.with_class(class).with_optional_code(name))
 }

@@ -181,8 +181,7 @@ fn read_zone_entries(query: &RecordQuery<'_>, response: &ApiResponse) -> PageRes
         let attributes = HOST_ATTRIBUTES
             .iter()
             .filter_map(|(shown, set)| Some((*set, host.attribute(shown).ok()?)));
-        let host_json: Value =
-            attributes.map(|(set, value)| (set.to_owned(), Value::from(value))).collect();
+        let host_json: Value = attributes.collect();
         let is_here = query.has_relative_name(host.attribute("Name")?);
         if is_here && query.has_type(host.attribute("Type")?) {
             let value = host.attribute("Address")?;

@@ -70,7 +70,7 @@ pub(super) const ROW: RestProvider = RestProvider {
 
 /// Pages with the maximum size.
 const PAGES: Paging =
-    Paging::by_number(("perPage", 1000), "page").with_next(NextPage::InResponse(next));
+    Paging::by_number(("perPage", 1000), "page").with_next(NextPage::NumberAtPointer("/nextPage"));
 
 const RECORD: RecordPointers = RecordPointers {
     name: JsonNamePointer::Absolute("/fqdn"),
@@ -88,10 +88,6 @@ fn listed<'a>(response: &'a ApiResponse, at: &str) -> Result<&'a [Value], Invali
         None if response.status == 200 && response.json.is_object() => Ok(&[]),
         _ => response.items(at),
     }
-}
-
-fn next(response: &ApiResponse) -> Option<String> {
-    response.number("/nextPage").filter(|page| *page > 0).map(|page| page.to_string())
 }
 
 fn record(new: &NewRecord<'_>) -> Value {

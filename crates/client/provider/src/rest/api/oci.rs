@@ -80,19 +80,18 @@ pub(super) const ROW: RestProvider = RestProvider {
     writes: ApiWrites::RrSets {
         replace: |set| {
             let (name, rtype) = (set.full_name(), set.rtype());
-            let record = |rdata: &str| {
-                json!({
-                    "domain": name, "rtype": rtype, "ttl": set.ttl, "rdata": rdata
-                })
-            };
-            let items = set.values().into_iter().map(record).collect_vec();
+            let items = set.map_values(
+                |rdata| json!({ "domain": name, "rtype": rtype, "ttl": set.ttl, "rdata": rdata }),
+            );
             ApiRequest::put(format!("{}/{rtype}", domain(set)), json!({ "items": items }))
         },
         delete: |set| ApiRequest::delete(format!("{}/{}", domain(set), set.rtype())),
     },
 };
 
-const PAGES: Paging = Paging::by_cursor(("limit", 100), "page", next);
+const PAGES: Paging = Paging::by_cursor(("limit", 100), "page", |response| {
+    response.header("opc-next-page").map(str::to_owned)
+});
 
 const RECORD: RecordPointers = RecordPointers {
     id: None,
@@ -104,10 +103,6 @@ const RECORD: RecordPointers = RecordPointers {
 
 fn domain(query: &RecordQuery<'_>) -> String {
     format!("/20180115/zones/{}/records/{}", query.zone.id, percent_encode(query.full_name()))
-}
-
-fn next(response: &ApiResponse) -> Option<String> {
-    response.header("opc-next-page").map(str::to_owned)
 }
 
 fn authorize(account: &ProviderAccount, request: &mut ApiRequest, signing: &SigningContext<'_>) {

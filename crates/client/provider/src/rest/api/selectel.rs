@@ -74,8 +74,8 @@ const SESSION_LIFETIME: u64 = 12 * 60 * 60;
 
 /// The page size for zones and RRsets.
 const PAGE: usize = 100;
-const PAGES: Paging =
-    Paging::by_offset(("limit", PAGE), "offset").with_next(NextPage::InResponse(next));
+const PAGES: Paging = Paging::by_offset(("limit", PAGE), "offset")
+    .with_next(NextPage::NumberAtPointer("/next_offset"));
 
 /// The name in the format of the API.
 fn native(name: &DomainName) -> String {
@@ -87,11 +87,6 @@ fn native(name: &DomainName) -> String {
 
 fn sets(zone: &ProviderZone) -> String {
     format!("/zones/{}/rrset", zone.id)
-}
-
-/// The offset of the next page. After the last page, it is 0.
-fn next(response: &ApiResponse) -> Option<String> {
-    response.number("/next_offset").filter(|offset| *offset > 0).map(|offset| offset.to_string())
 }
 
 fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> LoginRequest {

@@ -162,8 +162,8 @@ fn read_records(_query: &RecordQuery<'_>, set: &Value) -> ListResult<ApiRecord> 
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {
-    let records = set.values().into_iter().map(|value| json!({ "content": value }));
-    let body = json!({ "ttl": set.ttl, "records": records.collect_vec() });
+    let records = set.map_values(|value| json!({ "content": value }));
+    let body = json!({ "ttl": set.ttl, "records": records });
     if !set.current.is_empty() {
         return ApiRequest::patch(set_path(set), body);
     }

@@ -185,20 +185,24 @@ fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
     action("DescribeRecordList", body)
 }
 
+fn record(new: &NewRecord<'_>) -> Value {
+    json!({
+        "Domain": new.zone.id,
+        "SubDomain": new.relative_name("@"),
+        "RecordType": new.rtype(),
+        "Value": new.value,
+        "TTL": new.ttl,
+    })
+}
+
 fn create_request(new: &NewRecord<'_>) -> ApiRequest {
-    let body = json!({
-        "Domain": new.zone.id, "SubDomain": new.relative_name("@"), "RecordType": new.rtype(),
-        "RecordLine": "默认", "RecordLineId": DEFAULT_LINE, "Value": new.value, "TTL": new.ttl,
-    });
+    let body = record(new).with("RecordLine", "默认").with("RecordLineId", DEFAULT_LINE);
     action("CreateRecord", body)
 }
 
 fn update_request(new: &NewRecord<'_>, item: &ApiRecord) -> ApiRequest {
-    let body = json!({
-        "Domain": new.zone.id, "RecordId": item.json["RecordId"], "RecordType": new.rtype(),
-        "SubDomain": new.relative_name("@"), "Value": new.value, "TTL": new.ttl,
-    });
-    let body = body
+    let body = record(new)
+        .with("RecordId", item.json["RecordId"].clone())
         .with_optional("RecordLine", item.json["Line"].clone())
         .with_optional("RecordLineId", item.json["LineId"].clone())
         .with_members_of(&item.json, &["Weight", "Remark"]);

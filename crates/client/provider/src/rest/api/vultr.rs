@@ -52,16 +52,14 @@ pub(super) const ROW: RestProvider = RestProvider {
 };
 
 /// Pages with the maximum size.
-const PAGES: Paging = Paging::by_cursor(("per_page", 500), "cursor", next);
+const PAGES: Paging = Paging::by_cursor(("per_page", 500), "cursor", |response| {
+    response.non_empty_text("/meta/links/next").map(str::to_owned)
+});
 
 const RECORD: RecordPointers = RecordPointers { value: "/data", ..RecordPointers::DEFAULT };
 
 fn path(query: &RecordQuery<'_>) -> String {
     format!("/domains/{}/records", query.zone.id)
-}
-
-fn next(response: &ApiResponse) -> Option<String> {
-    response.non_empty_text("/meta/links/next").map(str::to_owned)
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {

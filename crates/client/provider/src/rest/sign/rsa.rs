@@ -10,7 +10,7 @@ use rustls::pki_types::{PrivatePkcs1KeyDer, PrivatePkcs8KeyDer};
 use serde_json::Value;
 
 /// A signature algorithm.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(in crate::rest) enum RsaScheme {
     /// PKCS #1 v1.5 with SHA-256; RS256.
     Pkcs1Sha256,

@@ -47,9 +47,7 @@ pub(in crate::rest) const ROW: RestProvider = RestProvider {
         auth: ApiAuth::Bearer("token"),
         refusal: read_refusal,
         has_aliases: false,
-        value_error: |account, values| {
-            values.iter().find_map(|value| beyond(value, length(account)))
-        },
+        value_error: beyond,
         progress: progress_request,
         ..RestApi::DEFAULT
     },
@@ -112,9 +110,9 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<A
     for item in response.items("/result")? {
         let ip = item.text("/ip")?;
         // The item has another address family or prefix length.
-        let Some(address) = address(ip, query.key, length(query.account)) else { continue };
+        let Some(address) = address(query, ip) else { continue };
         let is_foreign = !item.has_text("/comment", comment(query.account));
-        let record = ApiRecord { id: item.id("/id")?, ..ApiRecord::new(address.to_string()) };
+        let record = ApiRecord { id: item.id("/id")?, ..ApiRecord::new(address) };
         items.push(record.foreign_if(is_foreign));
     }
     let next = response.non_empty_text("/result_info/cursors/after");

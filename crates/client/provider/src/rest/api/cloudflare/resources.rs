@@ -102,14 +102,14 @@ const fn row<R: Resource>(info: &'static ProviderInfo) -> RestProvider {
             request: |query| things(query, R::PATH),
             read: ZoneListReader::CustomPage(read_things),
         }),
-        list_records: |query| ApiRequest::get(path::<R>(query.account, query.zone)),
+        list_records: |query| ApiRequest::get(path::<R>(query)),
         read_records: RecordListReader::Custom(read_records::<R>),
         writes: ApiWrites::RrSets { replace: replace_request::<R>, delete: replace_request::<R> },
     }
 }
 
-fn path<R: Resource>(account: &ProviderAccount, zone: &ProviderZone) -> String {
-    format!("/accounts/{}{}/{}", account.value("account_id"), R::PATH, zone.id)
+fn path<R: Resource>(query: &RecordQuery<'_>) -> String {
+    format!("/accounts/{}{}/{}", query.account.value("account_id"), R::PATH, query.zone.id)
 }
 
 fn read_records<R: Resource>(
@@ -130,19 +130,11 @@ fn replace_request<R: Resource>(set: &NewRrSet<'_>) -> ApiRequest {
     R::write(set, set.json().unwrap_or(&Value::Null))
 }
 
-/// The address in a text, if it belongs to the requested type.
-fn requested_address(query: &RecordQuery<'_>, text: &str) -> Option<String> {
-    address(text, query.key, length(query.account)).map(|address| address.to_string())
-}
-
 /// The entries of a list that stay unchanged: those without an address of this type at the JSON
 /// Pointer `at`.
 fn other_entries(set: &NewRrSet<'_>, resource: &Value, list: &str, at: &str) -> Vec<Value> {
-    let is_other = |entry: &&Value| {
-        entry
-            .optional_text(at)
-            .is_none_or(|text| address(text, set.key, length(set.account)).is_none())
-    };
+    let is_other =
+        |entry: &&Value| entry.optional_text(at).is_none_or(|text| address(set, text).is_none());
     resource.items_or_empty(list).iter().filter(is_other).cloned().collect()
 }
 
@@ -172,7 +164,7 @@ impl Resource for Pool {
             origin.ok_or_else(|| InvalidResponse(format!("the pool has no origin `{name}`")))?;
         let current = origin.text("/address")?;
         let family = query.key.rtype.family().map_or("IP", |family| family.as_str());
-        requested_address(query, current).map(|value| vec![value]).ok_or_else(|| {
+        address(query, current).map(|value| vec![value]).ok_or_else(|| {
             InvalidResponse(format!(
                 "the origin's address is `{current}`, which is not an {family} address"
             ))
@@ -186,7 +178,7 @@ impl Resource for Pool {
         for origin in origins.iter_mut().filter(|origin| is_named(origin, set.relative_name("@"))) {
             origin["address"] = json!(set.values().first());
         }
-        ApiRequest::patch(path::<Self>(set.account, set.zone), json!({ "origins": origins }))
+        ApiRequest::patch(path::<Self>(set), json!({ "origins": origins }))
     }
 
     fn value_error(_account: &ProviderAccount, values: &[String]) -> Option<String> {
@@ -202,7 +194,7 @@ impl Resource for Location {
     fn values(query: &RecordQuery<'_>, resource: &Value) -> Result<Vec<String>, InvalidResponse> {
         let networks = resource.items_or_empty("/networks").iter();
         Ok(networks
-            .filter_map(|network| requested_address(query, network.optional_text("/network")?))
+            .filter_map(|network| address(query, network.optional_text("/network")?))
             .collect())
     }
 
@@ -217,7 +209,7 @@ impl Resource for Location {
             "ipv4_destination_backup",
         ];
         let body = settings(resource, &read_only).with("networks", networks);
-        ApiRequest::put(path::<Self>(set.account, set.zone), body)
+        ApiRequest::put(path::<Self>(set), body)
     }
 }
 
@@ -228,9 +220,7 @@ impl Resource for Group {
 
     fn values(query: &RecordQuery<'_>, resource: &Value) -> Result<Vec<String>, InvalidResponse> {
         let rules = resource.items("/include")?.iter();
-        Ok(rules
-            .filter_map(|rule| requested_address(query, rule.optional_text("/ip/ip")?))
-            .collect())
+        Ok(rules.filter_map(|rule| address(query, rule.optional_text("/ip/ip")?)).collect())
     }
 
     fn write(set: &NewRrSet<'_>, resource: &Value) -> ApiRequest {
@@ -244,10 +234,10 @@ impl Resource for Group {
         let body = settings(resource, &["uid"])
             .with_optional("is_default", is_default)
             .with("include", include);
-        ApiRequest::put(path::<Self>(set.account, set.zone), body)
+        ApiRequest::put(path::<Self>(set), body)
     }
 
     fn value_error(account: &ProviderAccount, values: &[String]) -> Option<String> {
-        values.iter().find_map(|value| beyond(value, length(account)))
+        beyond(account, values)
     }
 }
