@@ -6,6 +6,7 @@ use dynflare_provider::registry::{
     self, AttributeKind, FieldRequirement, ProviderInfo, ProviderTestEvidence,
 };
 use dynflare_provider::{cloudflare, exec};
+use itertools::Itertools;
 use std::fs;
 use std::path::Path;
 
@@ -156,7 +157,8 @@ fn settings(info: &ProviderInfo) -> Vec<Vec<String>> {
     let fields = info.fields.iter().map(|field| {
         // The variables of earlier keys still work, but new configurations do not need them.
         let own = field.variables(info.id).into_iter().take(1);
-        let variables = own.chain(field.variables.iter().map(|name| (*name).to_owned())).collect();
+        let others = field.variables.iter().map(|name| (*name).to_owned());
+        let variables = own.chain(others).unique().collect();
         let optional =
             if field.requirement == FieldRequirement::Optional { "optional: " } else { "" };
         row(field.key, variables, format!("{optional}{}", field.description))
