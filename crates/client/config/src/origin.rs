@@ -145,6 +145,11 @@ pub struct ConfigLocation {
 }
 
 impl ConfigLocation {
+    /// The location of a variable whose value is a secret.
+    pub(super) fn of_secret_variable(name: &str) -> Self {
+        ConfigText::secret_location(ConfigInput::Variable(name.into()))
+    }
+
     /// A range that contains a value literally. [`ConfigLocation::part`] can divide it.
     pub fn new(text: &Arc<ConfigText>, range: Range<usize>) -> Self {
         Self { text: Arc::clone(text), range, is_divisible: true }

@@ -61,10 +61,11 @@ fn read_setting(setting: &ConfigKey, environment: &Environment, layers: &mut Lay
         let Some(text) = text else { continue };
 
         let input = ConfigInput::Variable(name.into());
-        let value = if is_plain {
-            LocatedValue::from_input(input, text)
-        } else {
-            LocatedValue::new_untyped(text, ConfigText::secret_location(input))
+        let value = match setting.visibility {
+            FieldVisibility::Plain => LocatedValue::from_input(input, text),
+            FieldVisibility::Secret => {
+                LocatedValue::new_untyped(text, ConfigText::secret_location(input))
+            }
         };
 
         if has_single_value && let Some(previous) = previous {
@@ -93,7 +94,7 @@ fn read_secret_references(environment: &Environment, layers: &mut Layers) {
 fn read_password_file(environment: &Environment, layers: &mut Layers) {
     let [plain, with_path] = PAGE_PASSWORD_VARIABLES;
     let Some(path) = environment.setting(with_path) else { return };
-    let location = ConfigText::secret_location(ConfigInput::Variable(with_path.into()));
+    let location = ConfigLocation::of_secret_variable(with_path);
 
     if environment.get(plain).is_some() {
         let error = Diagnostic::error(
