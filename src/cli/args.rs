@@ -16,6 +16,7 @@ use dynflare_diagnose::reach::ServiceTarget;
 #[cfg(feature = "setup")]
 use dynflare_install::service::ServiceCommand;
 use dynflare_net::secret::Secret;
+use itertools::Itertools;
 use std::cell::LazyCell;
 use std::convert::Infallible;
 use std::ffi::{OsStr, OsString};
@@ -343,12 +344,7 @@ impl EarlyExit {
     pub fn sentence(&self) -> String {
         let text = self.0.render().to_string();
         let first = text.split("\n\n").next().unwrap_or_default().trim();
-        first
-            .strip_prefix("error: ")
-            .unwrap_or(first)
-            .split_whitespace()
-            .collect::<Vec<_>>()
-            .join(" ")
+        first.strip_prefix("error: ").unwrap_or(first).split_whitespace().join(" ")
     }
 
     /// Whether the command line is invalid. The text then belongs on standard error, and the exit
@@ -412,7 +408,7 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
         .map_err(|message| EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)))?;
     let replaced = resolve_repeated_lists(&mut global, &words);
     let mut arguments = arguments(global, &command, names);
-    arguments.set_replaced_lists(replaced);
+    arguments.replaced_lists = replaced;
 
     let invocation = Invocation { arguments, steps, output, verbosity, command_names };
     Ok(ParsedArguments { command, invocation })

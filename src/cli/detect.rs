@@ -8,7 +8,6 @@ use dynflare_command::progress;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
-use dynflare_core::quorum::AddressPart;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::DetectionPath;
@@ -22,6 +21,7 @@ use dynflare_report::json;
 use dynflare_report::nat::{self, NatReport};
 use dynflare_round_setup as round_setup;
 use dynflare_source::router::{RouterProtocol, RouterReport};
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 /// The options of `dynflare detect`.
@@ -36,8 +36,7 @@ pub struct Args {
 pub(super) async fn run(settings: &Settings, arguments: Args, output: &Output) -> Exit {
     let network = round_setup::network(settings);
     let setup = round_setup::detection_setup(settings, &network, &SavedState::default());
-    let needs: Vec<(Family, AddressPart)> =
-        settings.records.iter().flat_map(|record| record.template.needs()).collect();
+    let needs = settings.records.iter().flat_map(|record| record.template.needs()).collect_vec();
     // The default route, and every uplink.
     let uplinks = [None].into_iter().chain(setup.uplinks.keys().cloned().map(Some));
     let paths = uplinks.flat_map(|uplink| {
@@ -59,9 +58,9 @@ pub(super) async fn run(settings: &Settings, arguments: Args, output: &Output) -
     let exit = exit(settings, &reports);
     match output.format {
         OutputFormat::Json => {
-            let detections: Vec<Value> =
-                reports.iter().map(|report| json::detection(report, &output.cleaner)).collect();
-            let nat: Vec<Value> = connection.iter().map(json::nat).collect();
+            let detections =
+                reports.iter().map(|report| json::detection(report, &output.cleaner)).collect_vec();
+            let nat = connection.iter().map(json::nat).collect_vec();
             let router = router.as_ref().map(|report| router_value(report, output));
             output.json(&json!({
                 "detections": detections, "router": router, "nat": nat, "exit": exit.code()
@@ -82,8 +81,8 @@ fn blocks(
     connection: &[NatReport],
     output: &Output,
 ) -> Vec<Block> {
-    let mut lines: Vec<String> =
-        reports.iter().map(|report| detection_text(report, &output.cleaner)).collect();
+    let mut lines =
+        reports.iter().map(|report| detection_text(report, &output.cleaner)).collect_vec();
     if let Some(report) = router
         && report.external.is_none()
     {
@@ -96,9 +95,9 @@ fn blocks(
         lines.push(hint_text("connect this machine to a network"));
     }
 
-    let mut blocks: Vec<Block> = lines.into_iter().map(Block::Text).collect();
+    let mut blocks = lines.into_iter().map(Block::Text).collect_vec();
     if output.detail >= DetailLevel::Verbose {
-        blocks.extend(answer_blocks(&reports.iter().collect::<Vec<_>>(), &output.cleaner));
+        blocks.extend(answer_blocks(&reports.iter().collect_vec(), &output.cleaner));
     }
     blocks
 }
@@ -139,8 +138,8 @@ fn router_failure(report: &RouterReport, output: &Output) -> String {
     let failure = |(protocol, fault): &(RouterProtocol, Fault)| {
         format!("{}: {}", protocol.as_str(), fault_cause(fault, &output.cleaner))
     };
-    let failures: Vec<String> = report.faults.iter().map(failure).collect();
-    format!("router: {gateway} does not report its external address ({})", failures.join("; "))
+    let failures = report.faults.iter().map(failure).join("; ");
+    format!("router: {gateway} does not report its external address ({failures})")
 }
 
 fn router_value(report: &RouterReport, output: &Output) -> Value {
@@ -153,6 +152,6 @@ fn router_value(report: &RouterReport, output: &Output) -> Value {
         "gateway": report.gateway,
         "external": report.external,
         "protocol": report.protocol.map(RouterProtocol::as_str),
-        "faults": faults.collect::<Vec<_>>(),
+        "faults": faults.collect_vec(),
     })
 }

@@ -1,6 +1,7 @@
 //! Arranges the help, and points users who guess a command to the right one.
 
 use clap::Command;
+use itertools::Itertools;
 use std::fmt::Write as _;
 
 /// The examples of `dynflare --help` and of the manual page.
@@ -58,8 +59,7 @@ fn general_options(command: &str) -> &'static [&'static [&'static str]] {
 pub(super) fn guided(root: Command) -> Command {
     let mut text = format!("{{about}}\n\n{EXAMPLES}\n");
     for (title, names) in GROUPS {
-        let commands: Vec<&Command> =
-            names.iter().filter_map(|name| root.find_subcommand(name)).collect();
+        let commands = names.iter().filter_map(|name| root.find_subcommand(name)).collect_vec();
         if !commands.is_empty() {
             let _ = writeln!(text, "\n{title}:");
         }
@@ -74,17 +74,15 @@ pub(super) fn guided(root: Command) -> Command {
     }
 
     let is_advanced = |name: &&str| GROUPS.iter().all(|(_, names)| !names.contains(name));
-    let advanced: Vec<&str> =
-        root.get_subcommands().map(Command::get_name).filter(is_advanced).collect();
+    let advanced = root.get_subcommands().map(Command::get_name).filter(is_advanced).join(", ");
     let _ = write!(
         text,
-        "\nAdvanced:\n  {}\n\n`dynflare COMMAND --help` explains a command and its options. \
-         Without a command, `update` runs.",
-        advanced.join(", ")
+        "\nAdvanced:\n  {advanced}\n\n`dynflare COMMAND --help` explains a command and its \
+         options. Without a command, `update` runs."
     );
 
-    let general: Vec<clap::Arg> =
-        root.get_arguments().filter(|argument| argument.is_global_set()).cloned().collect();
+    let general =
+        root.get_arguments().filter(|argument| argument.is_global_set()).cloned().collect_vec();
     root.help_template(text).mut_subcommands(|command| {
         let shown = general_options(command.get_name()).concat();
         let is_hidden = |id: &str| id != "json" && !shown.contains(&id);

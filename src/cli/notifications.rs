@@ -14,7 +14,7 @@ use dynflare_notify::{
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::status::{DaemonProblem, DaemonStatus, RecordStatus};
-use dynflare_report::words::{group, pluralize};
+use dynflare_report::words::{format_count, group};
 use dynflare_round_setup as round_setup;
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
@@ -354,7 +354,7 @@ fn delivery_fault(outcome: &DeliveryOutcome) -> Option<Fault> {
             Some(fault.clone())
         }
         DeliveryOutcome::Dropped(count) => {
-            let messages = pluralize(usize::try_from(*count).unwrap_or(usize::MAX), "message");
+            let messages = format_count(*count, "message");
             let message = format!("{messages} dropped, because the target was too slow");
             Some(Fault::new(FaultClass::RateLimited, message))
         }

@@ -15,6 +15,7 @@ use dynflare_net::resource::Resource;
 use dynflare_notify as notify;
 use dynflare_round_setup as round_setup;
 use dynflare_targets::kinds::ChannelPurpose;
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 /// Lists the targets, without their secrets.
@@ -41,7 +42,7 @@ pub(super) fn list(settings: &Settings, output: &Output) -> Exit {
                 })
             };
             output.json(&json!({
-                "targets": rows.map(row).collect::<Vec<_>>(), "exit": Exit::Success.code()
+                "targets": rows.map(row).collect_vec(), "exit": Exit::Success.code()
             }));
         }
         OutputFormat::Text if settings.notify.is_empty() => {
@@ -70,14 +71,14 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
         return report_errors(&[no_targets_error(service_hint)], output.format);
     }
 
-    let known: Vec<&str> = settings.notify.keys().map(String::as_str).collect();
+    let known = settings.notify.keys().map(String::as_str).collect_vec();
     let unknown_error = |name: &String| {
         Diagnostic::without_location(format!("unknown notification target `{name}`"))
             .with_hint(format!("the configured targets are {}", known.join(", ")))
             .with_suggestion(name, known.iter().copied())
     };
     let unknown = names.iter().filter(|name| !settings.notify.contains_key(*name));
-    let unknown: Vec<Diagnostic> = unknown.map(unknown_error).collect();
+    let unknown = unknown.map(unknown_error).collect_vec();
     if !unknown.is_empty() {
         return report_errors(&unknown, output.format);
     }
@@ -93,8 +94,10 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
         if results.iter().all(|(_, result)| result.is_ok()) { Exit::Success } else { Exit::Failed };
     match output.format {
         OutputFormat::Json => {
-            let rows: Vec<Value> =
-                results.iter().map(|(name, result)| row(name, result, settings, output)).collect();
+            let rows = results
+                .iter()
+                .map(|(name, result)| row(name, result, settings, output))
+                .collect_vec();
             output.json(&json!({ "targets": rows, "exit": exit.code() }));
         }
         OutputFormat::Text => {

@@ -8,6 +8,7 @@ use dynflare_command::table::table;
 use dynflare_config::Diagnostic;
 use dynflare_core::address::Family;
 use dynflare_provider::registry::{AdapterKind, ProviderInfo, all, find};
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 /// Prints all providers, or the details of one.
@@ -24,7 +25,7 @@ pub(super) fn run(id: Option<&str>, output: &Output) -> Exit {
 
     match (output.format, id) {
         (OutputFormat::Json, _) => {
-            let list: Vec<Value> = chosen.into_iter().map(value).collect();
+            let list = chosen.into_iter().map(value).collect_vec();
             output.json(&json!({ "providers": list, "exit": 0 }));
         }
         (OutputFormat::Text, None) => {
@@ -72,7 +73,6 @@ fn attributes(info: &ProviderInfo) -> Vec<&'static str> {
 fn page(info: &ProviderInfo, output: &Output) {
     output.line(&format!("{} ({})", info.name, info.id));
 
-    let rates: Vec<String> = info.rates.iter().map(ToString::to_string).collect();
     let rows = [
         ("record", info.example_record()),
         ("access", access(info).to_owned()),
@@ -84,7 +84,7 @@ fn page(info: &ProviderInfo, output: &Output) {
         ),
         ("unsupported", info.limitations().join(", ")),
         ("not known", info.unknown_support().join(", ")),
-        ("limits", rates.join(", ")),
+        ("limits", info.rates.iter().join(", ")),
         ("warning", info.warning.unwrap_or_default().to_owned()),
         ("note", info.note.unwrap_or_default().to_owned()),
         ("verified", info.evidence.to_string()),
@@ -113,13 +113,13 @@ fn page(info: &ProviderInfo, output: &Output) {
 }
 
 fn value(info: &ProviderInfo) -> Value {
-    let families: Vec<&str> = info.supported_families().map(Family::as_str).collect();
-    let types: Vec<&str> = info.types.iter().map(|rtype| rtype.as_str()).collect();
-    let variables: Vec<Value> = info
+    let families = info.supported_families().map(Family::as_str).collect_vec();
+    let types = info.types.iter().map(|rtype| rtype.as_str()).collect_vec();
+    let variables = info
         .variables()
         .iter()
         .map(|(name, meaning)| json!({ "name": name, "meaning": meaning }))
-        .collect();
+        .collect_vec();
 
     json!({
         "id": info.id,

@@ -17,6 +17,7 @@ use dynflare_provider::{Adapter, ProviderZone, RecordFilter};
 use dynflare_report::event::LogEvent;
 use dynflare_report::json as report;
 use dynflare_round_setup as round_setup;
+use itertools::Itertools;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,7 +43,7 @@ pub(super) async fn run(settings: &Settings, output: &Output) -> Exit {
     }
 
     let mut settings = settings.clone();
-    let grace = settings.discovery.as_ref().map_or(0, |discovery| discovery.grace);
+    let grace = settings.service_grace();
     // `plan` reports the problems.
     let _problems = settings.set_services(&saved_state.services.requests(grace));
     let settings = &settings;
@@ -135,7 +136,7 @@ async fn find_zone(adapter: &Adapter, record: &RecordSettings) -> Result<Provide
         return Ok(ProviderZone { name: name.clone(), id: id.clone() });
     }
 
-    let name = &record.key().name;
+    let name = record.name();
     match adapter {
         Adapter::Records(records) => records.find_zone(record.zone.as_ref(), name).await,
         Adapter::RrSets(rrsets) => rrsets.find_zone(record.zone.as_ref(), name).await,
@@ -215,10 +216,9 @@ fn print(listing: &Listing, output: &Output) {
 }
 
 fn print_rows(rows: &[Row], output: &Output) {
-    let mut records: Vec<&Row> = rows.iter().collect();
-    records.sort_by_key(|row| (&row.key, &row.content));
+    let records = rows.iter().sorted_by_key(|row| (&row.key, &row.content));
 
-    let rows = records.into_iter().map(|record| {
+    let rows = records.map(|record| {
         let RecordAttributes { ttl, proxied, comment, tags: _ } = &record.attributes;
         let disabled = if record.is_disabled { " (disabled)" } else { "" };
         vec![

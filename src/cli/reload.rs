@@ -6,6 +6,7 @@ use dynflare_config::{
     self as config, ConfigArguments, Diagnostic, Environment, SecretsToRead, Settings,
 };
 use dynflare_daemon::{ConfigLoadError, ConfigLoadResult};
+use itertools::Itertools;
 use std::fs::File;
 use std::io;
 use std::path::Path;
@@ -61,7 +62,7 @@ impl ConfigReloader {
             return Err(self.reject(&[settings.no_records()]));
         }
 
-        let mut notices: Vec<String> = notices.iter().map(Diagnostic::sentence).collect();
+        let mut notices = notices.iter().map(Diagnostic::sentence).collect_vec();
         if let Some(note) = self.limits.close_page(&mut settings) {
             notices.push(note);
         }
@@ -90,10 +91,7 @@ impl ConfigReloader {
         self.tasks.replace_password(config::page_password(&self.environment, &self.arguments));
 
         let hint = if let [error] = errors { error.hint().map(str::to_owned) } else { None };
-        ConfigLoadError {
-            reason: errors.iter().map(Diagnostic::sentence).collect::<Vec<_>>().join("; "),
-            hint,
-        }
+        ConfigLoadError { reason: errors.iter().map(Diagnostic::sentence).join("; "), hint }
     }
 }
 

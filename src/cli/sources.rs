@@ -14,6 +14,7 @@ use dynflare_report::breakers;
 use dynflare_report::event::LogEvent;
 use dynflare_round_setup as round_setup;
 use dynflare_source::{BuiltInSource, SOURCES, Source};
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 /// Prints the pool with the recorded results of each source, and the built-in sources outside the
@@ -44,8 +45,8 @@ fn print_json(settings: &Settings, breakers: &SourceBreakers, now: u64, output: 
         object["memory"] = families(source).map(breaker_value).collect();
         object
     };
-    let pool: Vec<Value> = settings.pool.value.iter().map(with_memory).collect();
-    let others: Vec<Value> = other_sources(settings).map(|row| value(&row.source())).collect();
+    let pool = settings.pool.value.iter().map(with_memory).collect_vec();
+    let others = other_sources(settings).map(|row| value(&row.source())).collect_vec();
 
     output.json(&json!({
         "privacy": settings.general.privacy.value.to_string(),
@@ -71,9 +72,9 @@ fn print_text(settings: &Settings, breakers: &SourceBreakers, now: u64, output: 
     let rows = settings.pool.value.iter().flat_map(|source| rows(source, breakers, now)).collect();
     output.line(&table(&HEADINGS, rows));
 
-    let others: Vec<&str> = other_sources(settings).map(|row| row.id).collect();
+    let others = other_sources(settings).map(|row| row.id).join(", ");
     if !others.is_empty() {
-        let text = format!("available, but not in the pool: {}", others.join(", "));
+        let text = format!("available, but not in the pool: {others}");
         output.line(&wrap_text_to_terminal(&text));
     }
 }

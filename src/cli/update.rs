@@ -15,7 +15,6 @@ use dynflare_daemon::{self as daemon, SingleRunOutcome};
 use dynflare_engine::round::{Round, RoundMode, RoundOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
-use dynflare_messages::record::RecordIdentity;
 use dynflare_net::Network;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::event::{OutcomeSeverity, RecordEvent};
@@ -26,6 +25,7 @@ use dynflare_report::round_text::{self, RoundResults};
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
 use dynflare_report::{breakers, json};
 use dynflare_round_setup::{self as round_setup, RoundSetup};
+use itertools::Itertools;
 use serde_json::{Value, json};
 use std::borrow::Cow;
 use std::fmt::Display;
@@ -369,8 +369,7 @@ fn print_text(
     paused: &[RecordSettings],
     output: &Output,
 ) {
-    let paused: Vec<RecordIdentity> =
-        paused.iter().map(|record| RecordIdentity::from(&record.account_rrset_key())).collect();
+    let paused = paused.iter().map(RecordSettings::identity).collect_vec();
     let results = RoundResults {
         records: &outcome.round.records,
         detections: &outcome.round.detections,
@@ -395,7 +394,7 @@ fn print_json(outcome: &CommandOutcome, paused: &[RecordSettings], output: &Outp
     let CommandOutcome { round, notes, exit, .. } = outcome;
     let records = round.records.iter().map(|event| json::record(event, &output.cleaner));
     let paused = paused.iter().map(|record| {
-        let mut value = json::paused_record(&RecordIdentity::from(&record.account_rrset_key()));
+        let mut value = json::paused_record(&record.identity());
         if let Some(request) = &record.service {
             value["service"] = json!(output.cleaner.excerpt(&request.service));
         }

@@ -19,7 +19,8 @@ pub struct ConfigArguments {
     values: Vec<(&'static str, &'static str, Vec<String>)>,
     /// The name of the argument, and its value.
     credentials: Vec<(&'static str, Secret)>,
-    replaced_lists: Vec<&'static str>,
+    /// The arguments whose values before the command were replaced by those after it.
+    pub replaced_lists: Vec<&'static str>,
 }
 
 impl ConfigArguments {
@@ -46,11 +47,6 @@ impl ConfigArguments {
     /// Sets the value of an argument that the key of an account declares.
     pub fn set_credential(&mut self, argument: &'static str, value: Option<Secret>) {
         self.credentials.extend(value.map(|value| (argument, value)));
-    }
-
-    /// Sets the arguments whose values before the command were replaced by those after it.
-    pub fn set_replaced_lists(&mut self, arguments: Vec<&'static str>) {
-        self.replaced_lists = arguments;
     }
 
     /// The path of the file (`--config`), if it is given.
@@ -116,9 +112,8 @@ impl ConfigArguments {
 
 /// Combines the values of an argument that can be repeated. There is at least one.
 fn combine_values(key: &str, argument: &str, values: &[String]) -> LocatedValue {
-    let to_located =
-        |value: &String| LocatedValue::from_input(ConfigInput::Argument(argument.into()), value);
-    let mut items: Vec<LocatedValue> = values.iter().map(to_located).collect();
+    let mut items: Vec<LocatedValue> =
+        values.iter().map(|value| LocatedValue::from_argument(argument, value)).collect();
     let location = items[0].location.clone();
 
     let list = match key {

@@ -84,7 +84,7 @@ fn add_variable_rows(layers: &Layers, rows: &mut Vec<EffectiveSetting>) {
 
 fn add_record_rows(settings: &Settings, rows: &mut Vec<EffectiveSetting>) {
     // A name without a type is one row, as the user has written it.
-    let mut records: Vec<&RecordSettings> = settings.records.iter().collect();
+    let mut records = settings.records.iter().collect_vec();
     records.dedup_by(|next, first| next.is_name_only() && next.location == first.location);
 
     for (index, record) in records.into_iter().enumerate() {
@@ -104,7 +104,7 @@ fn remove_overridden(rows: &mut Vec<EffectiveSetting>) {
 
 /// The record as it is configured, but only with its own type: `A+AAAA` stands for two records.
 fn single_type_text(record: &RecordSettings) -> String {
-    let mut fields: Vec<&str> = record.text.splitn(4, ':').collect();
+    let mut fields = record.text.splitn(4, ':').collect_vec();
     if let Some(types) = fields.get_mut(2).filter(|types| types.contains('+')) {
         *types = record.key().rtype.as_str();
     }

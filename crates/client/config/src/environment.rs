@@ -2,7 +2,7 @@
 
 use crate::converters::Converters;
 use crate::diagnostic::Diagnostic;
-use crate::origin::{ConfigInput, ConfigText};
+use crate::origin::ConfigLocation;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_net::secret::Secret;
 use parking_lot::Mutex;
@@ -117,7 +117,7 @@ impl Environment {
     /// The errors for those of the selected variables whose values are not UTF-8.
     pub(super) fn unreadable_errors(&self, is_selected: impl Fn(&str) -> bool) -> Vec<Diagnostic> {
         let error = |name: &String| {
-            let location = ConfigText::secret_location(ConfigInput::Variable(name.as_str().into()));
+            let location = ConfigLocation::of_secret_variable(name);
             Diagnostic::error(format!("the value of ${name} is not valid UTF-8"), &location)
         };
         self.unreadable.iter().filter(|name| is_selected(name)).map(error).collect()

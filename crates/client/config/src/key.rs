@@ -2,7 +2,6 @@
 //! variables, the reference and the JSON Schema all follow from it.
 
 use crate::diagnostic::Diagnostic;
-use crate::origin::ConfigInput;
 use crate::value::LocatedValue;
 use dynflare_provider::registry::FieldVisibility;
 
@@ -70,8 +69,7 @@ pub(super) fn parse_default<T>(
     parse: fn(&LocatedValue) -> Result<T, Diagnostic>,
 ) -> T {
     let text = if default == "none" { "" } else { default };
-    parse(&LocatedValue::from_input(ConfigInput::Argument("default".into()), text))
-        .expect("invariant: every default is valid")
+    parse(&LocatedValue::from_argument("default", text)).expect("invariant: every default is valid")
 }
 
 /// Declares the keys of a table, in alphabetical order. It creates their list, and a struct with

@@ -16,6 +16,7 @@ use dynflare_targets::kinds::{
     ChannelPurpose, ChannelTransport, KINDS,
 };
 use dynflare_targets::settings::{ChannelFieldValue, NewsKind, NotificationSettings};
+use itertools::Itertools;
 use std::collections::BTreeMap;
 
 /// The keys that all targets have. `proxy` has no effect on programs, so they do not have it.
@@ -35,8 +36,7 @@ pub(super) fn read(
         let Some(kind) = reader.report(read_kind(name, table)) else { continue };
         let settings = read_target(kind, name, table, secret_access, reader);
 
-        let errors: Vec<_> =
-            reader.diagnostics.extract_if(start.., |found| found.is_error()).collect();
+        let errors = reader.diagnostics.extract_if(start.., |found| found.is_error()).collect_vec();
         if errors.is_empty() {
             targets.insert(name.clone(), settings);
         } else if skips_unreadable && errors.len() == reader.unreadable - unreadable_before {
@@ -71,8 +71,7 @@ fn read_kind(name: &str, table: &ConfigTable) -> Result<&'static ChannelKind, Di
         return Err(table.error(message, instruction).with_optional_hint(hint));
     };
 
-    let words: Vec<(&str, &'static ChannelKind)> =
-        KINDS.iter().map(|kind| (kind.name, kind)).collect();
+    let words = KINDS.iter().map(|kind| (kind.name, kind)).collect_vec();
     value.one_of(&words).map_err(|error| error.with_key("type"))
 }
 
@@ -85,7 +84,7 @@ fn read_target(
 ) -> NotificationSettings {
     let mut settings = NotificationSettings::new(kind);
     let is_program = matches!(kind.transport, ChannelTransport::Program);
-    let mut known_keys: Vec<&str> = kind.fields.iter().map(|field| field.key).collect();
+    let mut known_keys = kind.fields.iter().map(|field| field.key).collect_vec();
     known_keys.extend(COMMON_KEYS.into_iter().filter(|key| !is_program || *key != "proxy"));
     reader.check_keys(table, &format!("`[notify.{name}]` (type {})", kind.name), &known_keys);
 
@@ -179,7 +178,7 @@ fn read_value(
             }
         },
         ChannelFieldKind::Words(words) => {
-            let words: Vec<(&str, &str)> = words.iter().map(|word| (*word, *word)).collect();
+            let words = words.iter().map(|word| (*word, *word)).collect_vec();
             ChannelFieldValue::Text(located.one_of(&words)?.to_owned())
         }
         ChannelFieldKind::Headers => {

@@ -125,8 +125,7 @@ impl AllowedOperators {
     /// The notice about the consequences: which operators decide on the address.
     pub(super) fn notice(&self, pool: &[Source], rules: &QuorumRules) -> ConfigNotice {
         let voting = || pool.iter().filter(|source| source.vote == VotingRight::Full);
-        let operators: Vec<&str> =
-            voting().map(|source| source.operator.as_str()).unique().collect();
+        let operators = voting().map(|source| source.operator.as_str()).unique().collect_vec();
 
         let default_rules = QuorumRules::default();
         let default_rules = format!(

@@ -45,7 +45,7 @@ fn refusals(record: &RecordSettings, info: &ProviderInfo) -> Vec<String> {
 }
 
 fn is_unsupported_apex(record: &RecordSettings, info: &ProviderInfo) -> bool {
-    record.zone.as_ref() == Some(&record.key().name) && !info.capabilities.apex
+    record.zone.as_ref() == Some(record.name()) && !info.capabilities.apex
 }
 
 /// The error for a name without its zone, if the provider cannot look it up.
@@ -54,7 +54,7 @@ fn missing_zone(record: &RecordSettings, info: &ProviderInfo) -> Option<Diagnost
         return None;
     }
 
-    let name = &record.key().name;
+    let name = record.name();
     let zone = name
         .parent()
         .filter(|parent| parent.as_str().contains('.'))

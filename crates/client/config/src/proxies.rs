@@ -4,7 +4,7 @@
 //! Address sources ignore all of these, because they would find the address of the proxy.
 
 use crate::diagnostic::Diagnostic;
-use crate::origin::{ConfigInput, ConfigText, Origin};
+use crate::origin::{ConfigLocation, Origin};
 use crate::reader::ConfigReader;
 use crate::shown_value::EffectiveSetting;
 use crate::value::LocatedValue;
@@ -112,7 +112,7 @@ fn read_variables(
         return match text.parse::<Proxy>() {
             Ok(proxy) => Some((proxy.from_variable(name), shown)),
             Err(error) => {
-                let location = ConfigText::secret_location(ConfigInput::Variable(name.into()));
+                let location = ConfigLocation::of_secret_variable(name);
                 let message = format!("the proxy in {shown} is ignored: {error}");
                 reader.add(Diagnostic::note(message, &location));
                 None

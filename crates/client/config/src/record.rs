@@ -9,7 +9,7 @@
 use crate::diagnostic::Diagnostic;
 use crate::names;
 use crate::options::RecordOptions;
-use crate::origin::{ConfigInput, ConfigLocation};
+use crate::origin::ConfigLocation;
 use crate::value::{LocatedValue, TableEntry};
 use dynflare_core::address::Family;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
@@ -19,6 +19,7 @@ use dynflare_core::record_notation::{NotationField, RecordNotation, is_full_name
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use dynflare_core::uplink::UplinkSelection;
+use dynflare_messages::record::RecordIdentity;
 use dynflare_source::Source;
 use itertools::Itertools;
 use std::net::IpAddr;
@@ -70,9 +71,19 @@ impl RecordSettings {
         self.template.key()
     }
 
+    /// The complete name.
+    pub fn name(&self) -> &DomainName {
+        &self.key().name
+    }
+
     /// The key in the saved state.
     pub fn account_rrset_key(&self) -> AccountRrSetKey {
         AccountRrSetKey { account: self.account.clone(), key: self.key().clone() }
+    }
+
+    /// The record in messages and reports.
+    pub fn identity(&self) -> RecordIdentity {
+        RecordIdentity::from(&self.account_rrset_key())
     }
 
     /// Whether the record is deleted because its service has ended.
@@ -266,7 +277,7 @@ fn sorted_by_position(mut errors: Vec<Diagnostic>) -> Vec<Diagnostic> {
 
 /// Parses a record that the user has typed.
 pub fn parse_typed(text: &str, owner: &OwnerMark) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {
-    let value = LocatedValue::from_input(ConfigInput::Argument("command line".into()), text);
+    let value = LocatedValue::from_argument("command line", text);
     parse_record_settings(&value, &[], owner)
 }
 
@@ -383,7 +394,7 @@ fn type_error(part: &str, location: &ConfigLocation) -> Diagnostic {
     };
     let error = Diagnostic::error(message, location);
 
-    let words: Vec<&str> = part.split(|c: char| !c.is_ascii_alphanumeric()).collect();
+    let words = part.split(|c: char| !c.is_ascii_alphanumeric()).collect_vec();
     if words.len() > 1 && words.iter().all(|word| word.parse::<RecordType>().is_ok()) {
         return error.with_hint(format!("combine types with a plus: `{}`", words.join("+")));
     }

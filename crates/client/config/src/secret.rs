@@ -191,7 +191,7 @@ impl SecretReference {
         environment: &Environment,
     ) -> Vec<Self> {
         let reference = |name: &str, text: &str, kind| {
-            let location = ConfigText::secret_location(ConfigInput::Variable(name.into()));
+            let location = ConfigLocation::of_secret_variable(name);
             Self { kind, ..Self::new(text, location, noun.to_owned()) }
         };
 
@@ -334,12 +334,12 @@ impl SecretReference {
         let beside = self.location.file().map(|config| config.with_file_name(name));
 
         // The daemon watches both.
-        let existing: Vec<PathBuf> = beside
+        let existing = beside
             .iter()
             .chain(&passed)
             .filter(|path| path.try_exists().unwrap_or(true))
             .cloned()
-            .collect();
+            .collect_vec();
         for path in &existing {
             environment.opened_files.lock().note(path);
         }

@@ -67,7 +67,7 @@ impl RecordSelector {
 
     /// Whether it selects a record of the configuration.
     pub fn selects(&self, record: &RecordSettings) -> bool {
-        self.has_parts(&record.account, record.key().name.as_str(), record.key().rtype.as_str())
+        self.has_parts(&record.account, record.name().as_str(), record.key().rtype.as_str())
     }
 
     fn has_parts(&self, account: &str, name: &str, rtype: &str) -> bool {

@@ -17,15 +17,14 @@ impl Settings {
     /// The names of the records in the configuration.
     fn configured_names(&self) -> BTreeSet<&DomainName> {
         let configured = self.all_records().filter(|record| record.service.is_none());
-        configured.map(|record| &record.key().name).collect()
+        configured.map(RecordSettings::name).collect()
     }
 
     /// Forgets the names that services cannot request any more. The name of a stopped service is
     /// also forgotten if it is configured: its record must stay when it is removed from the
     /// configuration.
     pub fn retain_service_names(&self, names: &mut ServiceNames) {
-        let platforms = self.discovery.iter().flat_map(|discovery| &discovery.platforms);
-        let platforms: Vec<String> = platforms.map(PlatformSettings::id).collect();
+        let platforms = self.platforms().iter().map(PlatformSettings::id).collect_vec();
         let configured = self.configured_names();
         names.retain(&platforms, |name, is_running| {
             let domain = self.discovery.as_ref().and_then(|discovery| discovery.domain_of(name));
@@ -138,7 +137,7 @@ impl DiscoveryDomain {
             key_location: ConfigLocation::of_text(location.config_text().input.clone(), key),
             value: text(value),
         };
-        let options: Vec<_> = request.options.iter().map(entry).collect();
+        let options = request.options.iter().map(entry).collect_vec();
         let record = self.record_text(example, name);
         let parsed =
             record::parse_record_settings(&text(&record), &options, example.template.owner())?;

@@ -2,7 +2,7 @@
 
 use crate::calendar::Schedule;
 use crate::diagnostic::Diagnostic;
-use crate::discovery::DiscoverySettings;
+use crate::discovery::{DiscoverySettings, PlatformSettings};
 use crate::general::GeneralSettings;
 use crate::installation::Installation;
 use crate::origin::Setting;
@@ -148,6 +148,16 @@ impl Settings {
     /// The pool, and the sources that records or labels name.
     pub fn all_sources(&self) -> impl Iterator<Item = &Source> {
         self.pool.value.iter().chain(&self.record_sources.used)
+    }
+
+    /// The platforms whose services request names.
+    pub fn platforms(&self) -> &[PlatformSettings] {
+        self.discovery.as_ref().map_or(&[], |discovery| &discovery.platforms)
+    }
+
+    /// How many seconds a service must have stopped before its record is deleted.
+    pub fn service_grace(&self) -> u64 {
+        self.discovery.as_ref().map_or(0, |discovery| discovery.grace)
     }
 
     /// Opens every file that the configuration names, and returns the problems.

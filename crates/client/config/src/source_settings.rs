@@ -11,7 +11,7 @@ use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::proxy::Proxy;
 use dynflare_net::{BaseUrl, suggest};
 use dynflare_source::settings::KEYS;
-use dynflare_source::{LinePattern, SOURCES, Source, SourceSettings};
+use dynflare_source::{BuiltInSource, LinePattern, Source, SourceSettings};
 use std::num::NonZeroUsize;
 
 declare_keys! {
@@ -187,7 +187,7 @@ fn read_verifier(
 }
 
 pub(super) fn is_built_in(name: &str) -> bool {
-    SOURCES.iter().any(|row| row.id == name)
+    BuiltInSource::find(name).is_some()
 }
 
 pub(super) fn parse_spec(

@@ -83,6 +83,11 @@ impl LocatedValue {
         Self::new_untyped(text, location)
     }
 
+    /// The value of an argument.
+    pub(super) fn from_argument(argument: &str, text: &str) -> Self {
+        Self::from_input(ConfigInput::Argument(argument.into()), text)
+    }
+
     /// An error about this value.
     pub(super) fn error(&self, message: impl Display) -> Diagnostic {
         Diagnostic::error(message, &self.location)

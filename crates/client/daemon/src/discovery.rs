@@ -21,7 +21,7 @@ mod traefik;
 
 use api::PlatformApi;
 use async_trait::async_trait;
-use dynflare_config::{DiscoverySettings, PlatformSettings, Settings};
+use dynflare_config::{DiscoverySettings, PlatformSettings, RecordSettings, Settings};
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::name::DomainName;
 use dynflare_core::quantity::format_wait;
@@ -187,7 +187,7 @@ pub(crate) fn note_listings(
     state.forget_ended_services(discovery.grace);
     let requested = state.services.requests(discovery.grace);
     let configured: BTreeSet<&DomainName> =
-        settings.all_records().map(|record| &record.key().name).collect();
+        settings.all_records().map(RecordSettings::name).collect();
     if let Some(now) = listings.iter().map(|(.., time)| *time).max() {
         state.forget_deleted_records(now, |name| {
             configured.contains(name) || requested.contains_key(name)

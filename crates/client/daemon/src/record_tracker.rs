@@ -24,7 +24,6 @@ use dynflare_core::service_names::ServiceNeed;
 use dynflare_core::waits::{FailureKind, Wait};
 use dynflare_engine::round::ManagedRecord;
 use dynflare_messages::clean::Cleaner;
-use dynflare_messages::record::RecordIdentity;
 use dynflare_report::cause::explain;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
@@ -84,7 +83,7 @@ pub(super) struct RecordTracker {
 /// The status of a record that was not checked.
 fn unchecked_status(record: &RecordSettings, state: RecordState, now: u64) -> RecordStatus {
     RecordStatus {
-        record: RecordIdentity::from(&record.account_rrset_key()),
+        record: record.identity(),
         state,
         service: record.service.as_ref().map(|request| ServiceStatus {
             title: request.service.clone(),

@@ -24,7 +24,7 @@ use crate::record_tracker::SavedWrite;
 use crate::recorder::{RecordNews, Recorder};
 use crate::translate;
 use crate::trigger::{self, Sentinel, Trigger};
-use dynflare_config::Settings;
+use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{
     AttemptOutcome, DaemonEvent, DetectionPath, ReadPolicy, RoundCause, RoundReport, RoundTrigger,
@@ -197,12 +197,9 @@ impl Daemon {
     /// Runs until the daemon is stopped.
     pub(super) async fn run(mut self) {
         let mut event = DaemonEvent::Tick;
-        let names: BTreeSet<_> =
-            self.settings.records.iter().map(|record| &record.key().name).collect();
+        let names: BTreeSet<_> = self.settings.records.iter().map(RecordSettings::name).collect();
         let (version, names) = (env!("CARGO_PKG_VERSION"), pluralize(names.len(), "name"));
-        self.log_events(&[LogEvent::Lifecycle(format!(
-            "dynflare {version} started, managing {names}"
-        ))]);
+        self.log_lifecycle(format!("dynflare {version} started, managing {names}"));
         self.detect_for_first_screen();
         loop {
             let reported = matches!(event, DaemonEvent::RoundEnded(_) | DaemonEvent::Answered(_));
@@ -594,6 +591,10 @@ impl Daemon {
             log_events.push(log_event);
         }
         self.log_events(&log_events);
+    }
+
+    fn log_lifecycle(&self, text: String) {
+        self.log_events(&[LogEvent::Lifecycle(text)]);
     }
 
     fn log_notice(&self, text: String) {

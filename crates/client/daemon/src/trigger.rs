@@ -216,7 +216,7 @@ impl TriggerWatchers {
     /// Watches what the records of these settings depend on: the platforms of services, and the
     /// files of sources.
     pub fn watch_records(&mut self, settings: &Settings) {
-        self.watch_services(settings.discovery.as_ref());
+        self.watch_services(settings);
         self.remove(TriggerKind::SourceFiles);
         let files = settings.source_files();
         if !files.is_empty() {

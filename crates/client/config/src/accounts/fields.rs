@@ -5,7 +5,7 @@ use crate::accounts::{AccountReader, parse_credential};
 use crate::cluster::{SERVICE_ACCOUNT, server_url};
 use crate::diagnostic::Diagnostic;
 use crate::key::declare_keys;
-use crate::origin::{ConfigInput, ConfigText};
+use crate::origin::ConfigLocation;
 use crate::secret::{SecretReference, SecretReferenceFormat};
 use crate::value::LocatedValue;
 use dynflare_net::BaseUrl;
@@ -30,8 +30,7 @@ pub(super) fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSetting
     let base = FieldsTable::read(table, account.reader).base_url;
 
     let start = account.reader.diagnostics.len();
-    let in_table: Vec<_> =
-        info.fields.iter().map(|field| table_reference(field, account)).collect();
+    let in_table = info.fields.iter().map(|field| table_reference(field, account)).collect_vec();
     if !account.is_used {
         return None;
     }
@@ -55,8 +54,7 @@ pub(super) fn read(account: &mut AccountReader<'_, '_>) -> Option<AccountSetting
 
     let required =
         info.fields.iter().filter(|field| field.requirement == FieldRequirement::Required);
-    let missing: Vec<&AccountField> =
-        required.filter(|field| !fields.contains_key(field.key)).collect();
+    let missing = required.filter(|field| !fields.contains_key(field.key)).collect_vec();
     if !missing.is_empty() {
         account.reader.add(missing_fields_error(&missing, account));
         return None;
@@ -96,8 +94,7 @@ fn cluster_default(
         return None;
     }
 
-    let location =
-        ConfigText::secret_location(ConfigInput::Variable("KUBERNETES_SERVICE_HOST".into()));
+    let location = ConfigLocation::of_secret_variable("KUBERNETES_SERVICE_HOST");
     let (text, kind) = match field.key {
         "ca_file" => (format!("{SERVICE_ACCOUNT}/ca.crt"), SecretReferenceFormat::Value),
         "namespace" | "token" => {

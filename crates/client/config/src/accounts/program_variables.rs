@@ -3,9 +3,9 @@
 use crate::accounts::key_variables;
 use crate::environment::NOTIFICATION_URLS;
 use crate::layers::Layers;
-use crate::table::ConfigTable;
 use crate::value::{ConfigValue, LocatedValue};
 use dynflare_provider::registry::{self, FieldVisibility};
+use std::collections::BTreeMap;
 
 /// The variables that contain a credential or refer to one. The user's programs do not get them,
 /// because each of them only needs its own credentials, which can be in any other variable.
@@ -18,7 +18,12 @@ pub(crate) fn all_credential_variables(layers: &Layers) -> Vec<String> {
         names.push(name);
     }
     names.push("CREDENTIALS_DIRECTORY".to_owned());
-    names.extend(referenced_variables(layers));
+
+    for text in possible_references(layers) {
+        if let Some(name) = text.trim().strip_prefix("env:") {
+            names.push(name.trim().to_owned());
+        }
+    }
     names
 }
 
@@ -38,21 +43,13 @@ fn built_in_variables() -> Vec<String> {
     names
 }
 
-/// The variables to which the configuration refers with `env:NAME`.
-fn referenced_variables(layers: &Layers) -> Vec<String> {
-    let mut names = Vec::new();
-    for text in possible_references(layers) {
-        if let Some(name) = text.trim().strip_prefix("env:") {
-            names.push(name.trim().to_owned());
-        }
-    }
-    names
-}
-
 /// All texts of the configuration that can refer to a secret.
 fn possible_references(layers: &Layers) -> Vec<&str> {
+    let sections = [&layers.providers, &layers.notify, &layers.sources];
+    let tables = sections.into_iter().flat_map(BTreeMap::values);
+
     let mut texts = Vec::new();
-    for table in tables_with_secrets(layers) {
+    for table in tables.chain(&layers.serve) {
         for entry in &table.entries {
             // An argument of a program is not a reference.
             if entry.key != "command" {
@@ -71,15 +68,6 @@ fn possible_references(layers: &Layers) -> Vec<&str> {
         texts.push(urls.text.expose());
     }
     texts
-}
-
-fn tables_with_secrets(layers: &Layers) -> Vec<&ConfigTable> {
-    let mut tables = Vec::new();
-    tables.extend(layers.providers.values());
-    tables.extend(layers.notify.values());
-    tables.extend(layers.sources.values());
-    tables.extend(&layers.serve);
-    tables
 }
 
 /// All texts in a value, also inside lists and tables.

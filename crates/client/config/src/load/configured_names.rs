@@ -1,7 +1,6 @@
 //! Looks up the names on the command line in the configuration, so that they keep their accounts,
 //! types and options.
 
-use crate::origin::ConfigInput;
 use crate::record::{RecordSettings, option_pairs, with_options};
 use crate::selector::RecordSelector;
 use crate::value::{ConfigValue, LocatedValue, TableEntry};
@@ -24,7 +23,7 @@ impl<'l> ConfiguredNames<'l> {
         let mut names = Self(BTreeMap::new());
         for record in records {
             let entry = by_text.get(record.text.as_str()).map(|item| (record, *item));
-            names.0.entry(record.key().name.as_str()).or_default().extend(entry);
+            names.0.entry(record.name().as_str()).or_default().extend(entry);
         }
         names
     }
@@ -65,7 +64,7 @@ fn with_given_options(entry: &LocatedValue, options: &str) -> LocatedValue {
     }
 
     let text = with_options(record_text(entry).unwrap_or_default(), options);
-    let record = LocatedValue::from_input(ConfigInput::Argument("command line".into()), &text);
+    let record = LocatedValue::from_argument("command line", &text);
     let ConfigValue::Table(keys) = &entry.value else { return record };
 
     let is_kept = |key: &&TableEntry| {

@@ -7,6 +7,7 @@ use crate::record::RecordSettings;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_net::suggest;
 use dynflare_provider::registry::{self, AccountField, FieldRequirement, ProviderInfo};
+use itertools::Itertools;
 use std::collections::BTreeSet;
 
 impl ConfigReader<'_> {
@@ -69,7 +70,7 @@ impl ConfigReader<'_> {
         // DNS.
         let finds_zones =
             |name: &&str| self.layers.provider(name).is_some_and(|info| !requires_zone(info));
-        let suitable: Vec<&str> = names.iter().copied().filter(finds_zones).collect();
+        let suitable = names.iter().copied().filter(finds_zones).collect_vec();
         if suitable.is_empty() { names.into_iter().collect() } else { suitable }
     }
 
@@ -86,13 +87,13 @@ impl ConfigReader<'_> {
                 Err(Diagnostic::without_location(message).with_hint(hint))
             }
             accounts => {
-                let described: Vec<String> =
-                    accounts.iter().map(|account| self.describe_account(account)).collect();
+                let described =
+                    accounts.iter().map(|account| self.describe_account(account)).collect_vec();
                 let list = suggest::list(&described, "and");
                 let message = format!("several accounts can update {name}: {list}");
 
-                let records: Vec<String> =
-                    accounts.iter().map(|account| format!("{account}:{name}")).collect();
+                let records =
+                    accounts.iter().map(|account| format!("{account}:{name}")).collect_vec();
                 let hint = format!(
                     "write the account in front of the name: {}",
                     suggest::quoted_alternatives(records.iter().map(String::as_str))
@@ -127,7 +128,7 @@ impl ConfigReader<'_> {
             info.fields.iter().any(is_set) && required.all(is_set)
         };
 
-        let names: Vec<&str> = self.environment.values.keys().map(String::as_str).collect();
+        let names = self.environment.values.keys().map(String::as_str).collect_vec();
         let candidates = registry::with_variables(&names);
         let complete = candidates.into_iter().filter(is_complete).map(|info| info.id);
         self.layers.credentials.keys().copied().chain(complete).collect()

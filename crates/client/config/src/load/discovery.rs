@@ -144,7 +144,7 @@ impl ConfigReader<'_> {
     ) -> Vec<DiscoveryDomain> {
         let mut domains: Vec<DiscoveryDomain> = Vec::new();
         for example in examples {
-            let Some(name) = example.key().name.parent() else { continue };
+            let Some(name) = example.name().parent() else { continue };
             if let Some(domain) = domains.iter_mut().find(|domain| domain.name == name) {
                 domain.examples.push(example);
                 continue;
@@ -169,7 +169,7 @@ fn parse_excluded(
 ) -> Result<DomainName, Diagnostic> {
     let error = |message| item.error(message);
     let name = names::parse_absolute(item.trimmed_text()?).map_err(error)?;
-    let mut domains = examples.iter().filter_map(|example| example.key().name.parent());
+    let mut domains = examples.iter().filter_map(|example| example.name().parent());
     if domains.any(|domain| name.is_within(&domain)) {
         return Ok(name);
     }

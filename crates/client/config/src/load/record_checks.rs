@@ -117,8 +117,8 @@ impl ConfigReader<'_> {
                 continue;
             };
             let Some(scope) = self.credential_reach(account, provider) else { continue };
-            let keys: Vec<_> =
-                of_account.iter().map(|record| (record.key(), record.zone.as_ref())).collect();
+            let keys =
+                of_account.iter().map(|record| (record.key(), record.zone.as_ref())).collect_vec();
             let Some(noun) = update_url::excess_records(scope, &keys) else { continue };
 
             let message = format!(
@@ -129,7 +129,7 @@ impl ConfigReader<'_> {
                 // The records of a single name: only the user knows which of them the credentials
                 // are for.
                 [first, second] if first.is_name_only() && first.location == second.location => {
-                    format!("write the type of the record: `{account}:auto:A:{}`", first.key().name)
+                    format!("write the type of the record: `{account}:auto:A:{}`", first.name())
                 }
                 _ => format!(
                     "create an account for each {noun}, such as `[providers.{provider}-2]` with \
@@ -177,11 +177,11 @@ impl ConfigReader<'_> {
     fn note_name_problems(&mut self, records: &[RecordSettings]) {
         let with_ipv4 = records.iter().filter(|record| record.key().rtype == RecordType::A);
         let with_ipv4: BTreeSet<_> =
-            with_ipv4.map(|record| (&record.account, &record.key().name)).collect();
+            with_ipv4.map(|record| (&record.account, record.name())).collect();
 
-        for record in records.iter().unique_by(|record| (&record.account, &record.key().name)) {
+        for record in records.iter().unique_by(|record| (&record.account, record.name())) {
             let Some(info) = self.layers.provider(&record.account) else { continue };
-            let name = &record.key().name;
+            let name = record.name();
 
             if let Some(fault) = update_url::subdomain_fault(info.id, name) {
                 self.add(
@@ -202,7 +202,7 @@ impl ConfigReader<'_> {
     fn note_nested_names(&mut self, records: &[RecordSettings]) {
         // The records of one entry share its text, and get one note.
         for record in records.iter().dedup_by(|first, second| first.text == second.text) {
-            let name = &record.key().name;
+            let name = record.name();
             let Some(zone) = &record.zone else { continue };
             let Some(relative) = name.relative_to(zone) else { continue };
             if is_written_with_zone(record, zone) || !looks_like_domain(relative, zone) {

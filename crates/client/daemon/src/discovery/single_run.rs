@@ -66,7 +66,7 @@ pub fn forget_deleted_names(
     let mut open = BTreeSet::new();
     for (index, record) in ended {
         let names = if is_done(index) { &mut done } else { &mut open };
-        names.insert(&record.key().name);
+        names.insert(record.name());
     }
 
     for name in done.difference(&open) {

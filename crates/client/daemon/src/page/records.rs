@@ -236,8 +236,11 @@ fn describe_state(record: &RecordStatus) -> &'static str {
 
 /// Lists the names of the first records: `a, b and 3 more`.
 pub(super) fn list_names<'r>(records: impl IntoIterator<Item = &'r RecordStatus>) -> String {
-    let names: Vec<String> =
-        records.into_iter().map(|record| text(&to_unicode(&record.record.name))).unique().collect();
+    let names = records
+        .into_iter()
+        .map(|record| text(&to_unicode(&record.record.name)))
+        .unique()
+        .collect_vec();
     match names.as_slice() {
         [first, second, _, others @ ..] if !others.is_empty() => {
             format!("{first}, {second} and {} more", others.len() + 1)

@@ -2,7 +2,6 @@
 //! show that.
 
 use crate::run::{BackgroundOutcome, Daemon};
-use dynflare_messages::record::RecordIdentity;
 use dynflare_provider::CredentialPermissions;
 use dynflare_report::credential_text::{
     CredentialWarning, expiry_warning, expiry_warning_start, read_only_warning,
@@ -48,12 +47,11 @@ impl Daemon {
         let records = || self.settings.records.iter().filter(|record| record.account == account);
         // The account may have been removed in the meantime.
         let Some(first) = records().next() else { return };
-        let subject = RecordIdentity::from(&first.account_rrset_key());
+        let subject = first.identity();
 
         let visible = || permissions.zones.iter().flatten().map(|zone| &zone.name);
-        let zones = records()
-            .filter_map(|record| record.key().name.longest_zone(visible()).cloned())
-            .collect();
+        let zones =
+            records().filter_map(|record| record.name().longest_zone(visible()).cloned()).collect();
         let now = self.clock.now().wall;
         let warnings = [expiry_warning(permissions, now), read_only_warning(permissions, &zones)];
         let warning_start = expiry_warning_start(permissions).unwrap_or(u64::MAX);

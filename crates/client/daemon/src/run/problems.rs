@@ -53,12 +53,11 @@ impl Daemon {
     /// A problem for each platform that does not answer.
     fn silent_platforms(&self) -> Vec<DaemonProblem> {
         let states = self.dependencies.watcher_states.borrow();
-        let platforms = self.settings.discovery.iter().flat_map(|discovery| &discovery.platforms);
         let problem = |platform| {
             let reason = states.get(&TriggerKind::of_platform(platform))?.as_ref().err()?;
             Some(silent_platform(platform, &self.cleaner.clean(reason)))
         };
-        platforms.filter_map(problem).collect()
+        self.settings.platforms().iter().filter_map(problem).collect()
     }
 
     /// Logs the platforms that the last status did not have as silent, and notes that an outage has

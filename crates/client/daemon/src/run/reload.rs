@@ -6,11 +6,10 @@ use crate::translate;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::scheduler::DaemonEvent;
 use dynflare_messages::clean::Cleaner;
-use dynflare_messages::record::RecordIdentity;
-use dynflare_report::event::LogEvent;
 use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::status::ConfigStatus;
 use dynflare_round_setup::RoundSetup;
+use itertools::Itertools;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -62,9 +61,7 @@ impl Daemon {
                 self.note_config_status();
                 self.sentinel = Arc::new(sentinel(&self.settings, &self.setup));
                 self.detect_for_first_screen();
-                self.log_events(&[LogEvent::Lifecycle(
-                    "the configuration was reloaded".to_owned(),
-                )]);
+                self.log_lifecycle("the configuration was reloaded".to_owned());
                 DaemonEvent::Loaded(Ok(Box::new(translate::scheduler_settings(
                     &self.settings,
                     &self.setup,
@@ -110,12 +107,11 @@ fn removed_records_notice(old: &Settings, new: &Settings) -> Option<String> {
     let kept: BTreeSet<_> = new.all_records().map(RecordSettings::key).collect();
     let removed =
         old.all_records().filter(|record| record.service.is_none() && !kept.contains(record.key()));
-    let removed: Vec<RecordIdentity> =
-        removed.map(|record| RecordIdentity::from(&record.account_rrset_key())).collect();
+    let removed = removed.map(RecordSettings::identity).collect_vec();
     if removed.is_empty() {
         return None;
     }
-    let records = list_records(&removed.iter().collect::<Vec<_>>(), ListLength::Short);
+    let records = list_records(&removed.iter().collect_vec(), ListLength::Short);
     let verb = if removed.len() == 1 { "is" } else { "are" };
     Some(format!(
         "{records} {verb} no longer updated; a record that was not deleted keeps its last address"

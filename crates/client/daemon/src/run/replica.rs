@@ -3,11 +3,10 @@
 
 use crate::lease::{LeaseStateWriter, Replica};
 use crate::run::Daemon;
-use crate::run::services::grace_period;
 use dynflare_config::Settings;
 use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
 use dynflare_engine::round::RoundMode;
-use dynflare_report::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome};
+use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use std::sync::Arc;
 
 impl Daemon {
@@ -37,7 +36,7 @@ impl Daemon {
     /// Reacts to a change of the lease.
     pub(super) fn note_replica_change(&mut self) -> Option<DaemonEvent> {
         if let Some(change) = self.dependencies.replica.as_mut()?.adopt_update() {
-            self.log_events(&[LogEvent::Lifecycle(change.text)]);
+            self.log_lifecycle(change.text);
             if let Some(lease) = change.new_term {
                 self.begin_term(lease);
             }
@@ -55,7 +54,7 @@ impl Daemon {
         self.state = self.state.detach_rounds().with_store(Arc::new(lease.clone()));
         if let Some(mut inherited) = lease.inherited() {
             // This replica has observed the services differently, or not yet.
-            inherited.services.note_interruption(grace_period(&self.settings));
+            inherited.services.note_interruption(self.settings.service_grace());
             self.state.lock().adopt_shared_part(inherited);
         }
         self.lease = Some(lease);

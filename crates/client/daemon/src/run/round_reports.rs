@@ -34,9 +34,9 @@ impl Daemon {
     /// Whether each platform has answered or failed.
     fn has_asked_platforms(&self) -> bool {
         let states = self.dependencies.watcher_states.borrow();
-        let discovery = self.settings.discovery.iter();
-        discovery
-            .flat_map(|discovery| &discovery.platforms)
+        self.settings
+            .platforms()
+            .iter()
             .all(|platform| states.contains_key(&TriggerKind::of_platform(platform)))
     }
 }

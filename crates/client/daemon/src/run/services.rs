@@ -15,16 +15,11 @@ use std::sync::Arc;
 /// The last answer of each platform, with its time in seconds since 1970-01-01 UTC.
 pub(super) type ServiceReports = BTreeMap<TriggerKind, (u64, Arc<ServiceReport>)>;
 
-/// The grace period of services in seconds.
-pub(super) fn grace_period(settings: &Settings) -> u64 {
-    settings.discovery.as_ref().map_or(0, |discovery| discovery.grace)
-}
-
 /// Adds the records of the services that an earlier process has noted. Their addresses stay up to
 /// date until the platforms answer.
 pub(super) fn restore(settings: &mut Settings, state: &mut SavedState) {
     settings.retain_service_names(&mut state.services);
-    let grace = grace_period(settings);
+    let grace = settings.service_grace();
     // Services may have started since then.
     state.services.note_interruption(grace);
     // The first report of the platform repeats the problems.
@@ -38,8 +33,8 @@ fn note_reports(
     settings: &Settings,
     state: &mut SavedState,
 ) -> BTreeSet<String> {
-    let platforms = settings.discovery.iter().flat_map(|discovery| &discovery.platforms);
-    let platforms: BTreeSet<String> = platforms.map(PlatformSettings::id).collect();
+    let platforms: BTreeSet<String> =
+        settings.platforms().iter().map(PlatformSettings::id).collect();
     reports.retain(|_, (_, report)| platforms.contains(&report.platform));
     let listings =
         reports.values().map(|(time, report)| (report.platform.as_str(), &report.listing, *time));
@@ -79,7 +74,7 @@ impl Daemon {
         let state = self.state.lock();
         let records = self.settings.records.iter().enumerate();
         let failing = records.filter(|(index, _)| self.recorder.scheduler.failures(*index) > 0);
-        failing.filter(|(_, record)| state.services.is_confirmed(&record.key().name)).count()
+        failing.filter(|(_, record)| state.services.is_confirmed(record.name())).count()
     }
 
     fn service_requests(&self, settings: &Settings) -> BTreeMap<DomainName, ServiceRequest> {

@@ -3,7 +3,6 @@
 use crate::run::Daemon;
 use crate::trigger::{ReloadCause, Trigger, TriggerKind};
 use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
-use dynflare_report::event::LogEvent;
 use dynflare_report::status::TriggerStatus;
 
 impl Daemon {
@@ -36,7 +35,7 @@ impl Daemon {
             Trigger::HostStatus => DaemonEvent::Tick,
             Trigger::Stop => {
                 self.dependencies.service.stopping();
-                self.log_events(&[LogEvent::Lifecycle("stopping".to_owned())]);
+                self.log_lifecycle("stopping".to_owned());
                 DaemonEvent::Stop
             }
         }

@@ -7,7 +7,7 @@
 use crate::discovery::{self, ServiceListing};
 use crate::trigger::watcher::{WatcherOutcome, WatcherReporter};
 use crate::trigger::{Trigger, TriggerKind, TriggerWatchers};
-use dynflare_config::{DiscoverySettings, PlatformSettings};
+use dynflare_config::{PlatformSettings, Settings};
 use dynflare_net::Network;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -57,17 +57,16 @@ impl TriggerKind {
 }
 
 impl TriggerWatchers {
-    /// Watches these platforms, and no others. Watchers whose settings have not changed continue.
-    pub(super) fn watch_services(&mut self, discovery: Option<&DiscoverySettings>) {
+    /// Watches the configured platforms, and no others. Unchanged watchers continue.
+    pub(super) fn watch_services(&mut self, settings: &Settings) {
+        // The end of a grace period needs at least three reports.
+        let grace = Duration::from_secs(settings.service_grace());
+        let interval = (grace / 4).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
         let mut targets = BTreeMap::new();
-        if let Some(DiscoverySettings { grace, platforms, .. }) = discovery {
-            // The end of a grace period needs at least three reports.
-            let interval =
-                (Duration::from_secs(*grace) / 4).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
-            targets.extend(platforms.iter().map(|platform| {
-                (TriggerKind::of_platform(platform), (platform.clone(), interval))
-            }));
+        for platform in settings.platforms() {
+            targets.insert(TriggerKind::of_platform(platform), (platform.clone(), interval));
         }
+
         let previous = std::mem::replace(&mut self.platforms, targets.clone());
         for kind in previous.keys().filter(|kind| !targets.contains_key(kind)) {
             self.remove(*kind);

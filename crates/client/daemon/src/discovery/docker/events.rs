@@ -24,7 +24,6 @@ struct Event {
 }
 
 /// What was received.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EventNotice {
     /// Other containers may be running.
     Changed,
