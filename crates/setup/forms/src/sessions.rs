@@ -24,7 +24,7 @@ const DAY: u64 = 24 * 3600;
 const MAX_SESSIONS: usize = 32;
 
 /// What a cookie stands for.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct SessionKind {
     /// The beginning of its name. The port follows, because all ports of a host share their
     /// cookies.
@@ -44,6 +44,7 @@ pub(super) const KNOWN_BROWSER: SessionKind =
     SessionKind { cookie: "dynflare-browser", file: "browsers.json", lifetime: 365 * DAY };
 
 /// The browsers that have a cookie of one kind.
+#[derive(Debug)]
 pub struct BrowserSessions {
     kind: SessionKind,
     /// The ends of the sessions, by their hashes.

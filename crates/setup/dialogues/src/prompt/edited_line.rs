@@ -42,7 +42,13 @@ impl EditedLine {
             }
             Key::DeleteBefore => self.before.clear(),
             Key::DeleteAfter => self.after.clear(),
-            _ => {}
+            Key::Up
+            | Key::Down
+            | Key::PageUp
+            | Key::PageDown
+            | Key::Enter
+            | Key::Cancel
+            | Key::Other => {}
         }
     }
 

@@ -82,6 +82,7 @@ impl UnitInput {
 }
 
 /// A unit that can be started.
+#[derive(Debug)]
 pub struct CommandUnit {
     name: String,
     program: PathBuf,
