@@ -90,15 +90,6 @@ impl Args {
     }
 }
 
-/// What the arguments and the environment decide before the first question.
-struct GivenAnswers {
-    draft: ConfigDraft,
-    options: AddOptions,
-    start: Option<StartMethod>,
-    /// Whether the file of the draft exists.
-    exists: bool,
-}
-
 /// Runs the setup, writes the files and lists them.
 pub async fn run(
     arguments: &Args,
@@ -115,12 +106,8 @@ pub async fn run(
         && Installation::current().system_config.is_some();
     let result = if extends_service {
         add_to_service(arguments, &terminal).await
-    } else if arguments.browser {
-        until_interrupted(Box::pin(set_up_in_browser(arguments, &terminal))).await
-    } else if terminal.is_interactive {
-        until_interrupted(Box::pin(set_up_at_terminal(arguments, &terminal))).await
     } else {
-        until_interrupted(Box::pin(set_up_from_arguments(arguments, &terminal))).await
+        until_interrupted(Box::pin(set_up(arguments, &terminal))).await
     };
 
     terminal.adapters.close().await;
@@ -173,90 +160,85 @@ async fn offer_service(terminal: &TerminalSession<'_>) -> Result<Exit, EditError
     Ok(Exit::Success)
 }
 
-/// Asks the questions in forms. An existing file is replaced, and a copy of it is saved.
-async fn set_up_in_browser(
-    arguments: &Args,
-    terminal: &TerminalSession<'_>,
-) -> Result<Exit, EditError> {
-    let GivenAnswers { draft, mut options, start, exists } =
-        read_given_answers(arguments, terminal)?;
+/// Creates a new configuration. The questions are asked in forms or at the terminal. In a script, a
+/// missing answer is an error.
+async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit, EditError> {
+    let draft = new_draft(terminal)?;
+    let mut options = add_options(arguments)?;
+    options.tests_writing = !terminal.is_dry_run();
+    let start = given_start(arguments, terminal)?;
+    if terminal.is_interactive {
+        terminal.say(INTRODUCTION);
+    }
 
+    // An existing file is reported before any other question and any request to the provider.
+    let exists = draft.path.symlink_metadata().is_ok();
     if exists {
+        check_may_replace(arguments, &draft, terminal).await?;
+    }
+    let overwrites = exists || arguments.force;
+
+    let is_script = !terminal.is_interactive && !arguments.browser;
+    if arguments.has_relative_names() || (is_script && options.records.is_empty()) {
+        relative_names::complete(arguments, &draft, &mut options, terminal).await?;
+    }
+
+    if arguments.browser {
+        let starts_daemon = arguments.starts_daemon;
+        let last_page = LastPage { prepared: None, start, overwrites, starts_daemon, terminal };
+        return Box::pin(browser::run(arguments, draft, options, last_page)).await;
+    }
+
+    let edit = add_names(arguments, draft, options, terminal).await?;
+    let choices = if is_script {
+        SetupChoices { edit, start: start.unwrap_or(StartMethod::Manual), overwrites }
+    } else {
+        Box::pin(ask_remaining_questions(edit, start, overwrites, terminal)).await?
+    };
+    write_and_install(arguments, &choices, terminal).await
+}
+
+/// Fails unless the existing file may be replaced. The setup in the browser always replaces it.
+async fn check_may_replace(
+    arguments: &Args,
+    draft: &ConfigDraft,
+    terminal: &TerminalSession<'_>,
+) -> Result<(), EditError> {
+    if arguments.browser {
         let path = draft.path.display();
         terminal
             .say(&format!("note: {path} already exists; when you finish, a copy of it is saved\n"));
+        Ok(())
+    } else if arguments.force {
+        Ok(())
+    } else if terminal.is_interactive {
+        confirm_overwriting(&draft.path, &draft.previous_text(), terminal).await
+    } else {
+        Err(finish::file_exists_error(&draft.path))
     }
-
-    if arguments.has_relative_names() {
-        relative_names::complete(arguments, &draft, &mut options, terminal).await?;
-    }
-
-    let last_page = LastPage {
-        prepared: None,
-        start,
-        overwrites: exists || arguments.force,
-        starts_daemon: arguments.starts_daemon,
-        terminal,
-    };
-    Box::pin(browser::run(arguments, draft, options, last_page)).await
 }
 
-/// Asks the questions at the terminal. An existing file is replaced if the user agrees.
-async fn set_up_at_terminal(
-    arguments: &Args,
+/// The questions at the terminal that follow those about the names.
+async fn ask_remaining_questions(
+    edit: PreparedEdit,
+    start: Option<StartMethod>,
+    overwrites: bool,
     terminal: &TerminalSession<'_>,
-) -> Result<Exit, EditError> {
-    let GivenAnswers { draft, mut options, start, exists } =
-        read_given_answers(arguments, terminal)?;
-    terminal.say(INTRODUCTION);
-
-    // An existing file is reported before any other question and any request to the provider.
-    if exists && !arguments.force {
-        confirm_overwriting(&draft.path, &draft.previous_text(), terminal).await?;
-    }
-
-    if arguments.has_relative_names() {
-        relative_names::complete(arguments, &draft, &mut options, terminal).await?;
-    }
-    let edit = add_names(arguments, draft, options, terminal).await?;
-
+) -> Result<SetupChoices, EditError> {
     let mut edit = offer_notifications(edit, terminal).await?;
     offer_page(&mut edit, terminal).await?;
     let start = match start {
         Some(start) => start,
         None => ask_start(terminal).await?,
     };
-    let mut choices = SetupChoices { edit, start, overwrites: exists || arguments.force };
+    let mut choices = SetupChoices { edit, start, overwrites };
 
     // The configuration may be new while its service files still exist.
     if let Some(existing) = finish::find_existing(&choices, terminal) {
         confirm_overwriting(&existing, "", terminal).await?;
         choices.overwrites = true;
     }
-    write_and_install(arguments, &choices, terminal).await
-}
-
-/// The setup for scripts: a missing answer is an error. An existing file is only replaced with
-/// `--force`.
-async fn set_up_from_arguments(
-    arguments: &Args,
-    terminal: &TerminalSession<'_>,
-) -> Result<Exit, EditError> {
-    let GivenAnswers { draft, mut options, start, exists } =
-        read_given_answers(arguments, terminal)?;
-
-    if exists && !arguments.force {
-        return Err(finish::file_exists_error(&draft.path));
-    }
-
-    if arguments.has_relative_names() || options.records.is_empty() {
-        relative_names::complete(arguments, &draft, &mut options, terminal).await?;
-    }
-    let edit = add_names(arguments, draft, options, terminal).await?;
-
-    let start = start.unwrap_or(StartMethod::Manual);
-    let choices = SetupChoices { edit, start, overwrites: arguments.force };
-    write_and_install(arguments, &choices, terminal).await
+    Ok(choices)
 }
 
 /// Adds the names with their account, and reviews what the first update will do.
@@ -292,29 +274,17 @@ fn is_service_missing(terminal: &TerminalSession<'_>) -> bool {
     !terminal.is_dry_run() && service::is_missing(&terminal.invocation.command_names)
 }
 
-fn read_given_answers(
+/// How Dynflare is started, if the user need not be asked.
+fn given_start(
     arguments: &Args,
     terminal: &TerminalSession<'_>,
-) -> Result<GivenAnswers, EditError> {
-    let draft = new_draft(terminal)?;
-    // The daemon of a container has the same variables, so it would ignore the new file.
-    if Installation::current().container().is_some() && has_records_variable(terminal.environment) {
-        ConfigDraft::open(terminal.environment, &terminal.invocation.arguments)?
-            .check_can_change()?;
-    }
-
-    let mut options = add_options(arguments)?;
-    options.tests_writing = !terminal.is_dry_run();
-
-    let start = match arguments.generate.as_deref().map(StartMethod::parse_files) {
-        Some(Ok(start)) => Some(start),
-        Some(Err(reason)) => return Err(EditError::in_argument("--generate", &reason)),
+) -> Result<Option<StartMethod>, EditError> {
+    match arguments.generate.as_deref().map(StartMethod::parse_files) {
+        Some(Ok(start)) => Ok(Some(start)),
+        Some(Err(reason)) => Err(EditError::in_argument("--generate", &reason)),
         // The service is already installed, and loads the new file by itself.
-        None if terminal.environment.is_for_service() => Some(StartMethod::Manual),
-        None => None,
-    };
-    let exists = draft.path.symlink_metadata().is_ok();
-    Ok(GivenAnswers { draft, options, start, exists })
+        None => Ok(terminal.environment.is_for_service().then_some(StartMethod::Manual)),
+    }
 }
 
 /// A configuration with the settings among the arguments.
@@ -333,6 +303,11 @@ fn new_draft(terminal: &TerminalSession<'_>) -> Result<ConfigDraft, EditError> {
     if let Some((first, _)) = arguments.values().next() {
         draft.file.begin_paragraph(&[first], "From the options of `dynflare init`.");
     }
+
+    // The daemon of a container has the same variables, so it would ignore the new file.
+    if Installation::current().container().is_some() && has_records_variable(terminal.environment) {
+        ConfigDraft::open(terminal.environment, arguments)?.check_can_change()?;
+    }
     Ok(draft)
 }
 
@@ -349,7 +324,7 @@ fn add_options(arguments: &Args) -> Result<AddOptions, EditError> {
 
     let types = arguments.types.as_deref().map(parse_address_types).transpose();
     Ok(AddOptions {
-        records: split_records(arguments.names.iter().map(String::as_str)),
+        records: split_records(&arguments.names),
         provider: arguments.provider.as_deref().map(credentials::provider_argument).transpose()?,
         base_url: arguments.base_url.clone(),
         types: types.map_err(|reason| EditError::in_argument("--type", &reason))?,

@@ -18,9 +18,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::other_instances;
-use dynflare_config::{
-    self as config, ConfigNotice, Installation, InstallationKind, SecretsToRead, Settings,
-};
+use dynflare_config::{self as config, ConfigNotice, Installation, InstallationKind, Settings};
 use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::concerns::NameConcern;
 use dynflare_edit::draft::ConfigDraft;
@@ -245,10 +243,8 @@ pub(crate) async fn add_notifications(
         names.push(notifications::add(&mut edit, table.kind, table.toml, "")?);
     }
 
-    let settings = edit.draft.settings(SecretsToRead::Notifications)?;
     if !terminal.is_dry_run() {
-        terminal.wait("sending a test message", notifications::test_new(&settings, &names)).await?;
-        edit.note("a test message was sent; check that it has arrived");
+        terminal.wait("sending a test message", notifications::test_new(&mut edit, &names)).await?;
     }
     edit.summary =
         format!("added the notification target {}", quoted_list(names.iter().map(String::as_str)))
@@ -299,7 +295,7 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
     let kept = if has_service { other_instances::service_names() } else { Vec::new() };
     let records =
         settings.records.iter().filter(|record| record.location.overriding_origin().is_some());
-    let mut names: Vec<String> = records.map(|record| record.key().name.to_string()).collect();
+    let mut names: Vec<String> = records.map(|record| record.name().to_string()).collect();
     names.dedup();
     names.retain(|name| !kept.contains(name));
 

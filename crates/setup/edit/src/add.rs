@@ -85,17 +85,12 @@ impl AddOptions {
 }
 
 /// Why no name was added.
+#[derive(derive_more::From)]
 pub enum AddError {
     /// No account can update one of the names.
     NoAccount(Box<MissingAccount>),
     /// An error that another account would not solve.
     Other(EditError),
-}
-
-impl From<EditError> for AddError {
-    fn from(error: EditError) -> Self {
-        Self::Other(error)
-    }
 }
 
 /// Adds the records to the draft. A name that the account has already only gets the given options.
@@ -194,7 +189,7 @@ fn note_other_accounts(edit: &mut PreparedEdit, before: &Settings) {
             && !edit.named.contains_key(&key)
             && !edit.removed.contains(&key)
         {
-            others.push(format!("{}:{}", record.account, record.key().name));
+            others.push(format!("{}:{}", record.account, record.name()));
         }
     }
 

@@ -20,7 +20,6 @@ use dynflare_report::words::join_some;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One effect on one name.
-#[derive(Clone)]
 pub struct NameConcern {
     /// What causes it.
     pub kind: ConcernKind,
@@ -31,7 +30,6 @@ pub struct NameConcern {
 }
 
 /// The cause of a concern.
-#[derive(Clone)]
 pub enum ConcernKind {
     /// DNS shows an address that the proxy has hidden.
     RevealsAddress,
@@ -42,7 +40,6 @@ pub enum ConcernKind {
 }
 
 /// The values of a record set that a task offers to delete.
-#[derive(Clone)]
 pub struct DeletableRecords {
     pub(crate) place: RecordPlace,
     pub(crate) values: Vec<String>,

@@ -9,6 +9,7 @@ use dynflare_config::Settings;
 use dynflare_core::desired::Ownership;
 use dynflare_core::fault::Fault;
 use dynflare_core::record::{AccountRrSetKey, Record};
+use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::clean::Cleaner;
@@ -45,7 +46,7 @@ impl DeletionRequest {
     /// Reads the records, and finds the values that Dynflare manages or would take over.
     pub(super) async fn read(
         &self,
-        state: &StateHandle,
+        state: &SavedState,
         adapters: &OpenAdapters,
     ) -> Result<Vec<RecordDeletion>, EditError> {
         let mut deletions = Vec::new();
@@ -75,11 +76,11 @@ impl DeletionRequest {
         &self,
         place: &RecordPlace,
         found: FoundRecords,
-        state: &StateHandle,
+        state: &SavedState,
     ) -> RecordDeletion {
         let values = match self.chosen_values.get(&place.key) {
             Some(chosen) => chosen.clone(),
-            None => state.lock().managed_values(&place.key),
+            None => state.managed_values(&place.key),
         };
 
         // A record keeps its mark if the user gives it another address, so the saved state comes

@@ -16,9 +16,34 @@ pub(super) struct RrSetWrite<'w> {
 }
 
 impl RrSetWrite<'_> {
-    /// The steps for a provider that changes single records.
+    /// The steps for a provider that changes single records. A record is changed rather than
+    /// replaced.
     fn changes(&self) -> Vec<RecordChange> {
-        changes(&self.found.records, &self.wanted)
+        let current = &self.found.records;
+        let mut changes = Vec::new();
+        let mut unwanted = Vec::new();
+        for record in current {
+            match find_same_content(&self.wanted, record) {
+                Some(target) => changes.extend(update(record, target)),
+                None => unwanted.push(record),
+            }
+        }
+
+        let missing =
+            self.wanted.iter().filter(|record| find_same_content(current, record).is_none());
+        for pair in unwanted.into_iter().zip_longest(missing) {
+            match pair {
+                EitherOrBoth::Both(record, target) => changes.extend(update(record, target)),
+                EitherOrBoth::Left(record) => {
+                    changes.push(RecordChange::Delete { record: record.clone() });
+                }
+                EitherOrBoth::Right(target) => {
+                    let Record { key, content, attributes, .. } = target.clone();
+                    changes.push(RecordChange::Create { key, content, attributes });
+                }
+            }
+        }
+        changes
     }
 
     /// The step for a provider that replaces whole sets.
@@ -34,7 +59,6 @@ impl RrSetWrite<'_> {
 }
 
 /// What a task has done to one record set, or may have done.
-#[derive(Clone)]
 pub(super) struct DnsChange {
     pub(super) place: RecordPlace,
     /// The records that it has changed or deleted, as they were before.
@@ -188,33 +212,6 @@ async fn write_sets(
     let published =
         if adapter.needs_publication(zone) { adapter.publish(zone).await } else { Ok(()) };
     results.into_iter().map(|result| result.and_then(|()| published.clone())).collect()
-}
-
-/// The steps from the current records to the wanted ones. A record is changed rather than replaced.
-fn changes(current: &[Record], wanted: &[Record]) -> Vec<RecordChange> {
-    let mut changes = Vec::new();
-    let mut unwanted = Vec::new();
-    for record in current {
-        match find_same_content(wanted, record) {
-            Some(target) => changes.extend(update(record, target)),
-            None => unwanted.push(record),
-        }
-    }
-
-    let missing = wanted.iter().filter(|record| find_same_content(current, record).is_none());
-    for pair in unwanted.into_iter().zip_longest(missing) {
-        match pair {
-            EitherOrBoth::Both(record, target) => changes.extend(update(record, target)),
-            EitherOrBoth::Left(record) => {
-                changes.push(RecordChange::Delete { record: record.clone() });
-            }
-            EitherOrBoth::Right(target) => {
-                let Record { key, content, attributes, .. } = target.clone();
-                changes.push(RecordChange::Create { key, content, attributes });
-            }
-        }
-    }
-    changes
 }
 
 fn find_same_content<'r>(records: &'r [Record], other: &Record) -> Option<&'r Record> {

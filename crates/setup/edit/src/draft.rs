@@ -305,6 +305,11 @@ impl ConfigDraft {
     }
 }
 
+/// Whether the command line contains records.
+pub fn has_records_argument(arguments: &ConfigArguments) -> bool {
+    arguments.values().any(|(key, _)| key == "records")
+}
+
 /// Whether a variable contains the records.
 pub fn has_records_variable(environment: &Environment) -> bool {
     RECORDS_VARIABLES.iter().any(|name| environment.get(name).is_some())

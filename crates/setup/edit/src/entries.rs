@@ -35,7 +35,7 @@ pub struct ConfigEntry<'s> {
 impl<'s> ConfigEntries<'s> {
     /// Indexes all records, including the paused ones.
     pub fn new(settings: &'s Settings) -> Self {
-        let by_name = settings.all_records().into_group_map_by(|record| record.key().name.as_str());
+        let by_name = settings.all_records().into_group_map_by(|record| record.name().as_str());
         Self { settings, by_name }
     }
 
@@ -50,7 +50,7 @@ impl<'s> ConfigEntries<'s> {
             let selected = own.clone().filter(|record| selector.selects(record)).collect_vec();
             let Some(&record) = selected.first() else { continue };
 
-            let name = &record.key().name;
+            let name = record.name();
             let label = if has_one_account {
                 name.to_string()
             } else {
@@ -78,11 +78,8 @@ impl<'s> ConfigEntries<'s> {
             return EditError::usage(&head, "a service requests this name", Some(hint));
         }
 
-        let records = self
-            .settings
-            .all_records()
-            .map(|record| RecordIdentity::from(&record.account_rrset_key()));
-        let hint = missing_name_hint(&selector, records.collect_vec().iter());
+        let records = self.settings.all_records().map(RecordSettings::identity).collect_vec();
+        let hint = missing_name_hint(&selector, records.iter());
         let file = self
             .settings
             .config_file()
@@ -126,7 +123,7 @@ impl ConfigEntry<'_> {
             account: self.record.account.clone(),
             zone: self.record.zone.clone(),
             types: types.to_vec(),
-            name: self.record.key().name.clone(),
+            name: self.record.name().clone(),
         }
     }
 
@@ -170,16 +167,19 @@ pub(super) fn record_labels<'k>(
 }
 
 /// Lists names for a message, each of them once.
-pub fn list_names<'n, N: Display + Eq + Hash + 'n>(
-    names: impl IntoIterator<Item = &'n N>,
-) -> String {
+pub fn list_names(names: impl IntoIterator<Item: Clone + Display + Eq + Hash>) -> String {
     join_some(&names.into_iter().unique().collect_vec())
 }
 
 /// Splits what the user has typed into records. A comma in options does not separate.
-pub fn split_records<'w>(words: impl IntoIterator<Item = &'w str>) -> Vec<String> {
-    let words = words.into_iter().flat_map(|word| word.split(|c| c == ',' && !word.contains('?')));
-    words.map(str::trim).filter(|word| !word.is_empty()).map(str::to_owned).collect()
+pub fn split_records(words: impl IntoIterator<Item: AsRef<str>>) -> Vec<String> {
+    let mut records = Vec::new();
+    for word in words {
+        let word = word.as_ref();
+        let parts = word.split(|c| c == ',' && !word.contains('?')).map(str::trim);
+        records.extend(parts.filter(|part| !part.is_empty()).map(str::to_owned));
+    }
+    records
 }
 
 /// Adds options behind those that each record has.

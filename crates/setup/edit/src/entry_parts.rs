@@ -8,7 +8,7 @@ use itertools::Itertools as _;
 use std::fmt;
 
 /// The part before the options.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) enum EntryHead {
     /// All address types of a name whose zone the provider finds.
     Name { account: Option<String>, name: DomainName },
@@ -42,17 +42,14 @@ impl fmt::Display for EntryHead {
 
 /// Options in their order. The values keep the user's spelling, with its percent signs. An empty
 /// one removes its option.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, derive_more::Display, PartialEq, Eq, Hash)]
+#[display("{}", self.pairs().map(|(key, value)| format!("{key}={value}")).join("&"))]
 pub struct EntryOptions(Vec<(String, String)>);
 
 impl EntryOptions {
     /// Reads options as the user writes them behind a name.
     pub(crate) fn parse(text: &str) -> Self {
         option_pairs(text).collect()
-    }
-
-    pub(crate) fn one(key: &str, value: impl fmt::Display) -> Self {
-        Self(vec![(key.to_owned(), value.to_string())])
     }
 
     pub(crate) fn pairs(&self) -> impl Iterator<Item = (&str, &str)> {
@@ -80,14 +77,8 @@ impl<K: Into<String>, V: Into<String>> FromIterator<(K, V)> for EntryOptions {
     }
 }
 
-impl fmt::Display for EntryOptions {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.pairs().map(|(key, value)| format!("{key}={value}")).join("&"))
-    }
-}
-
 /// What changes in an existing entry. Everything else keeps the user's spelling.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct EntryEdit {
     pub(crate) head: Option<EntryHead>,
     pub(crate) options: EntryOptions,

@@ -63,7 +63,6 @@ impl RecordPlace {
 }
 
 /// The records of one name and type, as the provider has them.
-#[derive(Clone)]
 pub(crate) struct FoundRecords {
     pub(crate) account: String,
     pub(crate) adapter: Adapter,

@@ -33,7 +33,7 @@ pub(super) const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aa
 const DNS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// What visitors get for a name.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(super) struct NameAnswer {
     pub(super) sets: BTreeMap<RecordType, ExistingValues>,
     /// The wildcard that has these records, if the name has none of its own.

@@ -56,15 +56,10 @@ pub fn add(
 /// The name of another target with the same kind and values.
 fn find_duplicate<'s>(settings: &'s Settings, name: &str) -> Option<&'s String> {
     let target = settings.notify.get(name)?;
-    for (other_name, other) in &settings.notify {
-        if other_name != name
-            && other.kind.name == target.kind.name
-            && other.values == target.values
-        {
-            return Some(other_name);
-        }
-    }
-    None
+    let (duplicate, _) = settings.notify.iter().find(|(other_name, other)| {
+        *other_name != name && other.kind.name == target.kind.name && other.values == target.values
+    })?;
+    Some(duplicate)
 }
 
 /// Removes targets.
@@ -100,12 +95,14 @@ pub async fn test(settings: &Settings, names: &[String]) -> Result<(), EditError
 }
 
 /// Sends a test message to targets that are only saved if it succeeds.
-pub async fn test_new(settings: &Settings, names: &[String]) -> Result<(), EditError> {
-    let results = send_test(settings, names).await;
-    first_failure(settings, &results)?;
+pub async fn test_new(edit: &mut PreparedEdit, names: &[String]) -> Result<(), EditError> {
+    let settings = edit.draft.settings(SecretsToRead::Notifications)?;
+    let results = send_test(&settings, names).await;
+    first_failure(&settings, &results)?;
 
     // An earlier target with the same name may have lost a message.
-    note_tests(settings, &results).await;
+    note_tests(&settings, &results).await;
+    edit.note("a test message was sent; check that it has arrived");
     Ok(())
 }
 

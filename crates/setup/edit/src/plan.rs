@@ -21,7 +21,7 @@ use dynflare_report::block::Block;
 use std::collections::BTreeMap;
 
 /// What a change would do to DNS.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub struct DnsEffect {
     /// The changes and what they mean for visitors, without secrets.
     pub lines: Vec<Block>,
@@ -73,8 +73,7 @@ impl PreparedEdit {
             effect.lines.push(Block::Text(cleaner.clean(&line)));
         }
 
-        effect.concerns =
-            concerns::find(self, &changes, &effect.events, &self.saved_state()?.lock())?;
+        effect.concerns = concerns::find(self, &changes, &effect.events, &self.saved_state()?)?;
         Ok(effect)
     }
 
@@ -92,7 +91,7 @@ impl PreparedEdit {
             };
             effect.lines = self.describe(&effect.events, RoundMode::Plan, &settings)?;
             effect.replaces_address =
-                effect.events.iter().any(|event| replaces_address(event, &state.lock()));
+                effect.events.iter().any(|event| replaces_address(event, &state));
         }
 
         let mut deletions = Vec::new();
@@ -135,7 +134,9 @@ impl PreparedEdit {
                     continue;
                 }
                 edits.extend(
-                    entry.edits(EntryEdit::of_options(EntryOptions::one("proxied", "true"))),
+                    entry.edits(EntryEdit::of_options(EntryOptions::from_iter([(
+                        "proxied", "true",
+                    )]))),
                 );
                 names.push(entry.label.clone());
 

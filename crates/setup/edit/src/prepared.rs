@@ -16,8 +16,8 @@ use dynflare_config::Settings;
 use dynflare_config::record::removes_option;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
-use dynflare_engine::state::StateHandle;
 use dynflare_messages::hint::Hint;
 use dynflare_round_setup as round_setup;
 use std::collections::{BTreeMap, BTreeSet};
@@ -75,7 +75,7 @@ pub struct PreparedEdit {
 }
 
 /// What the user has asked for one record.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(super) struct NamedRecord {
     /// The keys of the options. They are applied even if the file has them already.
     pub(super) options: Vec<String>,
@@ -136,9 +136,9 @@ impl PreparedEdit {
     }
 
     /// A copy of the saved state, which is never written.
-    pub(super) fn saved_state(&self) -> Result<StateHandle, EditError> {
+    pub(super) fn saved_state(&self) -> Result<SavedState, EditError> {
         let settings = self.draft.settings_without_secrets()?;
-        Ok(StateHandle::new(round_setup::read_saved_state(&settings).saved_state, None))
+        Ok(round_setup::read_saved_state(&settings).saved_state)
     }
 
     /// The settings with the secrets that the round needs.

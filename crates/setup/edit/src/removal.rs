@@ -11,7 +11,7 @@ use crate::lookup::{self, RecordPlace};
 use crate::prepared::PreparedEdit;
 use crate::summary::TaskSummary;
 use dynflare_command::status;
-use dynflare_config::{RecordSelector, Settings};
+use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_messages::record::RecordIdentity;
@@ -275,7 +275,7 @@ pub fn emptied_accounts(edit: &PreparedEdit) -> Result<Vec<String>, EditError> {
 
 fn used_account_error(account: &str, settings: &Settings) -> EditError {
     let records = settings.all_records().filter(|record| record.account == account);
-    let names = records.map(|record| &record.key().name).collect_vec();
+    let names = records.map(RecordSettings::name).collect_vec();
     let users =
         if names.is_empty() { "`[discovery]` or `[serve]`".to_owned() } else { list_names(names) };
 

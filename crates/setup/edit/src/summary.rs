@@ -1,10 +1,9 @@
 //! What a task has done, in one sentence.
 
-use std::fmt;
-
 /// A sentence such as "added home.example.org". The names are kept apart, because the history
 /// repeats it for each one.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, derive_more::Display)]
+#[display("{start}{}{end}", names.as_deref().unwrap_or_default())]
 pub struct TaskSummary {
     start: String,
     names: Option<String>,
@@ -40,11 +39,5 @@ impl TaskSummary {
 impl<T: Into<String>> From<T> for TaskSummary {
     fn from(sentence: T) -> Self {
         Self { start: sentence.into(), ..Self::default() }
-    }
-}
-
-impl fmt::Display for TaskSummary {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.for_names(self.names.as_deref().unwrap_or_default()))
     }
 }

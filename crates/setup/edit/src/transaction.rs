@@ -91,7 +91,7 @@ struct Transaction<'t> {
 }
 
 /// Whether the files have their new content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(PartialEq, Eq)]
 enum SavingProgress {
     NotSaved,
     Saved,
@@ -210,7 +210,7 @@ impl<'t> Transaction<'t> {
         self.check_daemon_uses_file().await?;
 
         let deletions = match &self.edit.deletion {
-            Some(request) => request.read(&self.state, &draft.adapters).await?,
+            Some(request) => request.read(&self.state_before, &draft.adapters).await?,
             None => Vec::new(),
         };
         self.update_records(planned).await?;
@@ -381,7 +381,7 @@ impl<'t> Transaction<'t> {
 
     fn finish(mut self) -> TaskResult {
         self.result.has_changed_config =
-            self.edit.draft.has_changes() || !self.edit.removed.is_empty();
+            self.edit.draft.has_changes() || self.edit.removes_records();
         for path in self.edit.draft.abandoned_secrets() {
             // A user of the page may have no access to the files.
             let step = if self.edit.draft.is_for_browser {

@@ -51,7 +51,7 @@ pub(super) fn render(
             @let names =
                 settings.all_records().filter(
                     |record| record.account == *account
-                ).map(|record| record.key().name.as_str());
+                ).map(|record| record.name().as_str());
             @let names = names.chain(
                 records.iter().map(|record| record.record.name.as_str())
             ).unique().collect_vec();

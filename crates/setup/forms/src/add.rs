@@ -45,7 +45,7 @@ pub async fn answer(
     if !page.is_submitted || options.records.is_empty() {
         return Err(names_page(page, &[]));
     }
-    if form.get("other").is_some() {
+    if form.has("other") {
         return Err(provider_page(page, &[], &html! {}));
     }
 
@@ -85,7 +85,7 @@ fn read_records(form: &FormData) -> Vec<String> {
 fn read_account(page: &FormPage, provider: &str) -> Result<NewAccount, ServerResponse> {
     let info = providers::find(provider)
         .map_err(|reason| provider_page(page, &[Problem::error(reason)], &html! {}))?;
-    if page.form.get("has_credentials").is_none() {
+    if !page.form.has("has_credentials") {
         return Err(credentials_page(page, info, &[], &html! {}));
     }
 
@@ -190,7 +190,7 @@ fn names_page(page: &FormPage, problems: &[Problem]) -> ServerResponse {
         (names_field(page, true))
         (
             choice(
-                "checkbox", "proxied", "true", page.form.get("proxied").is_some(),
+                "checkbox", "proxied", "true", page.form.has("proxied"),
                 "Hide my address behind Cloudflare's proxy"
             )
         )
@@ -222,10 +222,7 @@ fn provider_page(page: &FormPage, problems: &[Problem], notes: &Markup) -> Serve
     let mut all = providers::all();
     all.sort_by_key(|info| info.name.to_lowercase());
     let mut offered = providers::similar(page.form.text("provider"));
-    if offered.is_empty()
-        || page.form.text("provider").is_empty()
-        || page.form.get("other").is_some()
-    {
+    if offered.is_empty() || page.form.text("provider").is_empty() || page.form.has("other") {
         offered = COMMON.into_iter().filter_map(registry::find).collect();
     }
 

@@ -160,22 +160,18 @@ impl BrowserTasks {
         page: FormPage,
     ) -> RoutingOutcome<'a> {
         let response = match (page.frame.route, page.is_submitted) {
-            (PageRoute::Login, _) => layout::redirect(PageRoute::Home.address()),
+            (PageRoute::Login, _) => layout::redirect(PageRoute::Home.address()).into(),
             (_, true) if !sessions::is_own_form(request, &page.form, &page.frame.token) => {
-                foreign_form(&page.frame)
+                foreign_form(&page.frame).into()
             }
-            (PageRoute::Logout, true) => self.login.log_out(request),
-            (PageRoute::Check, true) => {
-                return RoutingOutcome::Answer(EventualResponse::Later(Box::pin(self.check(page))));
-            }
+            (PageRoute::Logout, true) => self.login.log_out(request).into(),
+            (PageRoute::Check, true) => EventualResponse::Later(Box::pin(self.check(page))),
             (route, _) if tasks::ROUTES.contains(&route) => {
-                return RoutingOutcome::Answer(EventualResponse::Later(Box::pin(
-                    self.run_task(page),
-                )));
+                EventualResponse::Later(Box::pin(self.run_task(page)))
             }
             _ => return RoutingOutcome::Status(page.frame),
         };
-        RoutingOutcome::Answer(response.into())
+        RoutingOutcome::Answer(response)
     }
 
     async fn check(&self, page: FormPage) -> ServerResponse {
@@ -183,7 +179,7 @@ impl BrowserTasks {
 
         // If the queue is full, a check starts anyway. A reload also ends the waiting times after
         // failures.
-        if page.form.get("retry").is_some() {
+        if page.form.has("retry") {
             self.triggers.try_send(Trigger::Reload(ReloadCause::Requested)).ok();
         }
         self.triggers.try_send(Trigger::Kick).ok();

@@ -221,7 +221,7 @@ pub(super) fn after_lost_form(request: &IncomingRequest<'_>) -> ServerResponse {
 
 /// The page before the first attempt.
 pub(super) fn first_page(request: &IncomingRequest<'_>) -> ServerResponse {
-    if FormData::of(request).get(LOST_FORM).is_none() {
+    if !FormData::of(request).has(LOST_FORM) {
         return page(request, &[]);
     }
 

@@ -6,7 +6,6 @@ use crate::layout::{FormField, FormPage, redirect};
 use crate::page_task::PageTask;
 use crate::reach;
 use dynflare_config::RecordSettings;
-use dynflare_config::record::option_pairs;
 use dynflare_core::record_notation::split_options;
 use dynflare_daemon::page::{PageBody, PageRoute, hidden, name_address, name_page};
 use dynflare_edit::draft::ConfigDraft;
@@ -15,7 +14,7 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::removal::{self, RemovalKind};
 use dynflare_edit::{EditError, options};
 use dynflare_messages::problem::Problem;
-use dynflare_net::encoding::{from_form, percent};
+use dynflare_net::encoding::percent;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_report::words::{capitalize, join_and};
@@ -82,7 +81,7 @@ impl ConfiguredName {
 
         Ok(Self {
             account: record.account.clone(),
-            name: record.key().name.to_string(),
+            name: record.name().to_string(),
             provider: draft.provider_of(&record.account),
             has_addresses,
             has_paused_entries,
@@ -119,10 +118,7 @@ impl ConfiguredName {
 /// The value of a record's option `source`, or an empty text.
 fn source_option(record: &RecordSettings) -> String {
     let (_, options) = split_options(&record.text);
-    match option_pairs(options).filter(|(key, _)| *key == "source").last() {
-        Some((_, value)) => from_form(value),
-        None => String::new(),
-    }
+    FormData::parse(options).text("source").to_owned()
 }
 
 /// The name of the hidden field with the value that the form has shown.
@@ -257,7 +253,7 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
     }
 
     let given = changed.iter().map(|(key, value)| (*key, percent(value))).collect();
-    let is_for_addresses = configured.has_addresses && page.form.get(&shown_field("ttl")).is_some();
+    let is_for_addresses = configured.has_addresses && page.form.has(&shown_field("ttl"));
     let selector =
         if is_for_addresses { format!("{selector}:A+AAAA") } else { selector.to_owned() };
 

@@ -1,7 +1,7 @@
 //! The fields for a new notification target.
 
 use crate::layout::{FormField, FormPage, choice, label};
-use dynflare_config::{ConfigEditor, SecretsToRead};
+use dynflare_config::ConfigEditor;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, notifications};
 use dynflare_provider::registry::FieldVisibility;
@@ -149,9 +149,7 @@ pub async fn add_target(edit: &mut PreparedEdit, page: &FormPage) -> Result<Stri
         .map_err(|cause| error(&cause))?;
     let name = notifications::add(edit, kind.name, table, page.form.text("label"))?;
 
-    let settings = edit.draft.settings(SecretsToRead::Notifications)?;
-    notifications::test_new(&settings, std::slice::from_ref(&name)).await?;
-    edit.note("a test message was sent; check that it has arrived");
+    notifications::test_new(edit, std::slice::from_ref(&name)).await?;
     Ok(name)
 }
 
@@ -159,6 +157,7 @@ pub async fn add_target(edit: &mut PreparedEdit, page: &FormPage) -> Result<Stri
 mod tests {
     use super::*;
     use crate::form::FormData;
+    use dynflare_config::SecretsToRead;
     use dynflare_config::{ConfigArguments, Environment};
     use dynflare_edit::draft::ConfigDraft;
 

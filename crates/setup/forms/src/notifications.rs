@@ -36,8 +36,7 @@ pub(super) fn render(
         (page.field(&FormField::plain("label", "Name (optional)", hint), false))
         button.primary { "Test and save" }
     };
-    let is_open =
-        settings.notify.is_empty() || page.is_submitted && page.form.get("label").is_some();
+    let is_open = settings.notify.is_empty() || page.is_submitted && page.form.has("label");
 
     let warnings = warnings(&settings);
     let content = html! {

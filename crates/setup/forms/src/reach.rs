@@ -37,7 +37,7 @@ pub(super) async fn answer(
         EditError::usage("cannot check this name", "it is not in the configuration", None)
     })?;
 
-    let name = record.key().name.as_str();
+    let name = record.name().as_str();
     let title = format!("Can visitors reach {name}?");
     let form = html! {
         div.card.panel { (form(page, page.form.text("name"))) }

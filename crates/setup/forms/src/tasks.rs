@@ -11,7 +11,7 @@ use dynflare_config::{ConfigArguments, Environment};
 use dynflare_daemon::page::{PageRoute, hidden, prose};
 use dynflare_daemon::trigger::{Trigger, TriggerSender};
 use dynflare_edit::add::AddOptions;
-use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::draft::{ConfigDraft, has_records_argument};
 use dynflare_edit::entries::list_names;
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
@@ -124,7 +124,7 @@ impl TaskPages {
         draft.is_for_browser = true;
         draft.adapters = self.adapters.clone();
 
-        if self.arguments.values().any(|(key, _)| key == "records") {
+        if has_records_argument(&self.arguments) {
             let cause = "the names are arguments of `dynflare run`";
             return Err(EditError::failed(
                 "cannot change the configuration",
@@ -153,7 +153,7 @@ impl TaskPages {
         let task = match page.frame.route {
             PageRoute::Name => name::change(draft.clone(), page),
             PageRoute::Accounts => accounts::change(draft.clone(), page).await,
-            _ if page.form.get("test").is_some() => {
+            _ if page.form.has("test") => {
                 return notifications::test(&draft, page, &self.confirmations).await;
             }
             _ => notifications::change(draft.clone(), page).await,
@@ -263,11 +263,11 @@ impl TaskPages {
         }
 
         for (index, concern) in shown.concerns.iter().enumerate() {
-            if page.form.get(&deletion_field(index)).is_some() {
+            if page.form.has(&deletion_field(index)) {
                 task.edit.delete_other_family(concern)?;
             }
         }
-        let shortens_ttls = page.form.get("shorten_ttl").is_some();
+        let shortens_ttls = page.form.has("shorten_ttl");
         if shortens_ttls {
             task.edit.shorten_ttls()?;
         }

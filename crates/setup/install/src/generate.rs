@@ -37,14 +37,17 @@ pub struct Args {
 }
 
 /// A configuration file that the user has named.
-struct SelectedConfig {
+#[derive(Debug)]
+pub struct SelectedConfig {
     /// The option or the variable that names it.
     origin: &'static str,
-    path: PathBuf,
+    /// The file, which need not exist.
+    pub path: PathBuf,
 }
 
 impl SelectedConfig {
-    fn find(invocation: &Invocation, environment: &Environment) -> Option<Self> {
+    /// The file of `--config`, or else that of the variable.
+    pub fn find(invocation: &Invocation, environment: &Environment) -> Option<Self> {
         if let Some(path) = invocation.arguments.file() {
             return Some(Self { origin: "--config", path: path.to_owned() });
         }

@@ -114,7 +114,7 @@ pub struct NewServiceConfig {
 }
 
 /// What [`install_without_password`] has done.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub enum ServiceInstallation {
     /// The service is running.
     Done,

@@ -13,11 +13,12 @@ use dynflare_command::runtime::block_on;
 use dynflare_config::{
     self as config, Environment, Installation, SETUP_LISTEN, default_config_paths,
 };
-use dynflare_edit::draft::{ConfigDraft, has_records_variable};
+use dynflare_edit::EditError;
+use dynflare_edit::draft::{ConfigDraft, has_records_argument, has_records_variable};
 use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::state_file;
+use dynflare_install::generate::SelectedConfig;
 use dynflare_messages::container;
-use dynflare_messages::problem::Problem;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -38,7 +39,7 @@ pub fn prepare_first_start(
 ) -> Option<Exit> {
     let Request { listen, path } = match find_request(invocation, environment) {
         Ok(request) => request?,
-        Err(problem) => return Some(output.fail(&problem, Exit::Usage)),
+        Err(error) => return Some(error.report(NOTHING_WRITTEN, output)),
     };
 
     if listen.is_none() {
@@ -66,7 +67,7 @@ pub fn prepare_first_start(
 fn find_request(
     invocation: &Invocation,
     environment: &Environment,
-) -> Result<Option<Request>, Problem> {
+) -> Result<Option<Request>, EditError> {
     let address = environment.get(SETUP_LISTEN);
     let has_password =
         config::PAGE_PASSWORD_VARIABLES.iter().any(|name| environment.get(name).is_some());
@@ -74,12 +75,10 @@ fn find_request(
         return Ok(None);
     }
 
-    let has_records = has_records_variable(environment)
-        || invocation.arguments.values().any(|(key, _)| key == "records");
-    let given =
-        invocation.arguments.file().or_else(|| environment.get("DYNFLARE_CONFIG").map(Path::new));
-    let paths = match given {
-        Some(path) => vec![path.to_owned()],
+    let has_records =
+        has_records_variable(environment) || has_records_argument(&invocation.arguments);
+    let paths = match SelectedConfig::find(invocation, environment) {
+        Some(selected) => vec![selected.path],
         None => default_config_paths(environment),
     };
     // A file that cannot be accessed counts as existing.
@@ -90,11 +89,8 @@ fn find_request(
         return Ok(None);
     }
 
-    let fail = |cause: &str, hint: &str| {
-        Err(Problem::error("cannot create a configuration")
-            .with_cause(cause)
-            .with_hint(hint)
-            .with_line(NOTHING_WRITTEN))
+    let fail = |cause: &str, hint| {
+        Err(EditError::usage("cannot create a configuration", cause, Some(hint)))
     };
 
     // The image has none of these directories, so an existing one was mounted for the

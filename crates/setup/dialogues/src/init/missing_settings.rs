@@ -31,20 +31,20 @@ pub(super) fn missing_settings(previous: &str, new: &str) -> Vec<String> {
     missing.retain(|name| !new_names.contains(name));
 
     for (key, value) in previous.iter().filter(|(key, _)| key.get_ref() != "records") {
-        match (value.get_ref(), new.get(&**key.get_ref()).map(Spanned::get_ref)) {
+        let key: &str = key.get_ref();
+        let full_key = |name: &Spanned<_>| format!("`{key}.{}`", name.get_ref());
+        match (value.get_ref(), new.get(key).map(Spanned::get_ref)) {
             // A table with tables, such as `[notify.ntfy]`.
             (DeValue::Table(tables), Some(DeValue::Table(known))) => {
                 let lost = tables.keys().filter(|name| !known.contains_key(&**name.get_ref()));
-                missing.extend(lost.map(|name| format!("`{}.{}`", key.get_ref(), name.get_ref())));
+                missing.extend(lost.map(full_key));
             }
             (DeValue::Table(tables), None)
                 if tables.values().all(|value| value.get_ref().is_table()) =>
             {
-                missing.extend(
-                    tables.keys().map(|name| format!("`{}.{}`", key.get_ref(), name.get_ref())),
-                );
+                missing.extend(tables.keys().map(full_key));
             }
-            (_, None) => missing.push(format!("`{}`", key.get_ref())),
+            (_, None) => missing.push(format!("`{key}`")),
             _ => {}
         }
     }

@@ -11,6 +11,7 @@ use dynflare_edit::entries::split_records;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_report::words::join_some;
+use itertools::Itertools as _;
 use std::path::Path;
 
 /// Fails unless the user agrees to replace a file with this text.
@@ -21,7 +22,7 @@ pub(super) async fn confirm_overwriting(
 ) -> Result<(), EditError> {
     let records = ConfigEditor::parse(text).unwrap_or_default().records();
     if !records.is_empty() {
-        let names = join_some(&records.iter().map(|record| full_name(record)).collect::<Vec<_>>());
+        let names = join_some(&records.iter().map(|record| full_name(record)).collect_vec());
         terminal.say(&format!(
             "A new configuration no longer updates {names}. To add a name instead, use `dynflare \
              add NAME`."
@@ -86,9 +87,8 @@ pub(super) async fn offer_page(
 
 pub(super) async fn ask_start(terminal: &TerminalSession<'_>) -> Result<StartMethod, EditError> {
     let offered = StartMethod::offered();
-    let others: Vec<String> = offered[1..].iter().map(ToString::to_string).collect();
-    terminal
-        .say(&format!("Other ways to start Dynflare: {} (? explains them).", others.join(", ")));
+    let others = offered[1..].iter().join(", ");
+    terminal.say(&format!("Other ways to start Dynflare: {others} (? explains them)."));
 
     let default = offered[0].to_string();
     loop {

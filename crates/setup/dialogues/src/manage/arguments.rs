@@ -124,11 +124,15 @@ impl EditCommand<'_> {
 
     /// Whether new credentials come from the user's answers.
     pub(super) fn asks_for_credentials(self) -> bool {
-        matches!(
-            self,
-            Self::Add(AddArgs { credentials, .. }) | Self::Login(LoginArgs { credentials, .. })
-                if !credentials.is_given()
-        )
+        match self {
+            Self::Add(add) => !add.credentials.is_given(),
+            Self::Login(login) => !login.credentials.is_given(),
+            Self::Set(_)
+            | Self::Remove(_)
+            | Self::AddNotification(_)
+            | Self::RemoveNotifications(_)
+            | Self::Page(_) => false,
+        }
     }
 }
 
@@ -140,7 +144,7 @@ impl AddArgs {
             self.names.iter().cloned().partition(is_option);
         let shared = options::encode(&words)?;
 
-        let mut records = split_records(names.iter().map(String::as_str));
+        let mut records = split_records(names);
         require_names(&records, "add")?;
         if !shared.is_empty() {
             append_options(&mut records, &shared.to_string());

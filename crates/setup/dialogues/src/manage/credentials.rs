@@ -7,6 +7,7 @@ use dynflare_config::{ConfigArguments, secret_from_prompt_answer, secret_from_va
 use dynflare_edit::EditError;
 use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::config_keys::is_reference;
+use dynflare_edit::draft::has_records_argument;
 use dynflare_edit::providers::{self, asked_fields};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest::nearest;
@@ -42,7 +43,7 @@ pub(crate) fn reject_arguments(arguments: &ConfigArguments) -> Result<(), EditEr
             Some("write it to a file, and set `--token-file` to this file"),
         ));
     }
-    if arguments.values().any(|(key, _)| key == "records") {
+    if has_records_argument(arguments) {
         return Err(EditError::in_argument(
             "--record",
             "this command takes the names as arguments",

@@ -17,7 +17,7 @@ pub(super) async fn prepare(
     arguments: &RemoveArgs,
     terminal: &TerminalSession<'_>,
 ) -> Result<PreparedEdit, EditError> {
-    let names = split_records(arguments.names.iter().map(String::as_str));
+    let names = split_records(&arguments.names);
     let mut edit = if arguments.delete_records {
         removal::remove(draft, &names, RemovalKind::DeleteRecords)?
     } else if arguments.keep_records || arguments.yes {

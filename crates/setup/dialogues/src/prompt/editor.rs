@@ -20,7 +20,7 @@ const MIN_COLUMNS: usize = 12;
 pub(super) const ERASE_BELOW: &str = "\u{1b}[J";
 
 /// An item of a list.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone)]
 pub(crate) struct ListItem {
     /// The answer if the item is chosen.
     pub(crate) id: &'static str,

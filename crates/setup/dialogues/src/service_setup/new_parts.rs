@@ -14,11 +14,11 @@ use dynflare_config::{
 };
 use dynflare_core::record_notation::RecordNotation;
 use dynflare_edit::EditError;
-use dynflare_edit::draft::{ConfigDraft, has_records_variable};
+use dynflare_edit::draft::{ConfigDraft, has_records_argument, has_records_variable};
 use dynflare_edit::providers;
 use dynflare_edit::signals::until_interrupted;
 use dynflare_install::argument_settings::{arguments_for, set_arguments};
-use dynflare_install::generate::absolute_path;
+use dynflare_install::generate::{SelectedConfig, absolute_path};
 use dynflare_install::service::configuration::{
     lock, service_arguments, sudo_home, with_service_rights,
 };
@@ -37,7 +37,7 @@ struct NewParts {
 }
 
 /// Where the configuration comes from.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(PartialEq, Eq)]
 enum ConfigSource {
     /// The service already has one.
     Installed,
@@ -183,14 +183,8 @@ fn find_source(
     invocation: &Invocation,
     environment: &Environment,
 ) -> Result<ConfigSource, Vec<Diagnostic>> {
-    let arguments = &invocation.arguments;
-    let has_names = arguments.values().any(|(key, _)| key == "records");
-    let selected = arguments
-        .file()
-        .map(Path::to_owned)
-        .or_else(|| environment.get("DYNFLARE_CONFIG").map(PathBuf::from));
-
-    if let Some(path) = selected {
+    let has_names = has_records_argument(&invocation.arguments);
+    if let Some(SelectedConfig { path, .. }) = SelectedConfig::find(invocation, environment) {
         if has_names {
             let message = "`--config` cannot be combined with names";
             let hint = format!("add the names to `records` in {}", path.display());
@@ -315,7 +309,7 @@ fn from_command_line(
         Err(_) if installed && in_variables.is_empty() => {}
         Err(errors) => return Err(errors),
     }
-    Ok((new, dynflare_edit::entries::split_records(records.iter().map(String::as_str))))
+    Ok((new, dynflare_edit::entries::split_records(records)))
 }
 
 /// The records as the user has written them.

@@ -44,7 +44,7 @@ impl<'s> AccountSearch<'s> {
             return Ok(());
         };
         Err(AddError::NoAccount(Box::new(MissingAccount {
-            name: record.key().name.clone(),
+            name: record.name().clone(),
             names,
             provider,
             refusals,
@@ -84,7 +84,7 @@ impl<'s> AccountSearch<'s> {
         let mut by_domain = BTreeMap::new();
         for record in self.before.all_records() {
             if self.accounts.get(&record.account).is_some_and(|info| info.has_public_zones()) {
-                for domain in with_parents(&record.key().name) {
+                for domain in with_parents(record.name()) {
                     by_domain.entry(domain).or_insert(record.account.as_str());
                 }
             }

@@ -46,8 +46,8 @@ impl AccountTrial<'_> {
     ) -> (Vec<NewEntry>, Vec<NewEntry>) {
         let mut known = KnownDomains::default();
         for record in self.records() {
-            known.parents.insert(record.key().name.parent());
-            known.names_and_zones.insert(record.key().name.clone());
+            known.parents.insert(record.name().parent());
+            known.names_and_zones.insert(record.name().clone());
             known.names_and_zones.extend(record.zone.clone());
         }
 

@@ -92,7 +92,7 @@ pub async fn suggest_provider(
 pub fn similar_name(draft: &ConfigDraft, name: &DomainName) -> Option<String> {
     let settings = draft.settings_without_secrets().ok()?;
     let known: BTreeSet<DomainName> =
-        settings.all_records().map(|record| lookup::likely_domain(&record.key().name)).collect();
+        settings.all_records().map(|record| lookup::likely_domain(record.name())).collect();
 
     let domain = lookup::likely_domain(name);
     if known.contains(&domain) {

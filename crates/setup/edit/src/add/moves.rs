@@ -60,7 +60,7 @@ impl EntryMoves {
             && given.get("proxied").is_none()
         {
             options.push("proxied", "true");
-            self.proxied.push(record.key().name.to_string());
+            self.proxied.push(record.name().to_string());
         }
 
         let entry_edit = EntryEdit { head: Some(head.clone()), options };
@@ -95,7 +95,7 @@ impl EntryMoves {
         let Some(first) = self.records.first() else { return Ok(()) };
 
         let paused = self.records.iter().find(|record| record.is_paused);
-        let next_step = match paused.map(|record| &record.key().name) {
+        let next_step = match paused.map(RecordSettings::name) {
             Some(name) => format!(
                 "{name} is paused, so it only gets records in the new account after `dynflare set \
                  {name} paused=false`"
@@ -103,10 +103,10 @@ impl EntryMoves {
             None => format!(
                 "to delete them, run `dynflare remove {}:{} --delete-records`",
                 first.account,
-                first.key().name
+                first.name()
             ),
         };
-        let names = list_names(self.records.iter().map(|record| &record.key().name));
+        let names = list_names(self.records.iter().map(RecordSettings::name));
         if !may_share_records(&edit.draft, &first.account, account) || paused.is_some() {
             edit.note(format!(
                 "the DNS records of {names} in the previous account keep their last address; \
@@ -140,10 +140,8 @@ pub(super) async fn read_previous_answers(
 
     for (account, records) in moved.into_group_map_by(|record| &record.account) {
         let state = edit.saved_state()?;
-        for (name, records) in
-            records.iter().copied().into_group_map_by(|record| &record.key().name)
-        {
-            edit.moved.insert(name.clone(), saved_answer(&records, &state.lock()));
+        for (name, records) in records.iter().copied().into_group_map_by(|record| record.name()) {
+            edit.moved.insert(name.clone(), saved_answer(&records, &state));
         }
 
         let provider = edit.draft.provider_of(account);

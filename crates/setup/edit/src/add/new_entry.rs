@@ -192,7 +192,7 @@ impl NewEntry {
     }
 
     pub(super) fn name(&self) -> &DomainName {
-        &self.record.key().name
+        self.record.name()
     }
 
     pub(super) fn was_refused_by(&self, account: &str) -> bool {
@@ -212,7 +212,7 @@ impl NewEntry {
         let has_one_account = entries.iter().map(|entry| &entry.record.account).all_equal();
         let selector = RecordSelector {
             account: has_one_account.then(|| record.account.clone()),
-            name: record.key().name.to_string(),
+            name: record.name().to_string(),
             types: entries.iter().flat_map(|entry| entry.types.clone()).collect(),
         };
 

@@ -28,7 +28,7 @@ use itertools::Itertools as _;
 const AUTOMATIC_SECONDS: u32 = 300;
 
 /// Why an account is tried.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum TrialKind {
     /// The configuration has it.
     Saved,

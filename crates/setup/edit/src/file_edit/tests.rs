@@ -135,7 +135,7 @@ fn the_browser_cannot_name_files_or_programs() {
         FileEdit::ChangeEntries(
             [("a.org".to_owned(), EntryEdit::of_head(head("a.org?source=command")))].into(),
         ),
-        FileEdit::AddEntry(head("cf"), EntryOptions::one("ttl", "60&source=command:id")),
+        FileEdit::AddEntry(head("cf"), EntryOptions::from_iter([("ttl", "60&source=command:id")])),
         FileEdit::NameAccount("a.org?source=command:id&comment=".to_owned()),
         account("a", "rfc2136", &[("server", " cmd:id")]),
         account("a", "externaldns", &[("ca_file", "/etc/shadow")]),

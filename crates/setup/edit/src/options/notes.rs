@@ -82,7 +82,7 @@ pub(crate) fn after_update(edit: &PreparedEdit, events: &[RecordEvent]) -> Vec<H
 fn explain(event: &RecordEvent, options: &[String], is_for_browser: bool) -> Option<String> {
     let is_named = |option: &str| options.iter().any(|key| key == option);
     let is_proxied = event.is_proxied() == Some(true);
-    let values = event.desired.iter().flat_map(|desired| &desired.values);
+    let values = event.desired_values().iter();
     let is_private = values
         .filter_map(|value| value.parse().ok())
         .any(|address| check_publishable(address).is_err());

@@ -116,7 +116,7 @@ pub(super) fn require_one_account(
 ) -> Result<(), EditError> {
     let labels = entries.iter().map(|entry| entry.label.as_str()).unique().collect_vec();
     if labels.len() > 1 {
-        let head = format!("cannot set `{key}` for {}", entries[0].record.key().name);
+        let head = format!("cannot set `{key}` for {}", entries[0].record.name());
         let hint = format!("name one of {}", quoted_list(labels));
         return Err(EditError::usage(&head, "the name is in several accounts", Some(&hint)));
     }

@@ -16,7 +16,7 @@ impl PreparedEdit {
     pub fn shorten_ttls(&mut self) -> Result<(), EditError> {
         let mut requests = Vec::new();
         for long in std::mem::take(&mut self.long_ttls) {
-            let options = EntryOptions::one("ttl", long.recommended);
+            let options = EntryOptions::from_iter([("ttl", long.recommended.to_string())]);
             requests.push(OptionRequest { selector: long.selector.clone(), options, types: None });
             self.shortened_ttls.push(long);
         }

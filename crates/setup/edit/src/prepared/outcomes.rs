@@ -68,7 +68,7 @@ impl PreparedEdit {
 
         // One mistyped name or one alias must not keep all others from getting working credentials.
         if self.new_credentials.is_some() && events.iter().any(has_reached_provider) {
-            relevant.retain(|event| !fails_with_any_credentials(event, &state.lock()));
+            relevant.retain(|event| !fails_with_any_credentials(event, &state));
         }
         Ok(relevant)
     }

@@ -18,7 +18,8 @@ impl PreparedEdit {
         &self,
         settings: &Settings,
     ) -> Result<Vec<RecordEvent>, EditError> {
-        Ok(self.round(settings, &self.saved_state()?, RoundMode::Plan, &Interrupt::default()).await)
+        let state = StateHandle::new(self.saved_state()?, None);
+        Ok(self.round(settings, &state, RoundMode::Plan, &Interrupt::default()).await)
     }
 
     /// Runs a round for the records of this change.

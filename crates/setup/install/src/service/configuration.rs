@@ -105,11 +105,8 @@ pub fn lock(draft: &ConfigDraft, output: &Output) -> Result<ConfigLock, Exit> {
 pub fn sudo_home(environment: &Environment) -> Option<String> {
     let user = environment.get("SUDO_USER")?;
     let users = fs::read_to_string("/etc/passwd").ok()?;
-    let fields = users
-        .lines()
-        .map(|line| line.split(':').collect::<Vec<_>>())
-        .find(|fields| fields[0] == user)?;
-    fields.get(5).map(|home| (*home).to_owned())
+    let line = users.lines().find(|line| line.split(':').next() == Some(user))?;
+    line.split(':').nth(5).map(str::to_owned)
 }
 
 /// Checks the configuration of the service, or the draft that replaces it, as the service will load

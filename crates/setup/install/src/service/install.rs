@@ -40,7 +40,7 @@ pub(super) const NOTE: &str = "Created by `dynflare service install`, which repl
 const LOG_LINES: usize = 15;
 
 /// What happens after the files were written.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum StartPolicy {
     /// The service starts now and with the system.
     Enable,

@@ -78,7 +78,7 @@ impl LastPage<'_> {
         page: &FormPage,
     ) -> Result<SetupResult, EditError> {
         let form = &page.form;
-        if form.get("shorten_ttl").is_some() {
+        if form.has("shorten_ttl") {
             edit.shorten_ttls()?;
         }
         if !form.text("password").trim().is_empty() {
