@@ -54,11 +54,17 @@ const DENY: &[&str] =
 /// Runs a command that installs packages, and keeps their services stopped and disabled.
 const WITHOUT_SERVICES: &str = include_str!("test/without-services.sh");
 
+/// Gives the lints the macros and build scripts that were compiled for the tests. The lints cannot
+/// use the other libraries, but links to them need no space.
+const SHARE_MACROS: &str = "mkdir -p lints/debug/deps
+    cp -a debug/build debug/.fingerprint lints/debug
+    ln debug/deps/*.so debug/deps/*.rlib debug/deps/*.rmeta lints/debug/deps";
+
 /// The packages that can replace a part of the C compiler.
 const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
 
 /// Most tests wait for servers, so more of them run at once than there are processors.
-const TEST_THREADS: usize = 6;
+const TEST_THREADS: usize = 7;
 
 /// The tests that a quick run leaves out although they need no installed program, because they are
 /// slow.
@@ -130,13 +136,18 @@ pub(crate) fn run() -> Result<(), String> {
 /// Runs the checks with the lowest priority, and returns the output of the failed ones. They have
 /// their own folder, because some tests run cargo, which would wait for their lock.
 fn run_checks_in_background() -> Vec<(&'static str, String)> {
+    let folder = target_folder().join("lints");
+    if !folder.exists() {
+        // If this fails, cargo compiles what is missing.
+        let mut share = Command::new("sh");
+        share.args(["-ec", SHARE_MACROS]).current_dir(target_folder()).status().ok();
+    }
+
     let mut failures = Vec::new();
     for (name, arguments) in CHECKS {
         let mut cargo = build_command("nice");
         cargo.args(["-n", "19", "cargo", "--quiet"]).args(*arguments);
-        if let Err(output) =
-            show_output(cargo.env("CARGO_TARGET_DIR", target_folder().join("lints")), |_| {})
-        {
+        if let Err(output) = show_output(cargo.env("CARGO_TARGET_DIR", &folder), |_| {}) {
             failures.push((*name, output));
         }
     }
