@@ -100,7 +100,10 @@ pub(crate) fn run() -> Result<(), String> {
     // not be replaced.
     report.time("compiler", || install_packages(|package| BUILD_PACKAGES.contains(&package)));
     let installation = std::thread::spawn(install_all);
-    report.run(&[("build", &["test", "--workspace", "--no-run"])]);
+    report.build();
+
+    // The lints use the time in which the other steps wait.
+    let checks = std::thread::spawn(run_checks_in_background);
     let missing =
         report.time("packages and downloads", || installation.join().expect("it does not panic"));
 
@@ -114,8 +117,6 @@ pub(crate) fn run() -> Result<(), String> {
         report.check("dependencies", Command::new(downloads::cargo_deny()).args(DENY));
     }
 
-    // The lints use the time in which tests wait for servers.
-    let checks = std::thread::spawn(run_checks_in_background);
     report.run_tests(if in_ci() { "complete" } else { "" }, &[]);
     for (name, output) in
         report.time("rest of the lints", || checks.join().expect("they do not panic"))
@@ -232,6 +233,15 @@ impl Report {
             println!("== {name}: cargo {}", arguments.join(" "));
             self.check(name, build_command("cargo").args(*arguments));
         }
+    }
+
+    fn build(&mut self) {
+        let mut cargo = build_command("cargo");
+        cargo.args(["test", "--workspace", "--no-run"]);
+        cargo.env("RUSTC_WRAPPER", root().join("crates/tools/xtask/src/test/fixed-address.sh"));
+
+        println!("== build: cargo test --workspace --no-run");
+        self.check("build", &mut cargo);
     }
 
     /// `crates/tools/testkit/src/skipped.rs` describes the levels.
