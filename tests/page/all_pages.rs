@@ -6,6 +6,7 @@ use crate::page::visitor::{PHONE, activate, fill, wait_for_text};
 use crate::tasks::everyday::{Home, NEW_TOKEN, ORG_TOKEN};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::FakePermissions;
+use dynflare_testkit::length::length;
 use serde_json::json;
 
 /// The height of a phone's screen.
@@ -53,13 +54,14 @@ async fn every_page_fits_and_an_expired_token_has_its_button() {
     let Some(mut browser) = Browser::start() else { return };
     let browser = &mut browser;
 
-    for (names, width, scheme) in [
+    let screens = [
         (1, PHONE, "light"),
+        (100, 1280, "dark"),
         (6, 1280, "light"),
         (6, PHONE, "dark"),
         (100, PHONE, "light"),
-        (100, 1280, "dark"),
-    ] {
+    ];
+    for (names, width, scheme) in screens.into_iter().take(length(2, screens.len())) {
         let home = Home::new().await;
         let further: Vec<String> = (1..names)
             .map(|number| format!("\"cloudflare:example.org:A:service-{number}\","))
