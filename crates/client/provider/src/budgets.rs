@@ -38,7 +38,7 @@ const RATE_LIMIT_PAUSE: Duration = Duration::from_secs(60);
 const OUTAGE_PAUSE: Duration = Duration::from_secs(10);
 
 /// A limit that a provider documents: a number of requests in any period of a certain length.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[derive(Clone, Copy, Debug, derive_more::Display)]
 #[display("{requests} {} in {seconds} s", if *is_for_writes { "changes" } else { "requests" })]
 pub struct RequestRate {
     requests: usize,

@@ -50,7 +50,7 @@ const MAX_PARALLEL: usize = 4;
 const TEMPORARY_FAILURE: i32 = 75;
 
 /// The program to run, and its limits.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct ExecProviderSettings {
     /// The program and its arguments.
     pub command: Vec<String>,

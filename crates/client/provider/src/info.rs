@@ -103,7 +103,7 @@ pub(crate) enum ProviderFeature {
 }
 
 /// Features that not every provider supports.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each flag is a column of the provider table")]
 pub struct ProviderCapabilities {
     /// Several values for one name.
@@ -147,7 +147,7 @@ impl AdapterKind {
 }
 
 /// What an adapter was tested against, strongest evidence first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[derive(Clone, Copy, Debug, derive_more::Display)]
 pub enum ProviderTestEvidence {
     /// A user has reported that `dynflare doctor --write` passed with a live account, in this
     /// month.
@@ -173,7 +173,7 @@ pub enum ProviderTestEvidence {
 }
 
 /// Attributes of a record other than its content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd)]
 pub enum AttributeKind {
     /// A comment that only the zone's owner sees.
     Comment,
@@ -517,20 +517,16 @@ impl AccountField {
 
     /// The variables to read the field from. The first one that is set applies.
     pub fn variables(&self, provider: &str) -> Vec<String> {
-        let prefix = variable_prefix(provider);
-        let variable_of =
-            |key: &str| format!("{prefix}{}", key.to_ascii_uppercase().replace('-', "_"));
-
-        let mut names = vec![variable_of(self.key)];
-        names.extend(self.aliases.iter().map(|alias| variable_of(alias)));
+        let mut names = vec![variable_name(provider, self.key)];
+        names.extend(self.aliases.iter().map(|alias| variable_name(provider, alias)));
         names.extend(self.variables.iter().map(ToString::to_string));
         names.into_iter().unique().collect()
     }
 }
 
-/// The beginning of the variables that are named after a provider's fields.
-pub(crate) fn variable_prefix(provider: &str) -> String {
-    format!("{provider}_").to_ascii_uppercase().replace('-', "_")
+/// The variable that is named after a provider's field.
+pub(crate) fn variable_name(provider: &str, key: &str) -> String {
+    format!("{provider}_{key}").to_ascii_uppercase().replace('-', "_")
 }
 
 #[cfg(test)]

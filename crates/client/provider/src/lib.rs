@@ -145,7 +145,7 @@ pub trait RecordAdapter: Send + Sync {
 pub const NEW_RECORD_TTL: u32 = 60;
 
 /// A record in a listing.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ListedRecord {
     /// Its data in presentation form.
     pub value: String,

@@ -5,7 +5,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 
 /// What the provider reports about one credential.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct CredentialPermissions {
     /// What it is called in a sentence: "token", "global API key".
     pub noun: &'static str,
@@ -29,7 +29,7 @@ pub enum PermissionScope {
 }
 
 /// Whether a credential is valid.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub enum CredentialValidity {
     /// It is valid, within these limits in seconds since 1970, if any.
     Valid {
@@ -47,7 +47,7 @@ pub enum CredentialValidity {
 }
 
 /// The permissions of a credential in one zone.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct ZonePermissions {
     /// The zone.
     pub name: DomainName,

@@ -60,7 +60,7 @@ pub trait PushAdapter: Send + Sync {
 pub type ShortDigest = [u8; 3];
 
 /// The limits that a provider sets for its clients.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct PushLimits {
     /// The minimum time between two updates of one name and type.
     pub cooldown: Duration,
@@ -87,7 +87,7 @@ pub enum PushFamilyScope {
 }
 
 /// One update: the new values of a name and type.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct PushUpdate {
     /// The zone, if the record contains it.
     pub zone: Option<DomainName>,
@@ -111,7 +111,7 @@ pub enum PushOutcome {
 
 /// An update that the provider has applied to other names. It has succeeded if the requested name
 /// is an alias of one of them.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct RedirectedUpdate {
     /// The names in the reply.
     pub names: Vec<DomainName>,

@@ -21,7 +21,6 @@ mod transport;
 
 use self::connections::IdleConnections;
 use self::message::{Rfc2136Request, Rfc2136Response, WireReplacement, WireRrSet};
-use self::refusal::Rfc2136Refusal;
 use self::settings::{Rfc2136Server, Rfc2136Settings, Rfc2136SettingsError, Rfc2136Transport};
 use crate::info::{ALL_TYPES, ProviderInfo, ProviderTestEvidence};
 use crate::{ProviderZone, RrSetAdapter};
@@ -110,7 +109,7 @@ impl Rfc2136 {
         }
         match response.rcode {
             Rcode::NOERROR | Rcode::NXDOMAIN => Ok(response),
-            _ => Err(refused(&response, RequestEffect::Read)),
+            _ => Err(response.refusal(RequestEffect::Read)),
         }
     }
 
@@ -182,7 +181,7 @@ impl Rfc2136 {
         match response.rcode {
             Rcode::NOERROR => Ok(true),
             Rcode::NXRRSET | Rcode::NXDOMAIN => Ok(false),
-            _ => Err(refused(&response, RequestEffect::Write)),
+            _ => Err(response.refusal(RequestEffect::Write)),
         }
     }
 
@@ -269,11 +268,6 @@ fn covering_wildcard(name: &DomainName, zone: &DomainName) -> Option<DomainName>
     DomainName::parse(&format!("*.{parent}")).ok()
 }
 
-fn refused(response: &Rfc2136Response, effect: RequestEffect) -> Fault {
-    let Rfc2136Response { rcode, tsig, signature, .. } = *response;
-    Rfc2136Refusal { rcode, tsig, signature, effect }.fault()
-}
-
 #[async_trait]
 impl RrSetAdapter for Rfc2136 {
     async fn find_zone(
@@ -334,7 +328,7 @@ impl RrSetAdapter for Rfc2136 {
         let replacement = WireReplacement::encode(step)?;
         let response = self.update(zone, std::slice::from_ref(&replacement)).await?;
         if response.rcode != Rcode::NOERROR {
-            return Err(refused(&response, RequestEffect::Write));
+            return Err(response.refusal(RequestEffect::Write));
         }
         self.confirm(zone, &step.expect.key, &replacement.values).await
     }

@@ -159,7 +159,7 @@ pub(super) enum CloudflareErrorKind {
 pub(super) struct CloudflareError {
     pub(super) fault: Box<Fault>,
     pub(super) kind: CloudflareErrorKind,
-    /// The most specific code that has a message, otherwise the most specific code.
+    /// The most specific code that has a message.
     pub(super) code: Option<i64>,
 }
 
@@ -223,7 +223,7 @@ pub(super) fn refused(
     let (codes, message) = error_chain(errors);
     let status = status_text(response.status, &codes);
     let known_row = codes.iter().rev().find_map(|code| lookup(*code, &message));
-    let code = known_row.map(|row| row.code).or_else(|| codes.last().copied());
+    let code = known_row.map(|row| row.code);
 
     let error = match (response.status, known_row) {
         (429, _) => rate_limit_fault(response).into(),

@@ -38,7 +38,7 @@ pub struct CustomApiRequest {
 }
 
 /// Which replies count as success.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct SuccessCondition {
     /// The HTTP statuses of a success. If empty, any status from 200 to 299.
     pub status: Vec<u16>,

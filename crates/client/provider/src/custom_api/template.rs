@@ -19,11 +19,11 @@ enum Part {
 }
 
 /// Text with placeholders.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct CustomApiTemplate(Vec<Part>);
 
 /// How the values of placeholders are encoded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub enum ValueEncoding {
     /// Percent-encoded (RFC 3986 §2.1), for URLs and forms.
     Percent,

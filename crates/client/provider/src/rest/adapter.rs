@@ -112,7 +112,7 @@ impl RestAdapter {
         let outcome = self.read(zone, key, shared).await;
         let current = outcome.inspect_err(|fault| self.zones.forget_after(fault))?.current;
 
-        let set = current.rrset(self.client.info.min_ttl)?;
+        let set = current.rrset(info.min_ttl)?;
         match self.min_ttl(zone, &set).await {
             Some(min_ttl) => current.rrset(min_ttl),
             None => Ok(set),

@@ -22,6 +22,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{DEFAULT_TTL, RrSetReplacement};
 use dynflare_core::record::{RrSet, RrSetKey, comparison_form};
 use itertools::Itertools;
+use std::collections::BTreeMap;
 
 /// The TTL that represents an inherited one. The rest of the program calls it "automatic".
 const AUTOMATIC_TTL: u32 = 1;
@@ -72,8 +73,7 @@ impl RecordEdits<'_> {
     /// if an update is interrupted, the old address is still visible, so the update is repeated for
     /// all lines.
     pub(super) fn in_write_order(&self) -> impl Iterator<Item = &EditedRecord<'_>> {
-        let others = self.records.iter().filter(|one| !one.is_visible);
-        others.chain(self.records.iter().filter(|one| one.is_visible))
+        self.records.iter().sorted_by_key(|one| one.is_visible)
     }
 }
 
@@ -89,15 +89,9 @@ pub(super) struct EditedRecord<'a> {
 /// comparisons.
 struct ValueChanges {
     /// Old values with their successors.
-    replaced: Vec<(String, String)>,
+    replaced: BTreeMap<String, String>,
     added: Vec<String>,
     removed: Vec<String>,
-}
-
-impl ValueChanges {
-    fn replacement(&self, old_form: &str) -> Option<&str> {
-        self.replaced.iter().find(|(old, _)| old == old_form).map(|(_, new)| new.as_str())
-    }
 }
 
 impl CurrentRecords {
@@ -149,19 +143,13 @@ impl CurrentRecords {
         self.check_for_alias()?;
         let disabled = self.with_state(RecordWritability::Disabled);
 
-        let mut listing = Vec::new();
-        for one in self.visible().into_iter().chain(disabled) {
-            let listed = ListedRecord {
-                value: one.value.clone(),
-                ttl: Some(one.record.ttl.unwrap_or(self.inherited_ttl())),
-                is_disabled: one.record.state == RecordWritability::Disabled,
-            };
-            // Several lines can have the same record.
-            if !listing.contains(&listed) {
-                listing.push(listed);
-            }
-        }
-        Ok(listing)
+        let listed = self.visible().into_iter().chain(disabled).map(|one| ListedRecord {
+            value: one.value.clone(),
+            ttl: Some(one.record.ttl.unwrap_or(self.inherited_ttl())),
+            is_disabled: one.record.state == RecordWritability::Disabled,
+        });
+        // Several lines can have the same record.
+        Ok(listed.unique().collect())
     }
 
     /// The target of the alias, if these are CNAME records. Disabled ones are not published.
@@ -226,7 +214,7 @@ impl CurrentRecords {
 
             let edit = if record.state != RecordWritability::Active {
                 RecordEdit::Keep
-            } else if let Some(new_value) = changes.replacement(&form) {
+            } else if let Some(new_value) = changes.replaced.get(&form) {
                 self.replacing_edit(record, new_value, ttl, &records)
             } else if is_visible && changes.removed.contains(&form) {
                 if let Some(line) = &record.line {

@@ -1,13 +1,9 @@
 //! Conversions that several APIs need.
 
 use crate::ProviderAccount;
+pub(super) use domain::utils::base64::encode_string as base64;
 use dynflare_core::name::DomainName;
 pub(super) use dynflare_net::encoding::{hex, percent as percent_encode};
-
-/// Base64 (RFC 4648 §4), padded.
-pub(super) fn base64(octets: &[u8]) -> String {
-    domain::utils::base64::encode_string(octets)
-}
 
 /// A name as a segment of a path. `@` and `*` stay as they are (RFC 3986 §3.3), because some APIs
 /// do not decode them.

@@ -99,7 +99,7 @@ pub(super) enum Rfc2136ResponseMatch {
 }
 
 /// Why a response fails verification.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(super) enum TsigVerifyError {
     /// It reports success but is not signed.
     Unsigned,

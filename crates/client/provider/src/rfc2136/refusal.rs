@@ -7,44 +7,36 @@
 //! Knot DNS return NOTAUTH with BADSIG, and PowerDNS returns an unsigned REFUSED.
 
 use crate::concurrent_change_fault;
-use crate::rfc2136::message::ResponseAuthentication;
+use crate::rfc2136::message::{ResponseAuthentication, Rfc2136Response};
 use domain::base::iana::{Rcode, TsigRcode};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_net::RequestEffect;
 
-/// The codes of an error response.
-#[derive(Clone, Copy)]
-pub(super) struct Rfc2136Refusal {
-    pub(super) rcode: Rcode,
-    pub(super) tsig: Option<TsigRcode>,
-    pub(super) signature: ResponseAuthentication,
-    /// Whether the request was a query or an update.
-    pub(super) effect: RequestEffect,
-}
-
-impl Rfc2136Refusal {
-    pub(super) fn fault(self) -> Fault {
-        let mut fault = self.meaning();
+impl Rfc2136Response {
+    /// The meaning of an error response. `effect` says whether the request was a query or an
+    /// update.
+    pub(super) fn refusal(&self, effect: RequestEffect) -> Fault {
+        let mut fault = self.meaning(effect);
         if self.signature == ResponseAuthentication::Missing {
             fault.what.push_str(", in an unsigned response");
         }
         fault.with_status(self.status())
     }
 
-    fn meaning(self) -> Fault {
+    fn meaning(&self, effect: RequestEffect) -> Fault {
         if self.rcode == Rcode::NOTAUTH
             && let Some(fault) = self.tsig.and_then(tsig_fault)
         {
             return fault;
         }
-        match self.effect {
+        match effect {
             RequestEffect::Read => query_fault(self.rcode),
             RequestEffect::Write => update_fault(self.rcode),
         }
     }
 
     /// The codes as text, such as `NOTAUTH (BADSIG)`.
-    fn status(self) -> String {
+    fn status(&self) -> String {
         let number = format!("RCODE {}", self.rcode.to_int());
         let rcode = self.rcode.to_mnemonic_str().map_or(number, str::to_owned);
 
@@ -130,8 +122,18 @@ fn update_fault(rcode: Rcode) -> Fault {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use domain::base::MessageBuilder;
 
     const NONE: Option<TsigRcode> = None;
+
+    fn response(
+        rcode: Rcode,
+        tsig: Option<TsigRcode>,
+        signature: ResponseAuthentication,
+    ) -> Rfc2136Response {
+        let message = MessageBuilder::new_vec().into_message();
+        Rfc2136Response { message, rcode, tsig, signature }
+    }
 
     #[test]
     fn describes_every_refusal_of_an_update() {
@@ -236,8 +238,7 @@ mod tests {
             ),
         ];
         for (rcode, tsig, signature, expected) in table {
-            let fault =
-                Rfc2136Refusal { rcode, tsig, signature, effect: RequestEffect::Write }.fault();
+            let fault = response(rcode, tsig, signature).refusal(RequestEffect::Write);
             assert_eq!(format!("{}: {fault}", fault.class), expected);
         }
     }
@@ -259,26 +260,17 @@ mod tests {
             ),
         ];
         for (rcode, expected) in table {
-            let refusal = Rfc2136Refusal {
-                rcode,
-                tsig: None,
-                signature: ResponseAuthentication::NoKey,
-                effect: RequestEffect::Read,
-            };
-            let fault = refusal.fault();
+            let fault =
+                response(rcode, NONE, ResponseAuthentication::NoKey).refusal(RequestEffect::Read);
             assert_eq!(format!("{}: {fault}", fault.class), expected);
         }
     }
 
     #[test]
     fn a_wrong_clock_has_a_hint_and_is_retried() {
-        let refusal = Rfc2136Refusal {
-            rcode: Rcode::NOTAUTH,
-            tsig: Some(TsigRcode::BADTIME),
-            signature: ResponseAuthentication::Missing,
-            effect: RequestEffect::Write,
-        };
-        let fault = refusal.fault();
+        let fault =
+            response(Rcode::NOTAUTH, Some(TsigRcode::BADTIME), ResponseAuthentication::Missing)
+                .refusal(RequestEffect::Write);
         assert_eq!(
             fault.hint.as_deref(),
             Some("correct the clock of this machine or of the server")

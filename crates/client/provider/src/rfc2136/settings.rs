@@ -88,7 +88,7 @@ impl Rfc2136Transport {
 }
 
 /// An invalid setting.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Rfc2136SettingsError {
     /// The server is neither a name nor an address, or its port is invalid.
     #[error("{0:?} is not a server: expected NAME, ADDRESS, NAME:PORT, IPV4:PORT or [IPV6]:PORT")]
@@ -136,7 +136,7 @@ impl TsigKey {
 }
 
 /// The address of a server.
-#[derive(Clone, Debug, PartialEq, Eq, derive_more::Deref, derive_more::Display)]
+#[derive(Debug, PartialEq, Eq, derive_more::Deref, derive_more::Display)]
 pub struct Rfc2136Server(pub Endpoint);
 
 impl Rfc2136Settings {

@@ -69,7 +69,7 @@ pub struct UpdateUrlAdapter {
 }
 
 /// Why an account cannot be opened. The messages name the keys.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum UpdateUrlAccountError {
     /// Credentials are missing.
     #[error("{0}")]
@@ -341,7 +341,11 @@ impl UpdateUrlAdapter {
     /// The value of `{host}`.
     fn relative_names(&self, names: &[&str], zone: &str) -> String {
         let apex = self.definition.stored.apex.as_deref().unwrap_or("@");
-        names.iter().map(|name| relative_name(name, zone).unwrap_or(apex)).join(",")
+        let suffix = format!(".{zone}");
+        let mut relative_names = names.iter().map(|&name| {
+            if name == zone { apex } else { name.strip_suffix(&suffix).unwrap_or(name) }
+        });
+        relative_names.join(",")
     }
 
     /// The parameter for the label, if the call sends it separately from the zone.
@@ -545,14 +549,6 @@ fn known_server(
     if needs_fields { None } else { Some((known.per_call, query)) }
 }
 
-/// The name relative to a zone; `None` for the zone apex.
-fn relative_name<'a>(name: &'a str, zone: &str) -> Option<&'a str> {
-    if name == zone {
-        return None;
-    }
-    name.strip_suffix(zone).and_then(|name| name.strip_suffix('.')).or(Some(name))
-}
-
 /// Builds the query string, or the body of a form.
 fn query_string(
     entries: &[&QueryParameter],
@@ -586,10 +582,8 @@ fn parameter_values(
         QueryParameterValue::PerFamily(PerFamily::Same(template)) => Vec::from_iter(fill(template)),
         QueryParameterValue::PerFamily(each) => {
             let mut filled = Vec::new();
-            for family in Family::BOTH {
-                if families.contains(&family)
-                    && let Some(template) = each.get(family)
-                {
+            for &family in families {
+                if let Some(template) = each.get(family) {
                     filled
                         .extend(template.fill(&values.only_family(family), ValueEncoding::Percent));
                 }

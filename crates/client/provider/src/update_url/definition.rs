@@ -59,7 +59,7 @@ pub struct UpdateUrlDefinition {
 }
 
 /// A credential or another setting of the account.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct UpdateUrlField {
     /// Its key in the configuration.
@@ -192,7 +192,7 @@ pub(super) struct OfflineRequest {
 }
 
 /// An error in a definition.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 #[error("`{key}`: {message}")]
 pub struct DefinitionError {
     /// The full key, such as `limits.cooldown`.

@@ -2,7 +2,7 @@
 
 use crate::info::{
     ADDRESSES, AccountField, AdapterKind, FieldChoice, ProviderCapabilities, ProviderFeature,
-    ProviderInfo, ProviderTestEvidence, PublicationKind, variable_prefix,
+    ProviderInfo, ProviderTestEvidence, PublicationKind, variable_name,
 };
 use crate::update_url::ROWS;
 use crate::update_url::definition::{
@@ -58,7 +58,7 @@ pub(crate) fn all() -> impl Iterator<Item = &'static ProviderInfo> {
 /// others are not parsed.
 pub(crate) fn with_variables(names: &[&str]) -> impl Iterator<Item = &'static ProviderInfo> {
     let can_match = |(id, text): &(&str, &str)| {
-        let prefix = variable_prefix(id);
+        let prefix = variable_name(id, "");
         text.contains("env = [") || names.iter().any(|name| name.starts_with(&prefix))
     };
     ROWS.iter().enumerate().filter(move |(_, row)| can_match(row)).map(|(index, _)| info_at(index))

@@ -67,7 +67,7 @@ pub(super) struct ProviderReply<'a> {
 }
 
 /// The meaning of a reply for one name.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) struct ParsedReply {
     /// `None` if it is unclear.
     pub(super) meaning: Option<ReplyMeaning>,

@@ -161,7 +161,7 @@ pub(super) enum RequestMethod {
     Post,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum StoredDefinitionFamily {
     Ipv4,

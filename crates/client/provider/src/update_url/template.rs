@@ -173,8 +173,7 @@ impl UpdateUrlValues<'_> {
             UpdateUrlPlaceholder::Zone => self.zone.map(str::to_owned),
             UpdateUrlPlaceholder::Ip => match (self.ipv4, self.ipv6) {
                 (Some(v4), Some(v6)) => Some(format!("{v4},{v6}")),
-                (Some(one), None) | (None, Some(one)) => Some(one.to_owned()),
-                (None, None) => None,
+                (v4, v6) => v4.or(v6).map(str::to_owned),
             },
             UpdateUrlPlaceholder::Ipv4 => self.ipv4.map(str::to_owned),
             UpdateUrlPlaceholder::Ipv6 => self.ipv6.map(str::to_owned),
