@@ -2,6 +2,7 @@
 //! undoing changes.
 
 use crate::lookup::{self, FoundRecords, LookupResult, PARALLEL_REQUESTS, RecordPlace};
+use crate::name_answer::values_of;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{DEFAULT_TTL, PlanEffect, RecordChange, RrSetReplacement, Steps};
 use dynflare_core::record::{Record, RecordAttributes, RecordType, comparison_form};
@@ -52,7 +53,7 @@ impl RrSetWrite<'_> {
             self.wanted.iter().chain(&self.found.records).find_map(|record| record.attributes.ttl);
         RrSetReplacement {
             expect: self.found.rrset(),
-            values: self.wanted.iter().map(|record| record.content.clone()).sorted().collect(),
+            values: values_of(&self.wanted).values,
             ttl: ttl.unwrap_or(DEFAULT_TTL),
         }
     }

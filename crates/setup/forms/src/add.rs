@@ -313,11 +313,14 @@ pub(super) fn read_credentials(
         if is_reference(&value) {
             return Err(error("enter the value itself, not a file or a program"));
         }
-        if value.is_empty() && field.requirement == FieldRequirement::Required {
-            return Err(error("it is empty"));
+        if value.is_empty() {
+            if field.requirement == FieldRequirement::Required {
+                return Err(error("it is empty"));
+            }
+            continue;
         }
 
-        if !value.is_empty() && field.visibility == FieldVisibility::Secret {
+        if field.visibility == FieldVisibility::Secret {
             let answer = Secret::new(value);
             let origin = (field.key, "the form");
             let cleaned =
@@ -325,9 +328,7 @@ pub(super) fn read_credentials(
             let (secret, _) = cleaned.map_err(|invalid| error(invalid.message()))?;
             value = String::from(secret.expose());
         }
-        if !value.is_empty() {
-            values.insert(field.key.to_owned(), value);
-        }
+        values.insert(field.key.to_owned(), value);
     }
     Ok(values)
 }

@@ -161,9 +161,7 @@ impl BrowserTasks {
     ) -> RoutingOutcome<'a> {
         let response = match (page.frame.route, page.is_submitted) {
             (PageRoute::Login, _) => layout::redirect(PageRoute::Home.address()).into(),
-            (_, true) if !sessions::is_own_form(request, &page.form, &page.frame.token) => {
-                foreign_form(&page.frame).into()
-            }
+            (_, true) if !sessions::is_own_form(request, &page) => foreign_form(&page.frame).into(),
             (PageRoute::Logout, true) => self.login.log_out(request).into(),
             (PageRoute::Check, true) => EventualResponse::Later(Box::pin(self.check(page))),
             (route, _) if tasks::ROUTES.contains(&route) => {

@@ -4,7 +4,7 @@
 //! ends all sessions. Each form contains a token that follows from the cookie, because other sites
 //! can send forms with the browser's cookies.
 
-use crate::form::FormData;
+use crate::layout::FormPage;
 use dynflare_daemon::page::TOKEN_FIELD;
 use dynflare_net::atomic_file;
 use dynflare_net::encoding::hex;
@@ -103,9 +103,9 @@ pub(super) fn is_forwarded(request: &IncomingRequest<'_>) -> bool {
         .any(|name| request.headers.contains_key(*name))
 }
 
-/// Whether a form was sent by a page of the session with this token.
-pub fn is_own_form(request: &IncomingRequest<'_>, form: &FormData, token: &str) -> bool {
-    !is_cross_site(request) && hash(&[form.text(TOKEN_FIELD)]) == hash(&[token])
+/// Whether a form was sent by a page of the same session.
+pub fn is_own_form(request: &IncomingRequest<'_>, page: &FormPage) -> bool {
+    !is_cross_site(request) && hash(&[page.form.text(TOKEN_FIELD)]) == hash(&[&page.frame.token])
 }
 
 impl BrowserSessions {

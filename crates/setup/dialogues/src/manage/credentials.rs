@@ -92,7 +92,7 @@ async fn prompt_for_provider(
     let answer = if dynflare_command::terminal::supports_cursor() {
         let items = providers::all()
             .into_iter()
-            .map(|info| prompt::ListItem { id: info.id, name: info.searchable_name().into() });
+            .map(|info| prompt::ListItem { id: info.id, name: info.searchable_name() });
         let no_match = format!(
             "no match; to use another provider, see {}",
             dynflare_provider::exec::INFO.docs
@@ -385,10 +385,11 @@ async fn ask(
 /// otherwise the first secret.
 fn token_file_key(info: &ProviderInfo) -> Option<&'static str> {
     let secrets =
-        || info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Secret);
-    let token = secrets().find(|field| field.key == "token");
-    let required = || secrets().find(|field| field.requirement == FieldRequirement::Required);
-    token.or_else(required).or_else(|| secrets().next()).map(|field| field.key)
+        info.setup_fields().iter().filter(|field| field.visibility == FieldVisibility::Secret);
+    let rank = |field: &&AccountField| {
+        (field.key != "token", field.requirement != FieldRequirement::Required)
+    };
+    secrets.min_by_key(rank).map(|field| field.key)
 }
 
 /// Reads the secret in a file, or from standard input for `-`.

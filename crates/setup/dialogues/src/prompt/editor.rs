@@ -6,7 +6,6 @@ use crate::prompt::edited_line::EditedLine;
 use crate::prompt::keys::{Key, read_key};
 use dynflare_command::terminal;
 use dynflare_report::human::StandardStream;
-use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::io::{BufRead, Write};
 
@@ -24,7 +23,7 @@ pub(super) const ERASE_BELOW: &str = "\u{1b}[J";
 pub(crate) struct ListItem {
     /// The answer if the item is chosen.
     pub(crate) id: &'static str,
-    pub(crate) name: Cow<'static, str>,
+    pub(crate) name: String,
 }
 
 /// The columns for the answer.
@@ -214,17 +213,18 @@ mod tests {
     use super::*;
     use std::io::Cursor;
 
-    const ITEMS: &[ListItem] = &[
-        ListItem { id: "cloudflare", name: Cow::Borrowed("Cloudflare") },
-        ListItem { id: "dyn", name: Cow::Borrowed("Oracle Dyn") },
-        ListItem { id: "he", name: Cow::Borrowed("Hurricane Electric") },
-        ListItem { id: "hetzner-cloud", name: Cow::Borrowed("Hetzner Cloud") },
-        ListItem { id: "schlundtech", name: Cow::Borrowed("SchlundTech") },
+    const ITEMS: [(&str, &str); 5] = [
+        ("cloudflare", "Cloudflare"),
+        ("dyn", "Oracle Dyn"),
+        ("he", "Hurricane Electric"),
+        ("hetzner-cloud", "Hetzner Cloud"),
+        ("schlundtech", "SchlundTech"),
     ];
 
     fn chosen(keys: &str) -> Option<&'static str> {
+        let items = ITEMS.map(|(id, name)| ListItem { id, name: name.to_owned() });
         let mut input = Cursor::new(keys.as_bytes());
-        choose("Provider: ", ITEMS, "dyn", "no match", &mut input, &mut Vec::new()).ok()
+        choose("Provider: ", &items, "dyn", "no match", &mut input, &mut Vec::new()).ok()
     }
 
     #[test]

@@ -71,7 +71,7 @@ pub fn check_page_is_possible(draft: &ConfigDraft) -> Result<(), EditError> {
     }
 
     let refuse = |cause: &str, hint| Err(EditError::failed(NO_PAGE, cause, Some(hint)));
-    let settings = draft.settings(SecretsToRead::None)?;
+    let settings = draft.settings_without_secrets()?;
 
     // The user's additions to the unit can allow this.
     let has_low_port =

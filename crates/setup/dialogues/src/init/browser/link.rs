@@ -71,29 +71,24 @@ impl LinkService {
         }
 
         let mut state = self.state.lock();
-        let is_submitted = request.method == Method::POST;
-        let form = FormData::of(request);
-        if let Some(token) = state.sessions.form_token(request, &self.key, now()) {
-            return match (PageRoute::of(request.path), is_submitted) {
-                // This also removes the key from the address bar.
-                (PageRoute::Home, _) => Err(layout::redirect(PageRoute::Add.address())),
-                (_, true) if !is_own_form(request, &form, &token) => {
-                    Err(foreign_form(&PageFrame::default()))
-                }
-                (PageRoute::Add | PageRoute::Save, _) => {
-                    Ok(FormPage::new(request, PageViewer::Guest, token))
-                }
-                _ => Err(ServerResponse::text(404, "not found")),
-            };
+        let Some(token) = state.sessions.form_token(request, &self.key, now()) else {
+            return Err(self.answer_without_session(request, &mut state));
+        };
+
+        let page = FormPage::new(request, PageViewer::Guest, token);
+        match (page.frame.route, page.is_submitted) {
+            // This also removes the key from the address bar.
+            (PageRoute::Home, _) => Err(layout::redirect(PageRoute::Add.address())),
+            (_, true) if !is_own_form(request, &page) => Err(foreign_form(&PageFrame::default())),
+            (PageRoute::Add | PageRoute::Save, _) => Ok(page),
+            _ => Err(ServerResponse::text(404, "not found")),
         }
-        Err(self.answer_without_session(request, &form, &mut state))
     }
 
     /// Starts a session if the request has the unused key, and denies access otherwise.
     fn answer_without_session(
         &self,
         request: &IncomingRequest<'_>,
-        form: &FormData,
         state: &mut State,
     ) -> ServerResponse {
         // Programs that only check a link use HEAD. Once the key is used, other sites and devices
@@ -101,7 +96,7 @@ impl LinkService {
         let is_open = request.method == Method::GET
             && !state.is_key_used
             && state.wrong_keys < MAX_WRONG_KEYS;
-        if is_open && let Some(key) = form.get("key") {
+        if is_open && let Some(key) = FormData::of(request).get("key") {
             if hash(&[key]) == hash(&[self.key.expose()]) {
                 state.is_key_used = true;
                 let cookie = state.sessions.start(request, &self.key, now());
