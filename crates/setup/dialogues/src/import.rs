@@ -32,7 +32,7 @@ use std::path::{Path, PathBuf};
 const DEFAULT_DIR: &str = "/etc/dynflare/";
 
 /// The arguments of `dynflare import`.
-#[derive(Args, Clone, Debug, PartialEq, Eq)]
+#[derive(Args, Debug, PartialEq, Eq)]
 pub struct ImportArgs {
     /// Configuration files of the other client; - for standard input
     #[arg(required = true, value_name = "FILE")]

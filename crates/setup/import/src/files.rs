@@ -21,7 +21,7 @@ pub(crate) const EXPANSION_LIMIT: usize = 4 * LIMIT;
 const BYTES_PER_FILE: usize = 64 * 1024;
 
 /// A file of another program.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct ImportFile {
     /// Its path. Other files that it names are relative to it.
     pub path: PathBuf,

@@ -5,7 +5,7 @@ use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// A note about one setting. It never contains a value that could be secret.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct ImportFinding {
     /// Where the setting is.
     pub place: ImportPlace,

@@ -62,7 +62,7 @@ pub const CONVERTERS: Converters =
     Converters { file: direct_use::convert_file, notification_urls: direct_use::convert_urls };
 
 /// Options of the user.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct ImportOptions {
     /// The program to which the files belong. `None` detects it.
     pub from: Option<Tool>,

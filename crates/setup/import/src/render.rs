@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 /// The result of an import.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct ImportedConfig {
     /// The programs of each file.
     pub tools: Vec<Vec<Tool>>,
@@ -40,7 +40,7 @@ pub struct ImportedConfig {
 }
 
 /// A secret that the configuration refers to.
-#[derive(Clone, derive_more::Debug)]
+#[derive(derive_more::Debug)]
 pub struct ExtractedSecret {
     /// The name of its file.
     pub file: String,
@@ -72,7 +72,7 @@ impl ExtractedSecret {
 }
 
 /// Where secrets are stored.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub enum SecretPlacement {
     /// Each in its own file in this folder. The configuration refers to the files.
     Files(String),

@@ -23,7 +23,7 @@ use steps::DeploymentContent;
 const FILES_FOR_SECRETS: [&str; 2] = [EXAMPLE_SECRET, "compose.yaml"];
 
 /// The arguments of `dynflare generate`.
-#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+#[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct Args {
     /// systemd, openrc, procd, launchd, windows, cron, compose or kubernetes
     #[arg(value_name = "KIND", value_parser = DeploymentKind::from_argument)]
@@ -189,13 +189,6 @@ fn write(folder: &Path, files: &[(&str, String)], next_steps: &str, output: &Out
     if let Err(error) = std::fs::create_dir_all(folder) {
         return write_error(folder, error);
     }
-    if let Some((name, _)) = files.iter().find(|(name, _)| folder.join(name).exists()) {
-        let path = folder.join(name);
-        let problem = Problem::error(format!("{} already exists", path.display()))
-            .with_hint("choose another directory, or move the file away")
-            .with_line("nothing was written");
-        return output.fail(&problem, Exit::Usage);
-    }
 
     let to_write = |(name, text): &(&str, String)| {
         let mode =
@@ -203,6 +196,13 @@ fn write(folder: &Path, files: &[(&str, String)], next_steps: &str, output: &Out
         FileToWrite::new(folder.join(name), text.as_str(), mode)
     };
     let files: Vec<FileToWrite> = files.iter().map(to_write).collect();
+    if let Some(existing) = files.iter().find(|file| file.path.exists()) {
+        let problem = Problem::error(format!("{} already exists", existing.path.display()))
+            .with_hint("choose another directory, or move the file away")
+            .with_line("nothing was written");
+        return output.fail(&problem, Exit::Usage);
+    }
+
     if let Err(FileError { path, error }) = output_file::write(&files) {
         return write_error(&path, error);
     }

@@ -36,7 +36,7 @@ use dynflare_messages::problem::Problem;
 use std::path::PathBuf;
 
 /// The commands of `dynflare service`.
-#[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
+#[derive(clap::Subcommand, Debug, PartialEq, Eq)]
 pub enum ServiceCommand {
     /// Install or upgrade the service, and start or restart it
     #[command(

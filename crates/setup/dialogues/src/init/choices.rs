@@ -17,7 +17,7 @@ pub(super) struct SetupChoices {
 }
 
 /// How Dynflare is started after the setup. It is displayed as the answer that chooses it.
-#[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, derive_more::Display)]
 pub(crate) enum StartMethod {
     /// As a service of this init system, which the setup installs.
     #[display("{_0}")]

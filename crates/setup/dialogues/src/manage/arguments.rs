@@ -11,7 +11,7 @@ use dynflare_edit::{EditError, options};
 use dynflare_provider::registry;
 
 /// The options of `dynflare add`.
-#[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
+#[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct AddArgs {
     /// Names to add, such as home.example.org, and options for all of them, such as proxied=true
     #[arg(value_name = "NAME", required = true)]
@@ -37,7 +37,7 @@ pub struct AddArgs {
 }
 
 /// The options of `dynflare set`.
-#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+#[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct SetArgs {
     /// The name to change; ACCOUNT:NAME if it is in several accounts
     pub name: String,
@@ -54,7 +54,7 @@ pub struct SetArgs {
 }
 
 /// The options of `dynflare remove`.
-#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+#[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct RemoveArgs {
     /// The names to remove, or an account without names
     #[arg(value_name = "NAME", required = true)]
@@ -71,7 +71,7 @@ pub struct RemoveArgs {
 }
 
 /// The options of `dynflare login`.
-#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+#[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct LoginArgs {
     /// The account, such as cloudflare, or one of its names [default: the only one]
     pub account: Option<String>,

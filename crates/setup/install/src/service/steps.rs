@@ -27,7 +27,7 @@ pub(super) enum InstallStep {
 }
 
 /// What earlier installations have left. `service uninstall` would delete that, too.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub(super) enum EarlierFiles {
     Nothing,
     /// Configuration, secrets or state.
