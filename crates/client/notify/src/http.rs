@@ -141,14 +141,15 @@ impl HttpChannel {
     fn build_request(
         &self,
         path: String,
-        headers: Vec<(HeaderName, HeaderValue)>,
+        mut headers: Vec<(HeaderName, HeaderValue)>,
         body: String,
     ) -> HttpRequest {
         let configured = self.settings.text("method").and_then(|name| name.parse().ok());
         let method = configured.unwrap_or_else(|| self.row.method.clone());
         let has_no_body = method == Method::GET || body.is_empty();
-        let headers =
-            headers.into_iter().filter(|(name, _)| !has_no_body || name != CONTENT_TYPE).collect();
+        if has_no_body {
+            headers.retain(|(name, _)| name != CONTENT_TYPE);
+        }
         let body = (!has_no_body).then(|| body.into_bytes());
         HttpRequest { method, path, headers, body, timeout: TIMEOUT, limit: MAX_RESPONSE_SIZE }
     }

@@ -379,16 +379,14 @@ pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String 
     if let Some(reason) = hold_reason(detection) {
         return reason.cause;
     }
-    if let (Some(source), [(_, fault), ..]) =
-        (&detection.named_source, detection.failures().as_slice())
-    {
+    let failures = detection.failures();
+    if let (Some(source), Some((_, fault))) = (&detection.named_source, failures.first()) {
         return format!("the source `{source}` failed: {}", fault_cause(fault, cleaner));
     }
     let verdict = detection.verdict();
     let family = detection.family();
     let voters = detection.opinions();
     let witnesses = detection.non_voting_answers();
-    let failures = detection.failures();
     let (problem, opinions) = match verdict.outcome {
         QuorumOutcome::Agreed(_) => return no_address(detection.named_source.as_deref(), family),
         QuorumOutcome::Split => {

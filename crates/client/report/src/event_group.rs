@@ -26,8 +26,7 @@ impl GroupKey {
                     .map(|problem| Self::Problem(Box::new(problem), event.is_repeated_problem()))
             }
             // A warning has its own hint.
-            LogEvent::Incident(event) if event.details.is_warning() => None,
-            LogEvent::Incident(event) if event.record.is_some() => {
+            LogEvent::Incident(event) if event.record.is_some() && !event.details.is_warning() => {
                 Some(Self::Incident(event.details.sentence(event.at)))
             }
             LogEvent::Incident(_) | LogEvent::Notice(_) | LogEvent::Lifecycle(_) => None,

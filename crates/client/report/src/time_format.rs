@@ -6,7 +6,7 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, fmt::strtime};
 
 /// A time zone for formatting and parsing.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct TimeFormatter(TimeZone);
 
 impl TimeFormatter {
@@ -76,8 +76,7 @@ pub fn format_ago(at: u64, now: u64) -> String {
 
 /// Formats a future time: `in 3 minutes`. `None` if it is not in the future.
 pub fn format_until(at: u64, now: u64) -> Option<String> {
-    let remaining = at.checked_sub(now).filter(|remaining| *remaining > 0)?;
-    Some(format!("in {}", format_rounded_duration(remaining)))
+    (at > now).then(|| format!("in {}", format_rounded_duration(at - now)))
 }
 
 #[cfg(test)]

@@ -139,7 +139,7 @@ async fn read_reply(reader: &mut BufReader<Box<dyn ByteStream>>) -> io::Result<(
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
         let line = line.trim_end();
-        let (code, rest) = (line.get(..3).unwrap_or_default(), line.get(3..).unwrap_or_default());
+        let (code, rest) = line.split_at_checked(3).unwrap_or_default();
         lines.push(rest.get(1..).unwrap_or_default().to_owned());
         if !rest.starts_with('-') {
             return Ok((code.parse().unwrap_or(0), lines));

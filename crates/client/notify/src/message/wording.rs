@@ -44,8 +44,8 @@ impl Subject {
     }
 }
 
-/// The title and the text of a message. Its events have the same kind, and the same cause if they
-/// have one.
+/// The title and the text of a message. It has at least one event. Its events have the same kind,
+/// and the same cause if they have one.
 pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
     let events: Vec<&HistoryEvent> = events.iter().collect();
     let subject = Subject::of(&events);
@@ -54,8 +54,7 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
     let was = subject.verb("was", "were");
     let needs = subject.verb("needs", "need");
     let attention = format!("{short} {needs} your attention");
-    let Some(first) = events.first() else { return Default::default() };
-    match &first.details {
+    match &events[0].details {
         HistoryEventDetails::Changed { .. } => (format!("{short} changed"), changes(&events)),
         HistoryEventDetails::Options { change, .. } => {
             (format!("{short} changed"), format!("{full}: {change}"))

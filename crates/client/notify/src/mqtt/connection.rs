@@ -58,30 +58,23 @@ impl MqttConnection {
         };
         // Nothing is published yet, so a retry cannot cause duplicates.
         let response = response.await.map_err(|_| connection_closed(server))?;
-        let refusal = |class, reason: &str| {
-            Err(Fault::new(class, format!("the broker rejected the connection: {reason}")))
+        let Some(MqttAck::Connected(code)) = response else {
+            let message = format!("{server} does not respond with MQTT");
+            return Err(Fault::new(FaultClass::Unexpected, message)
+                .with_hint("check `server` and `security`"));
         };
-        match response {
-            Some(MqttAck::Connected(0)) => {
-                Ok(Self { stream, server: server.to_string(), last_id: 0 })
-            }
-            Some(MqttAck::Connected(1)) => {
-                refusal(FaultClass::Invalid, "it does not support MQTT 3.1.1")
-            }
-            Some(MqttAck::Connected(3)) => refusal(FaultClass::Unavailable, "it is not ready"),
-            Some(MqttAck::Connected(4 | 5)) => {
-                refusal(FaultClass::Denied, "wrong user name or password")
-                    .map_err(|fault| fault.with_hint("check `username` and `password`"))
-            }
-            Some(MqttAck::Connected(code)) => {
-                refusal(FaultClass::Unexpected, &format!("code {code}"))
-            }
-            Some(MqttAck::Published(_)) | None => {
-                let message = format!("{server} does not respond with MQTT");
-                Err(Fault::new(FaultClass::Unexpected, message)
-                    .with_hint("check `server` and `security`"))
-            }
-        }
+
+        let refusal = |class, reason: &str| {
+            Fault::new(class, format!("the broker rejected the connection: {reason}"))
+        };
+        Err(match code {
+            0 => return Ok(Self { stream, server: server.to_string(), last_id: 0 }),
+            1 => refusal(FaultClass::Invalid, "it does not support MQTT 3.1.1"),
+            3 => refusal(FaultClass::Unavailable, "it is not ready"),
+            4 | 5 => refusal(FaultClass::Denied, "wrong user name or password")
+                .with_hint("check `username` and `password`"),
+            _ => refusal(FaultClass::Unexpected, &format!("code {code}")),
+        })
     }
 
     /// Whether the broker still knows this connection.

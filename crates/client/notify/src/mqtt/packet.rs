@@ -34,17 +34,21 @@ pub(super) fn connect(
     will: (&str, &[u8]),
     login: MqttLogin<'_>,
 ) -> Result<Vec<u8>, PacketTooLong> {
-    let flags = match login {
-        None => CLEAN_SESSION,
-        Some((_, None)) => CLEAN_SESSION | HAS_USERNAME,
-        Some((_, Some(_))) => CLEAN_SESSION | HAS_USERNAME | HAS_PASSWORD,
-    };
+    let mut flags = CLEAN_SESSION | RETAINED_WILL;
+    let mut fields = vec![client.as_bytes(), will.0.as_bytes(), will.1];
+    if let Some((name, password)) = login {
+        flags |= HAS_USERNAME;
+        fields.push(name.as_bytes());
+        if let Some(password) = password {
+            flags |= HAS_PASSWORD;
+            fields.push(password.as_bytes());
+        }
+    }
+
     let mut body = PROTOCOL.to_vec();
-    body.push(flags | RETAINED_WILL);
+    body.push(flags);
     body.extend(KEEP_ALIVE.to_be_bytes());
-    let (name, password) = login.unzip();
-    let login = name.into_iter().chain(password.flatten()).map(str::as_bytes);
-    for field in [client.as_bytes(), will.0.as_bytes(), will.1].into_iter().chain(login) {
+    for field in fields {
         write_field(field, &mut body)?;
     }
     packet(0x10, &body)

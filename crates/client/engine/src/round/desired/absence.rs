@@ -152,19 +152,17 @@ fn note_left_over_time(record: RoundRecord, event: &mut RecordEvent) {
     let now = record.now();
     let writes = record.round().mode.writes();
 
-    let mut state = record.state();
     match &mut event.outcome {
         RecordOutcome::LeftOver(_, _, grace_state) if writes => {
-            *grace_state = state.note_values_outdated(&key, now, grace);
+            *grace_state = record.state().note_values_outdated(&key, now, grace);
         }
         // A plan must not change the state.
         RecordOutcome::LeftOver(_, _, grace_state) => {
-            *grace_state = state.clone().note_values_outdated(&key, now, grace);
+            *grace_state = record.state().clone().note_values_outdated(&key, now, grace);
         }
         // The record was already without values.
         RecordOutcome::Absent(_) => {}
-        _ if writes => state.note_values_current(&key),
-        _ => {}
+        _ => record.context.note(|state| state.note_values_current(&key)),
     }
 }
 
