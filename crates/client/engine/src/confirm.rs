@@ -74,7 +74,7 @@ impl Default for ConfirmationSettings {
 }
 
 /// The state of a record that the servers must return.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct ConfirmationRequest {
     /// The zone, whose NS records name the servers.
     pub zone: DomainName,

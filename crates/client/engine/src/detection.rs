@@ -50,7 +50,7 @@ pub struct DetectionReport {
 }
 
 /// A detour, and what follows from it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct DetourFinding {
     /// The VPN or proxy.
     pub detour: Detour,

@@ -190,7 +190,7 @@ impl RecordEvent {
 }
 
 /// What a record contained when it was read.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct ExistingValues {
     /// The values, without texts of another kind.
     pub values: Vec<String>,

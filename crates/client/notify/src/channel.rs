@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// The state of one record.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct RecordHealth {
     /// The record.
     pub record: RecordIdentity,
@@ -45,7 +45,7 @@ pub enum NotificationJobKind {
 }
 
 /// A job in the queue of a target.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) enum NotificationJob {
     /// A message.
     Message(Arc<NotificationMessage>),

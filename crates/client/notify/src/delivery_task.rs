@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 
 /// The report about a job.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct TargetDeliveryReport {
     /// The target.
     pub target: Arc<str>,
@@ -25,7 +25,7 @@ pub struct TargetDeliveryReport {
 }
 
 /// The result of a job.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub enum DeliveryOutcome {
     /// A job of this kind was delivered.
     Delivered(NotificationJobKind),

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 mod wording;
 
 /// A notification for people and programs.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct NotificationMessage {
     /// A unique identifier: 32 hexadecimal digits, the same for all attempts.
     pub id: String,

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 const EXPIRY_WARNING: u64 = 14 * 86_400;
 
 /// A problem of a credential.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct CredentialWarning {
     /// What was found, in one line.
     pub cause: String,

@@ -4,7 +4,7 @@ use crate::history_event::HistoryEvent;
 pub use dynflare_engine::event::*;
 
 /// An event for the output.
-#[derive(Clone, Debug, strum::EnumIs)]
+#[derive(Debug, strum::EnumIs)]
 pub enum LogEvent {
     /// A problem that does not concern a record, such as an unwritable state file.
     Notice(String),

@@ -19,7 +19,7 @@ use dynflare_messages::problem::hint_line;
 use itertools::Itertools;
 
 /// The amount of output.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd)]
 pub enum DetailLevel {
     /// Only problems (`-q`).
     Quiet,
@@ -50,7 +50,7 @@ impl DetailLevel {
 }
 
 /// The output stream of a text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub enum StandardStream {
     /// Standard output.
     Out,

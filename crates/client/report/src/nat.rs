@@ -9,7 +9,7 @@ use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 
 /// The known addresses of one family.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct NatObservation {
     /// The address family.
     pub family: Family,
@@ -50,7 +50,7 @@ pub enum Reachability {
 }
 
 /// The result, with the addresses it is based on.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct NatReport {
     /// The known addresses.
     pub observation: NatObservation,

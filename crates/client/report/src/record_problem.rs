@@ -15,7 +15,7 @@ use std::fmt::Display;
 pub(crate) const WAITS_FOR_USER: &str = "no further attempt until you act";
 
 /// Why a record was not updated.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RecordProblem {
     /// What could not be done, without the record: `cannot update`.
     pub action: &'static str,
@@ -115,7 +115,7 @@ fn next_attempt(event: &RecordEvent) -> Option<String> {
 }
 
 /// How many names a list contains.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub enum ListLength {
     /// The first ones, and the number of the others.
     Short,

@@ -297,7 +297,7 @@ pub struct RoundStatus {
 }
 
 /// A planned round.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NextRound {
     /// When it starts.
     pub at: u64,
@@ -375,7 +375,7 @@ impl AddressStatus {
 }
 
 /// A finished detection.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DetectionSummary {
     /// When it ended.
     pub at: u64,
@@ -451,7 +451,7 @@ pub struct RecordStatus {
 }
 
 /// A service that requests a name.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceStatus {
     /// The service: `container web`.
     pub title: String,

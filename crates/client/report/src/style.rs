@@ -5,7 +5,7 @@ use itertools::Itertools;
 use std::fmt::Display;
 
 /// The meaning of a coloured text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub enum Style {
     /// Everything is in order.
     Good,

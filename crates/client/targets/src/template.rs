@@ -9,7 +9,7 @@ use percent_encoding::{AsciiSet, utf8_percent_encode};
 const ENCODED_CHARACTERS: &AsciiSet = &encoding::RESERVED.remove(b':').remove(b'!').remove(b'@');
 
 /// How a value is escaped for the surrounding text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub enum EscapeFormat {
     /// The value is not escaped.
     None,
@@ -24,7 +24,7 @@ pub enum EscapeFormat {
 }
 
 /// The value of a placeholder.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub enum Substitution {
     /// Text that must be escaped.
     Text(String),

@@ -86,7 +86,7 @@ impl ExpectedValues {
 }
 
 /// The answer of a server.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub(super) enum ConfirmationAnswer {
     /// It returns the new values.
     Confirmed,

@@ -19,7 +19,7 @@ const MAX_TESTS: usize = 8;
 const TEST_TIME: Duration = Duration::from_secs(5);
 
 /// The answer of the resolver.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct ResolverAnswer {
     /// The name that has the addresses. It differs from the requested one if that is an alias.
     pub name: DomainName,

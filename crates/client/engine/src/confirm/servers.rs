@@ -59,7 +59,7 @@ pub(super) enum ServerSearchScope {
 }
 
 /// The result of a search.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) enum ServerSearchOutcome {
     /// All servers. There is at least one.
     Found(ServerList),
@@ -72,7 +72,7 @@ pub(super) enum ServerSearchOutcome {
 }
 
 /// Why no resolver has answered a query.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) struct ResolverError {
     /// A clause.
     pub(super) reason: String,

@@ -75,7 +75,6 @@ pub struct Round {
 }
 
 /// What a round needs to look at DNS.
-#[derive(Clone)]
 pub struct DnsAccess {
     /// Asks the public name servers.
     pub name_servers: Arc<dyn NameServers>,

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The records of a configuration.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug)]
 pub struct ConfiguredRecords {
     /// All records. `None` if the account of one is unknown: only the service may have the
     /// credentials that determine it.

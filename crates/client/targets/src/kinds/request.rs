@@ -60,7 +60,7 @@ pub struct ApiVersionPath {
 }
 
 /// How a service formats text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub enum MessageMarkup {
     /// As plain text.
     Plain,

@@ -6,7 +6,7 @@ use dynflare_core::breaker::{BreakerState, PATIENCE, SourceBreakers, SourceReque
 use dynflare_core::fault::Fault;
 
 /// A source whose circuit breaker has opened in this round.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct OpenBreaker {
     /// The source.
     pub source: String,

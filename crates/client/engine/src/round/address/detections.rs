@@ -47,7 +47,7 @@ pub struct DetectionSetup {
 }
 
 /// A named uplink.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct Uplink {
     /// How sockets are bound to the uplink.
     pub binding: SocketBinding,

@@ -12,7 +12,7 @@ use dynflare_core::uplink::UplinkSelection;
 use std::net::IpAddr;
 
 /// The addresses that a name should have.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct ExpectedAddresses {
     /// The addresses of all its uplinks. `None` if one is unknown, and empty if this machine lacks
     /// the family.

@@ -16,7 +16,7 @@ pub(crate) const HOUR: u64 = 60 * 60;
 pub type DnsSightings = Arc<Mutex<BTreeMap<AccountRrSetKey, DnsSighting>>>;
 
 /// The same for one record. Times are in seconds since 1970-01-01 UTC.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct DnsSighting {
     pub(crate) asked: u64,
     /// The answers of the last check. `None` before the first one.
