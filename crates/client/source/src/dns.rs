@@ -47,11 +47,6 @@ impl WhoamiEngine {
         Ok(Self { servers })
     }
 
-    /// Whether all servers are authenticated (DNS over TLS or HTTPS).
-    pub(super) fn is_authenticated(&self) -> bool {
-        self.servers.all().all(|(server, _)| server.is_authenticated())
-    }
-
     /// For each server, its name and the host that the queries are sent to. For a server that is
     /// asked at an IP address, the name is that in its certificate.
     pub(super) fn names_and_hosts(&self) -> impl Iterator<Item = (&str, &str)> {
@@ -81,6 +76,10 @@ impl Engine for WhoamiEngine {
 
     fn supports_family(&self, family: Family) -> bool {
         self.servers.get(family).is_ok()
+    }
+
+    fn is_trusted(&self) -> bool {
+        self.servers.all().all(|(server, _)| server.is_authenticated())
     }
 
     fn resources(&self) -> Vec<Resource> {

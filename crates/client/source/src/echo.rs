@@ -9,7 +9,7 @@
 use crate::failure::{unavailable, unexpected};
 use crate::family_endpoints::{FamilyEndpoints, is_reachable_over};
 use crate::http::check_status;
-use crate::table::{default_voting_right, operator_of};
+use crate::table::operator_of;
 use crate::{Engine, LIMIT, Source, SourceError, SourceQuestion, excerpt, one_address};
 use async_trait::async_trait;
 use dynflare_core::address::Family;
@@ -42,9 +42,7 @@ impl Source {
         let urls = FamilyEndpoints::new([Some(v4), Some(v6)], |base, family| {
             is_reachable_over(base.host(), family)
         });
-        let plain = urls.all().any(|base| base.scheme() == UrlScheme::Http);
-        let vote = default_voting_right(!plain || verifier.is_some());
-        Self { vote, ..Self::new(id, EchoEngine { urls, verifier }).with_operator(operator) }
+        Self::new(id, EchoEngine { urls, verifier }).with_operator(operator)
     }
 }
 
@@ -66,6 +64,11 @@ impl Engine for EchoEngine {
 
     fn supports_family(&self, family: Family) -> bool {
         self.urls.get(family).is_ok()
+    }
+
+    fn is_trusted(&self) -> bool {
+        let is_plain = self.urls.all().any(|base| base.scheme() == UrlScheme::Http);
+        !is_plain || self.verifier.is_some()
     }
 
     fn resources(&self) -> Vec<Resource> {
@@ -95,7 +98,7 @@ impl Engine for EchoEngine {
 }
 
 /// An echo server that can be asked to connect back.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct ConnectBackServer {
     url: BaseUrl,
     key: ConnectBackKey,

@@ -13,7 +13,7 @@ use dynflare_core::quorum::Opinion;
 use std::net::IpAddr;
 
 /// The servers to query.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct InterceptionProbes {
     services: [WhoamiEngine; 2],
     unused_address: WhoamiEngine,
@@ -44,7 +44,7 @@ pub enum ProbeAnswer {
 }
 
 /// All answers for one family.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct ProbeResults {
     /// The address that was agreed on over authenticated transports.
     pub agreed: Option<IpAddr>,
@@ -55,7 +55,7 @@ pub struct ProbeResults {
 }
 
 /// The conclusion. Displayed as a sentence.
-#[derive(Clone, Debug, PartialEq, Eq, derive_more::Display)]
+#[derive(Debug, PartialEq, Eq, derive_more::Display)]
 pub enum InterceptionFinding {
     /// The answers match the agreed address.
     #[display("plain DNS queries are not intercepted")]

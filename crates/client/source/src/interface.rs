@@ -29,7 +29,7 @@ pub(super) struct InterfaceEngine {
 }
 
 /// Why the text after `interface` is invalid. The messages are shown to the user.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum InterfaceSpecError {
     /// The option is unknown.
     #[error("unknown option `{0}` of `interface`; use all, prefix or temporary")]

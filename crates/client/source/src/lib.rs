@@ -87,7 +87,7 @@ pub struct SourceQuestion<'a> {
 }
 
 /// Additional information from a source that explains its answer.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct AnswerDetails {
     /// The network that contains the address, if the source knows it.
     pub network: Option<Prefix>,
@@ -121,6 +121,12 @@ pub trait Engine: fmt::Debug + Send + Sync {
 
     /// Whether it needs a route for the family. By default, it does.
     fn is_remote(&self) -> bool {
+        true
+    }
+
+    /// Whether its answers count unless the user decides otherwise. A source whose answers can be
+    /// forged on the way is only a witness.
+    fn is_trusted(&self) -> bool {
         true
     }
 
@@ -188,16 +194,18 @@ pub struct Source {
 }
 
 impl Source {
-    /// Creates a source that votes, has no group and is its own operator.
+    /// Creates a source that has no group and is its own operator. It votes if the engine is
+    /// trusted.
     pub fn new(id: impl Into<String>, engine: impl Engine + 'static) -> Self {
         let id = id.into();
         let operator = id.clone();
+        let vote = if engine.is_trusted() { VotingRight::Full } else { VotingRight::Witness };
         let priorities = Default::default();
         let engine = Arc::new(engine);
         Self {
             id,
             operator,
-            vote: VotingRight::Full,
+            vote,
             allows_private: true,
             groups: &[],
             family: None,

@@ -12,7 +12,7 @@ use regex_lite::Regex;
 pub struct LinePattern(Regex);
 
 /// Why a text is not a valid pattern. Displayed as the end of a sentence.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LinePatternError {
     /// It is not a regular expression.
     #[error("invalid regular expression: {0}")]

@@ -1,7 +1,6 @@
 //! Time limit and retry interval for sources whose remote end takes a while to start. All such
 //! sources share this limit on how often they retry.
 
-use crate::SourceQuestion;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -14,15 +13,13 @@ pub(super) struct RetryTimer {
     next: Instant,
 }
 
-impl SourceQuestion<'_> {
-    /// Starts the timer of the question.
-    pub(super) fn retry_timer(&self) -> RetryTimer {
-        let now = Instant::now();
-        RetryTimer { end: now + self.timeout, next: now + INTERVAL }
-    }
-}
-
 impl RetryTimer {
+    /// Starts the timer of a question.
+    pub(super) fn start(timeout: Duration) -> Self {
+        let now = Instant::now();
+        Self { end: now + timeout, next: now + INTERVAL }
+    }
+
     /// The time left for the question.
     pub(super) fn remaining(&self) -> Duration {
         self.end.saturating_duration_since(Instant::now())

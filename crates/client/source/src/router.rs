@@ -34,7 +34,7 @@ use crate::{Engine, Source, SourceError, SourceQuestion};
 use async_trait::async_trait;
 use dynflare_core::address::{Family, SpecialPurposeBlock};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_core::quorum::{Opinion, VotingRight};
+use dynflare_core::quorum::Opinion;
 use dynflare_net::http::{BaseUrl, BaseUrlError};
 use dynflare_net::resource::Resource;
 use dynflare_net::udp::RetransmitTiming;
@@ -76,7 +76,7 @@ pub(super) const OPERATOR: &str = "router";
 pub const DEFAULT_HOST: &str = "your router";
 
 /// What the router reported.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Default)]
 pub struct RouterReport {
     /// The gateway of the default route. `None` if there is no default route.
     pub gateway: Option<IpAddr>,
@@ -220,6 +220,10 @@ impl Engine for RouterEngine {
         family == Family::V4
     }
 
+    fn is_trusted(&self) -> bool {
+        false
+    }
+
     fn resources(&self) -> Vec<Resource> {
         vec![match &self.endpoint {
             Some(RouterEndpoint::Gateway(address)) => Resource::Host(address.to_string()),
@@ -337,11 +341,11 @@ pub(super) fn parse_spec(text: &str) -> Option<Result<Source, RouterSpecError>> 
 fn source(id: &str, router: RouterEngine) -> Source {
     // The id omits the query, which may contain a key.
     let id = id.split('?').next().unwrap_or_default();
-    Source { vote: VotingRight::Witness, ..Source::new(id, router).with_operator(OPERATOR) }
+    Source::new(id, router).with_operator(OPERATOR)
 }
 
 /// Why the spec of a router source is invalid.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RouterSpecError {
     /// `router` with a parameter.
     #[error(
@@ -361,6 +365,7 @@ pub enum RouterSpecError {
 mod tests {
     use super::*;
     use crate::random_input::{below, damage, noise};
+    use dynflare_core::quorum::VotingRight;
     use dynflare_core::random::Random;
 
     /// Calls a parser with tens of thousands of inputs: truncated, extended and modified samples,

@@ -25,7 +25,7 @@ pub(super) enum ServerTransport {
 }
 
 /// How a message relates to a request.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub(super) enum ServerResponseMatch {
     /// It does not answer the request. The answer may still arrive.
     Foreign,
@@ -56,7 +56,7 @@ pub(super) trait AddressRequest {
 }
 
 /// A server and the transport to it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) struct SourceServer {
     pub(super) transport: ServerTransport,
     pub(super) endpoint: Endpoint,

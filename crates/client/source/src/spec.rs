@@ -4,7 +4,7 @@ use crate::dns::{DnsSpecError, WhoamiEngine};
 use crate::http::{AnswerFormat, HttpEngine};
 use crate::settings::SourceSettings;
 use crate::stun::{StunEngine, StunSpecError};
-use crate::table::{BuiltInSource, SOURCES, default_voting_right, operator_of};
+use crate::table::{BuiltInSource, SOURCES, operator_of};
 use crate::text::{spec_excerpt, split_spec};
 use crate::tunnel::{TunnelSpecError, parse_tunnel_source};
 use crate::{InterfaceSpecError, Source, router};
@@ -17,7 +17,7 @@ use std::net::IpAddr;
 
 /// Why a spec is invalid. The messages are shown to the user and never contain a URL, which may
 /// include a password.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum SpecError {
     /// Neither a built-in source nor a known kind.
     #[error("unknown source `{word}`{}", suggestion(*nearest))]
@@ -35,7 +35,7 @@ pub enum SpecError {
     BareAddress(IpAddr),
     /// `url:` with an invalid URL.
     #[error("{0}")]
-    Url(BaseUrlError),
+    Url(#[from] BaseUrlError),
     /// `url:…#…` with a fragment that is not a JSON pointer.
     #[error("the part after `#` must be a JSON pointer, such as #/ip")]
     Pointer,
@@ -154,7 +154,7 @@ fn unknown(text: &str) -> SpecError {
 
 fn of_url(text: &str, settings: &SourceSettings) -> Result<Source, SpecError> {
     let (url, fragment) = split_spec(text, '#');
-    let (base, path) = BaseUrl::split(url).map_err(SpecError::Url)?;
+    let (base, path) = BaseUrl::split(url)?;
     let format = match (fragment, settings.line.clone(), settings.pattern.clone()) {
         (Some(fragment), ..) => {
             AnswerFormat::Json(pointer(fragment).ok_or(SpecError::Pointer)?.into())
@@ -166,7 +166,7 @@ fn of_url(text: &str, settings: &SourceSettings) -> Result<Source, SpecError> {
     };
     let (v4, v6) =
         (settings.ipv4.as_deref().unwrap_or(url), settings.ipv6.as_deref().unwrap_or(url));
-    let mut http = HttpEngine::new(Some(v4), Some(v6), format).map_err(SpecError::Url)?;
+    let mut http = HttpEngine::new(Some(v4), Some(v6), format)?;
     http.headers.clone_from(&settings.headers);
     http.proxy.clone_from(&settings.proxy);
     // The id omits the query, which may contain a key.
@@ -195,24 +195,21 @@ fn of_echo_server(text: &str, settings: &SourceSettings) -> Result<Source, SpecE
         Some(digits) => Some(EchoVerifier::from_public_key(digits).map_err(SpecError::PublicKey)?),
         None => settings.verifier.clone(),
     };
-    let base =
-        |other: &Option<String>| other.as_deref().unwrap_or(url).parse().map_err(SpecError::Url);
+    let base = |other: &Option<String>| other.as_deref().unwrap_or(url).parse::<BaseUrl>();
     Ok(Source::echo(base(&settings.ipv4)?, base(&settings.ipv6)?, verifier))
 }
 
 fn of_question(text: &str) -> Result<Source, SpecError> {
     let dns = WhoamiEngine::new(Some(text), Some(text))?;
     let operator = operator_of_either(dns.names_and_hosts().next().unwrap_or_default());
-    let vote = default_voting_right(dns.is_authenticated());
-    Ok(Source { operator, vote, ..Source::new(dns.spec(), dns) })
+    Ok(Source::new(dns.spec(), dns).with_operator(operator))
 }
 
 fn of_stun(text: &str) -> Result<Source, SpecError> {
     let stun = StunEngine::parse(text)?;
     let server = &stun.server.endpoint;
     let operator = operator_of_either((server.certificate_name(), &server.host));
-    let vote = default_voting_right(stun.server.is_authenticated());
-    Ok(Source { operator, vote, ..Source::new(stun.spec(), stun) })
+    Ok(Source::new(stun.spec(), stun).with_operator(operator))
 }
 
 /// The operator of a server, by the name in its certificate or by its address. An unknown server is

@@ -31,7 +31,7 @@ pub(super) struct StunEngine {
 }
 
 /// Why a spec is not a valid STUN server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, thiserror::Error)]
 pub enum StunSpecError {
     /// The transport is unknown.
     #[error("stun: unknown transport; write stun:HOST, stun:tcp://HOST or stun:tls://HOST")]
@@ -77,6 +77,10 @@ impl Engine for StunEngine {
 
     fn supports_family(&self, family: Family) -> bool {
         is_reachable_over(&self.server.endpoint.host, family)
+    }
+
+    fn is_trusted(&self) -> bool {
+        self.server.is_authenticated()
     }
 
     fn resources(&self) -> Vec<Resource> {

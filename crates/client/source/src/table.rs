@@ -13,10 +13,10 @@ use crate::Source;
 use crate::dns::WhoamiEngine;
 use crate::http::{AnswerFormat, HttpEngine};
 use crate::stun::StunEngine;
-use dynflare_core::quorum::{QuorumRules, VotingRight};
+use dynflare_core::quorum::QuorumRules;
 
 /// One built-in source.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct BuiltInSource {
     /// The id in the configuration and in reports.
     pub id: &'static str,
@@ -43,7 +43,7 @@ pub struct BuiltInSource {
 }
 
 /// The protocol of a built-in source.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub enum SourceKind {
     /// A web service, with the location of the address in the body.
     Web(&'static AnswerFormat),
@@ -100,34 +100,27 @@ impl BuiltInSource {
     /// Creates the source.
     pub fn source(&self) -> Source {
         let valid = "invariant: a test reads every row of the table";
-        let (is_authenticated, source) = match &self.kind {
+        let source = match &self.kind {
             SourceKind::Web(format) => {
                 let http = HttpEngine::new(self.v4, self.v6, (*format).clone()).expect(valid);
-                (true, Source::new(self.id, http))
+                Source::new(self.id, http)
             }
             SourceKind::Dns => {
                 let dns = WhoamiEngine::new(self.v4, self.v6).expect(valid);
-                (dns.is_authenticated(), Source::new(self.id, dns))
+                Source::new(self.id, dns)
             }
             SourceKind::Stun => {
                 let stun = StunEngine::parse(self.v4.unwrap_or_default()).expect(valid);
-                (stun.server.is_authenticated(), Source::new(self.id, stun))
+                Source::new(self.id, stun)
             }
         };
-        let vote = default_voting_right(is_authenticated);
-        Source { vote, groups: self.groups, ..source.with_operator(self.operator) }
+        Source { groups: self.groups, ..source.with_operator(self.operator) }
     }
 
     /// Finds a row by its id.
     pub fn find(id: &str) -> Option<&'static Self> {
         SOURCES.iter().find(|row| row.id == id)
     }
-}
-
-/// Without authentication, an answer can be forged on the way, so the source is only a witness by
-/// default.
-pub(super) fn default_voting_right(authenticated: bool) -> VotingRight {
-    if authenticated { VotingRight::Full } else { VotingRight::Witness }
 }
 
 /// The built-in operator that a host belongs to, if any. A URL at that host shares the operator's

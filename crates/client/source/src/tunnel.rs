@@ -20,12 +20,14 @@ pub(super) use spec::{TunnelSpecError, parse_tunnel_source};
 
 use crate::failure::{unavailable, unexpected};
 use crate::family_endpoints::is_reachable_over;
+use crate::retry_timer::RetryTimer;
 use crate::text::require_family;
 use crate::{Engine, SourceError, SourceQuestion};
 use async_trait::async_trait;
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quorum::Opinion;
+use dynflare_net::base_url::UrlScheme;
 use dynflare_net::http::header::{HeaderName, HeaderValue};
 use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::http_server::client_address::ForwardingMethod;
@@ -95,7 +97,7 @@ impl TunnelEngine {
     }
 
     async fn detect(&self, question: &SourceQuestion<'_>) -> Result<IpAddr, SourceError> {
-        let mut timer = question.retry_timer();
+        let mut timer = RetryTimer::start(question.timeout);
         let listener = self.listener(question).await?;
         let family = question.family;
         if !is_reachable_over(listener.url.host(), family) {
@@ -166,6 +168,12 @@ impl Engine for TunnelEngine {
             TunnelUrlSource::Fixed(url) => is_reachable_over(url.host(), family),
             TunnelUrlSource::Agent(_) | TunnelUrlSource::CommandOutput(_) => true,
         }
+    }
+
+    /// Over plain HTTP, an attacker on the way can read the one-time path and request it first.
+    fn is_trusted(&self) -> bool {
+        let source = &self.settings.url_source;
+        !matches!(source, TunnelUrlSource::Fixed(url) if url.scheme() == UrlScheme::Http)
     }
 
     fn resources(&self) -> Vec<Resource> {

@@ -18,7 +18,7 @@ use dynflare_net::dns::EncodedName;
 use std::str::FromStr;
 
 /// The name, type and class to query.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) struct WhoamiQuestion {
     pub(super) name: EncodedName,
     /// `None` stands for A over IPv4, and for AAAA over IPv6.
@@ -27,7 +27,7 @@ pub(super) struct WhoamiQuestion {
 }
 
 /// The transport and the server.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) enum WhoamiServer {
     /// UDP, TCP or TLS.
     Direct(SourceServer),
@@ -36,7 +36,7 @@ pub(super) enum WhoamiServer {
 }
 
 /// Why a spec is not a valid DNS source.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum DnsSpecError {
     /// The transport is unknown.
     #[error(

@@ -69,7 +69,7 @@ pub enum UnselectedReason {
 }
 
 /// The evaluation of all addresses of one family on one interface.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct AddressSelection {
     /// The interface.
     pub link: String,
@@ -83,7 +83,7 @@ pub struct AddressSelection {
 }
 
 /// Why there is no interface to evaluate.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub enum NoInterface {
     /// No interface was named, and there is no default route for the family.
     NoDefaultRoute(Family),

@@ -44,15 +44,11 @@ pub fn read(message: &[u8]) -> Option<RouterAnnouncement> {
             Some(RouterAnnouncement { protocol: RouterProtocol::NatPmp, epoch, external })
         }
         // RFC 6887 §7.2: version 2, response to opcode 0, success. Options may follow the header.
-        [2, 0x80, _, 0, ..] => {
-            let is_valid =
-                (24..=LARGEST).contains(&message.len()) && message.len().is_multiple_of(4);
+        [2, 0x80, _, 0, ..]
+            if (24..=LARGEST).contains(&message.len()) && message.len().is_multiple_of(4) =>
+        {
             let epoch = number(message, 8)?;
-            is_valid.then_some(RouterAnnouncement {
-                protocol: RouterProtocol::Pcp,
-                epoch,
-                external: None,
-            })
+            Some(RouterAnnouncement { protocol: RouterProtocol::Pcp, epoch, external: None })
         }
         _ => None,
     }

@@ -19,13 +19,12 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 /// How Dynflare learns from the router that its external address changed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::Display)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 #[strum(serialize_all = "lowercase")]
 pub enum RouterEventMode {
     /// Not at all.
     Off,
     /// It receives the router's announcements and sends nothing.
-    #[default]
     Listen,
     /// It receives announcements and subscribes to changes by UPnP.
     Subscribe,
@@ -78,14 +77,14 @@ fn route(network: &Network) -> ConnectionRoute {
 }
 
 /// A WAN connection service of the router that reports changes.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct UpnpEventService {
     url: DescriptionUrl,
     network: Network,
 }
 
 /// A granted subscription.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct UpnpSubscription {
     /// The subscription ID of the router.
     pub id: String,

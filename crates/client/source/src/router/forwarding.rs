@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// What the router reports about connections from outside.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct RouterForwarding {
     /// Its external address. It is `0.0.0.0` if the router reports that it has none, which is also
     /// what many routers report instead of an address that is not public.

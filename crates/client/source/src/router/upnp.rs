@@ -69,7 +69,7 @@ pub(super) async fn describe(
 }
 
 /// A WAN connection service of the router.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub(super) struct UpnpService {
     kind: String,
     base: BaseUrl,

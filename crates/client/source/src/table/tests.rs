@@ -2,6 +2,7 @@
 
 use super::*;
 use dynflare_core::address::Family;
+use dynflare_core::quorum::VotingRight;
 use dynflare_net::BaseUrl;
 use std::collections::{BTreeMap, BTreeSet};
 

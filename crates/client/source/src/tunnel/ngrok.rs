@@ -12,7 +12,7 @@ use dynflare_net::{ConnectionRoute, RequestEffect};
 use serde::Deserialize;
 
 /// A tunnel of the agent.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(super) struct NgrokTunnel {
     /// The public URL.
     pub(super) url: BaseUrl,

@@ -2,9 +2,9 @@
 
 use crate::Source;
 use crate::settings::SourceSettings;
-use crate::table::{default_voting_right, operator_of};
+use crate::table::operator_of;
 use crate::tunnel::{TunnelEngine, TunnelSettings, TunnelUrlSource};
-use dynflare_net::base_url::{BaseUrl, BaseUrlError, UrlScheme};
+use dynflare_net::base_url::{BaseUrl, BaseUrlError};
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use std::num::NonZeroUsize;
 
@@ -12,11 +12,11 @@ use std::num::NonZeroUsize;
 const AGENT: &str = "http://127.0.0.1:4040";
 
 /// Why the spec of a tunnel is invalid.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum TunnelSpecError {
     /// The URL is invalid.
     #[error("{0}")]
-    Url(BaseUrlError),
+    Url(#[from] BaseUrlError),
     /// There is no parameter.
     #[error("invalid tunnel; write tunnel:https://…, tunnel:ngrok or tunnel:PROGRAM ARGUMENT …")]
     Empty,
@@ -49,7 +49,7 @@ pub(crate) fn parse_tunnel_source(
             agent.unwrap_or_else(|| AGENT.parse().expect("invariant: the constant is a URL"));
         (TunnelUrlSource::Agent(agent), text.to_owned(), text.to_owned())
     } else if text.starts_with("http://") || text.starts_with("https://") {
-        let url: BaseUrl = text.parse().map_err(TunnelSpecError::Url)?;
+        let url: BaseUrl = text.parse()?;
         let operator = operator_of(url.host()).unwrap_or(url.host()).to_owned();
         let name = format!("{}{}", url.authority(), url.prefix());
         (TunnelUrlSource::Fixed(url), operator, name)
@@ -60,11 +60,11 @@ pub(crate) fn parse_tunnel_source(
         let url_part = settings.url_contains.clone().unwrap_or_default();
         (TunnelUrlSource::CommandOutput(url_part), program.clone(), program)
     };
-    let has_port = match &command {
-        Some(command) => port.is_some() || command.iter().any(|word| word.contains("{port}")),
-        None => port.is_some() || matches!(url_source, TunnelUrlSource::Agent(_)),
+    let finds_port = match &command {
+        Some(command) => command.iter().any(|word| word.contains("{port}")),
+        None => matches!(url_source, TunnelUrlSource::Agent(_)),
     };
-    if !has_port {
+    if port.is_none() && !finds_port {
         return Err(TunnelSpecError::Port);
     }
     let default_method = if name == "cloudflared" {
@@ -76,16 +76,9 @@ pub(crate) fn parse_tunnel_source(
     if method == ForwardingMethod::CfConnectingIp {
         "cloudflare".clone_into(&mut operator);
     }
-    // Over plain HTTP, an attacker on the way can read the one-time path and request it first.
-    let is_plain =
-        matches!(&url_source, TunnelUrlSource::Fixed(url) if url.scheme() == UrlScheme::Http);
-    let vote = default_voting_right(!is_plain);
     name.insert_str(0, "tunnel:");
     let hops = settings.hops.unwrap_or(NonZeroUsize::MIN);
     let tunnel_settings =
         TunnelSettings { url_source, port, command, hidden_variables: Vec::new(), method, hops };
-    Ok(Source {
-        vote,
-        ..Source::new(name, TunnelEngine::new(tunnel_settings)).with_operator(operator)
-    })
+    Ok(Source::new(name, TunnelEngine::new(tunnel_settings)).with_operator(operator))
 }
