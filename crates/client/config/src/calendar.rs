@@ -68,7 +68,7 @@ impl Default for Schedule {
 }
 
 /// Why a cron expression or a time zone is invalid.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct ScheduleError {
     /// The error, in lower case and without a final period.
     pub message: String,

@@ -361,11 +361,10 @@ pub(super) fn parse_cleanup_policy(value: &LocatedValue) -> Result<CleanupPolicy
 }
 
 /// Which operators may learn the address.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::Display)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 #[strum(serialize_all = "kebab-case")]
 pub enum AddressDisclosure {
     /// All operators in the pool.
-    #[default]
     Open,
     /// Only those that receive it anyway.
     ProviderOnly,

@@ -265,7 +265,6 @@ impl RecordOptions {
         location: &ConfigLocation,
         errors: &mut Vec<Diagnostic>,
     ) {
-        let location_of = |name: &str| self.location(name).unwrap_or(location);
         if let [rtype] = types {
             if rtype.family().is_none() && !self.has_option("content") {
                 let message = format!("a record of type {rtype} requires the option `content`");
@@ -278,31 +277,32 @@ impl RecordOptions {
                 };
                 errors.push(Diagnostic::error(message, location).with_hint(hint));
             }
-        } else if self.has_option("content") {
-            let error = Diagnostic::error(
-                "`content` cannot be used with two types",
-                location_of("content"),
-            );
+        } else if let Some(location) = self.location("content") {
+            let error = Diagnostic::error("`content` cannot be used with two types", location);
             errors.push(error.with_hint("add a separate record for each type"));
         }
 
-        if self.has_option("source") && self.has_option("uplink") {
+        if let Some(location) = self.location("source")
+            && self.has_option("uplink")
+        {
             let message = "`source` cannot be used together with `uplink`";
             let hint =
                 "remove `source` to get the public address of the uplink, or remove `uplink`";
-            errors.push(Diagnostic::error(message, location_of("source")).with_hint(hint));
+            errors.push(Diagnostic::error(message, location).with_hint(hint));
         }
 
         if types == [RecordType::A] {
             for name in ["host_id", "prefix_len"] {
-                if self.has_option(name) {
+                if let Some(location) = self.location(name) {
                     let message = format!("`{name}` is only supported for AAAA records");
-                    errors.push(Diagnostic::error(message, location_of(name)));
+                    errors.push(Diagnostic::error(message, location));
                 }
             }
-        } else if self.has_option("prefix_len") && !self.has_option("host_id") {
+        } else if let Some(location) = self.location("prefix_len")
+            && !self.has_option("host_id")
+        {
             let message = "`prefix_len` requires `host_id`";
-            errors.push(Diagnostic::error(message, location_of("prefix_len")));
+            errors.push(Diagnostic::error(message, location));
         }
     }
 

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// The origin of a setting's value.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::Display)]
+#[derive(Clone, Debug, PartialEq, Eq, strum::Display)]
 pub enum Origin {
     /// The built-in default.
     #[strum(to_string = "default")]

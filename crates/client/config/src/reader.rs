@@ -166,9 +166,13 @@ impl ConfigReader<'_> {
         let entries = self.read(table, "headers", |value| {
             value.entries("headers = { Authorization = \"file:…\" }")
         });
-        let headers: Vec<_> =
-            entries.iter().flatten().map(|entry| self.header(entry, secret_access)).collect();
-        headers.into_iter().filter_map(|header| self.report(header)).collect()
+
+        let mut headers = Vec::new();
+        for entry in entries.unwrap_or_default() {
+            let header = self.header(&entry, secret_access);
+            headers.extend(self.report(header));
+        }
+        headers
     }
 
     fn header(

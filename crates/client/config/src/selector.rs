@@ -8,7 +8,7 @@ use dynflare_core::record_notation::split_options;
 use dynflare_messages::record::RecordIdentity;
 
 /// `[ACCOUNT:]NAME[:TYPES]`, or a record with all four fields. Options and the zone are ignored.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct RecordSelector {
     /// The account. `None` selects all.
     pub account: Option<String>,

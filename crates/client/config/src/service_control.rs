@@ -23,7 +23,7 @@ mod tests;
 const MAX_LINKS: usize = 40;
 
 /// What the service can change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServiceControl {
     /// Nothing.
     None,

@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 /// One setting in the output of the command `config`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct EffectiveSetting {
     /// The name, such as `panel`, `providers.cloudflare.token` or `records[0]`.
     pub name: String,

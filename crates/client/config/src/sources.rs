@@ -57,14 +57,13 @@ pub(super) fn configured_sources(
         }
     }
 
-    let used: BTreeSet<&str> = pool.iter().map(|source| source.id.as_str()).collect();
     let mut for_records = RecordSources::default();
     for ((name, table), source) in layers.sources.iter().zip(tables.into_values()) {
         let source = source.map(|source| source.without_environment_variables(&secret_names));
         for_records.add(name, source.clone(), allowed);
         if is_for_records(name) {
             for_records.used.extend(source);
-        } else if !used.contains(name.as_str()) {
+        } else if pool.iter().all(|member| member.id != *name) {
             let message =
                 format!("the source `{name}` is not used because `pool` does not contain it");
             reader.add_note(message, &table.location, "add it to `pool`");

@@ -48,7 +48,7 @@ declare_keys! {
 }
 
 /// The settings of an uplink.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct UplinkSettings {
     /// How sockets are bound to it.
     pub binding: SocketBinding,

@@ -219,7 +219,14 @@ fn pair_email_and_key(
     let secret_is_address = secret.as_ref().is_some_and(is_address);
 
     match (email, key, secret) {
-        (email, key, None) if !key_is_address => Ok((email, key)),
+        (_, Some(address), None) if key_is_address => {
+            let message = format!(
+                "{} contains an e-mail address, but the key is missing",
+                address.reference.location.origin()
+            );
+            Err(address.error(message).with_hint("set CLOUDFLARE_API_SECRET to the global API key"))
+        }
+        (email, key, None) => Ok((email, key)),
         (None, Some(address), Some(key)) if key_is_address && !secret_is_address => {
             Ok((Some(address), Some(key)))
         }
@@ -233,13 +240,6 @@ fn pair_email_and_key(
                 && address.secret.expose() == email.secret.expose() =>
         {
             Ok((Some(email), Some(key)))
-        }
-        (_, Some(address), None) => {
-            let message = format!(
-                "{} contains an e-mail address, but the key is missing",
-                address.reference.location.origin()
-            );
-            Err(address.error(message).with_hint("set CLOUDFLARE_API_SECRET to the global API key"))
         }
         (None, None, Some(secret)) => {
             let message =
@@ -263,7 +263,6 @@ fn pair_email_and_key(
             let hint = "set only CLOUDFLARE_EMAIL and CLOUDFLARE_API_KEY";
             Err(secret.error(message).with_hint(hint))
         }
-        (_, None, None) => Ok((None, None)),
     }
 }
 

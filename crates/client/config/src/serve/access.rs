@@ -260,7 +260,7 @@ fn parse_server(value: &LocatedValue) -> Result<SocketAddr, Diagnostic> {
 }
 
 /// Whether names may have host IDs, for devices behind a router.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 enum DevicePolicy {
     Allowed,
     Forbidden,
