@@ -190,8 +190,9 @@ fn an_unavailable_listen_address_leaves_the_old_configuration_in_use() {
         // The server notices the change. A signal would load the file a second time, while the test
         // checks the addresses.
         write_config(&folder, &config(&listen, &names, &["example.com"], ""));
-        let message = serving.says("the previous one stays active");
-        assert!(message.contains(&format!("cannot listen on {}", taken.1)), "{message}");
+        let message = serving.says("the previous one stays active") + &serving.says("cause: ");
+        let phrase = format!("cannot listen on {}", taken.1);
+        assert_eq!(message.matches(&phrase).count(), 1, "{message}");
         number += 2;
         assert_eq!(asked(&socket, (number, "example.org")), (0, 1), "the old zone");
         assert_eq!(asked(&socket, (number + 1, "example.com")).0, 5, "the new zone is not served");

@@ -45,12 +45,6 @@ pub struct Sockets {
 /// port that is free for both protocols.
 pub fn bind(address: SocketAddr) -> io::Result<Sockets> {
     let count = std::thread::available_parallelism().map_or(1, usize::from).min(4);
-    both(address, count).map_err(|error| {
-        io::Error::new(error.kind(), format!("cannot listen on {address}: {error}"))
-    })
-}
-
-fn both(address: SocketAddr, count: usize) -> io::Result<Sockets> {
     let mut attempts_left = 20;
     loop {
         let tcp = listen(address)?;

@@ -57,7 +57,8 @@ impl DemoNameServer {
         let settings =
             nameserver::NameServerSettings { zones, keys, store: StorageLocation::Memory };
         let engine = nameserver::NameServer::open(settings).map_err(invalid)?;
-        let sockets = bind((Ipv4Addr::LOCALHOST, 0).into())?;
+        let sockets = bind((Ipv4Addr::LOCALHOST, 0).into())
+            .map_err(|error| io::Error::other(format!("cannot listen on 127.0.0.1:0: {error}")))?;
         DnsListener::start(engine, sockets, TcpLimits::default(), DnsListenerSettings::default())
             .map(Self)
     }
