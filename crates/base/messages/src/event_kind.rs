@@ -1,7 +1,7 @@
 //! The kinds of events.
 
 /// The kinds of events for which notifications can be configured.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
 pub enum HistoryEventKind {
     /// A record was changed.

@@ -16,7 +16,7 @@ pub const PATH: &str = "/connect-back";
 const LABEL: &str = "dynflare connect back 1";
 
 /// The secret that signs requests and answers.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct ConnectBackKey(hmac::Key);
 
 impl ConnectBackKey {

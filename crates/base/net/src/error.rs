@@ -203,7 +203,7 @@ pub enum ServerCertificateError {
 }
 
 /// The phase of a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RequestPhase {
     /// Resolving the name.
     #[error("could not be resolved")]

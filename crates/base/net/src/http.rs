@@ -72,7 +72,7 @@ impl HttpRequest {
 }
 
 /// An HTTP response with any status.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct HttpResponse {
     /// The status code.
     pub status: u16,

@@ -107,7 +107,7 @@ impl InterfaceAddress {
 }
 
 /// The properties of an address (`IFA_F_…`, `linux/if_addr.h`).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AddressFlags(u32);
 
 impl AddressFlags {

@@ -100,7 +100,7 @@ pub struct Network {
 }
 
 /// The settings for a [`Network`].
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct NetworkSettings {
     /// PEM files with CA certificates that are trusted in addition to those of the system
     /// (`SSL_CERT_FILE`, `ca_file`).
@@ -205,7 +205,7 @@ impl Network {
 }
 
 /// The route of a connection.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct ConnectionRoute {
     /// The only allowed address family. `None` tries both in parallel.
     pub family: Option<Family>,

@@ -48,7 +48,7 @@ pub struct ProgramOutput {
 }
 
 /// The reason why the program did not end by itself.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub enum ProgramCommandError {
     /// It could not be started, for this reason.
     Start(String),

@@ -7,7 +7,7 @@ use crate::proxy::Proxy;
 use std::path::PathBuf;
 
 /// Something outside of this process.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub enum Resource {
     /// A file or a directory that is read after the configuration was loaded.
     File(PathBuf),

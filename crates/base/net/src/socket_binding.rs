@@ -16,7 +16,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 const MAX_LENGTH: usize = 15;
 
 /// The name of a network interface.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct InterfaceName([u8; MAX_LENGTH]);
 
 impl InterfaceName {
@@ -40,7 +40,7 @@ impl InterfaceName {
 }
 
 /// How sockets are bound. If this fails, nothing is sent. The default does not bind them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SocketBinding {
     /// The source address for IPv4.
     pub v4: Option<Ipv4Addr>,

@@ -19,12 +19,12 @@ enum XmlTolerance {
 }
 
 /// An element or attribute is missing.
-#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[derive(Debug, PartialEq, Eq, Error)]
 #[error("missing {0}")]
 pub struct MissingXmlNode(String);
 
 /// An XML element.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Default, PartialEq, Eq)]
 pub struct Element {
     /// The name without the prefix.
     pub name: String,

@@ -18,7 +18,7 @@ pub enum TsigAlgorithm {
 }
 
 /// The name of an algorithm that is not supported.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the algorithm {0:?} is not supported: use hmac-sha256, hmac-sha384 or hmac-sha512")]
 pub struct UnsupportedTsigAlgorithm(String);
 

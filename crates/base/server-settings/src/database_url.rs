@@ -23,12 +23,11 @@ const DEFAULT_OPTIONS: [&str; 3] =
 
 /// The text is not the URL of a PostgreSQL database. Contains the reason, without the URL, because
 /// that is a secret.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct InvalidDatabaseUrl(String);
 
 /// The address of the database and the credentials.
-#[derive(Clone)]
 pub struct DatabaseUrl {
     /// The options for the client library.
     pub config: Config,
@@ -39,7 +38,7 @@ pub struct DatabaseUrl {
 }
 
 /// The PEM files that a URL names.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Default, PartialEq, Eq)]
 pub struct DatabaseTlsFiles {
     /// `sslrootcert`: further certificate authorities.
     pub authorities: Option<PathBuf>,

@@ -5,7 +5,7 @@ use dynflare_core::name::DomainName;
 use std::str::FromStr;
 
 /// The names that an account or a key may change.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, derive_more::Display)]
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::Display)]
 pub enum NamePattern {
     /// Only this name.
     Exact(DomainName),

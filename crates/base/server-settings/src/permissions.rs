@@ -34,7 +34,7 @@ pub struct DnsKeyOptions {
 }
 
 /// A secondary name server.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct ServeSecondarySettings {
     /// The address for notifications about changes (NOTIFY).
     pub address: SocketAddr,

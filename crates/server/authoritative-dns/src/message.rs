@@ -24,7 +24,7 @@ pub(crate) const QUERY: u8 = 0;
 pub(crate) const UPDATE: u8 = 5;
 
 /// Response codes (IANA registry "DNS RCODEs").
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 #[repr(u16)]
 pub(crate) enum Rcode {
     NoError = 0,

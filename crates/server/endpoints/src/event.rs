@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 /// An event. The text is a sentence without the final period.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub enum ServerEvent {
     /// A problem that the user should know about.
     Problem(String),

@@ -61,7 +61,7 @@ async fn store(
     let known = database.accounts().version.unwrap_or(-1);
     match database.store(&zone(), updates, known, HOUR).await? {
         StoreOutcome::AccountsChanged(version) => {
-            database.accounts_of(version).await?;
+            database.refresh_accounts(version).await?;
             database.store(&zone(), updates, version, HOUR).await
         }
         stored @ StoreOutcome::Stored(_) => Ok(stored),
@@ -403,7 +403,9 @@ async fn ten_thousand_accounts_are_loaded_and_changed_without_losing_one() {
         "INSERT INTO dynflare.account SELECT 'a' || n, password, token, names, types
             FROM dynflare.account, generate_series(1, 9999) n",
     );
-    assert_eq!(database.accounts_of(-1).await.expect("the database works").accounts.len(), 10_000);
+    database.refresh_accounts(-1).await.expect("the database works");
+    assert_eq!(database.accounts().accounts.len(), 10_000);
     assert!(database.remove_account("a5000").await.expect("the database works"));
-    assert_eq!(database.accounts_of(-1).await.expect("the database works").accounts.len(), 9999);
+    database.refresh_accounts(-1).await.expect("the database works");
+    assert_eq!(database.accounts().accounts.len(), 9999);
 }

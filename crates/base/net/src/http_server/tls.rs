@@ -73,10 +73,11 @@ impl FileCertificate {
             current: Mutex::new((changed, config)),
         })
     }
+}
 
-    /// The configuration for the next handshake. If changed files are invalid, the previous
-    /// certificate stays in use.
-    pub fn config(&self) -> Arc<ServerConfig> {
+impl TlsIdentity for FileCertificate {
+    /// If changed files are invalid, the previous certificate stays in use.
+    fn choose(&self, _: &ClientHello<'_>) -> HandshakeAction {
         let mut current = self.current.lock();
         let changed = changed(&self.chain);
         if changed != current.0
@@ -84,13 +85,7 @@ impl FileCertificate {
         {
             *current = (changed, config);
         }
-        Arc::clone(&current.1)
-    }
-}
-
-impl TlsIdentity for FileCertificate {
-    fn choose(&self, _: &ClientHello<'_>) -> HandshakeAction {
-        HandshakeAction::Serve(self.config())
+        HandshakeAction::Serve(Arc::clone(&current.1))
     }
 }
 

@@ -25,7 +25,7 @@ pub struct NetworkWatcher {
 }
 
 /// The result of reading notifications.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub enum NetworkChangeReport {
     /// These changes in their order. Empty if the notifications concerned other things.
     Changes(Vec<NetworkChange>),

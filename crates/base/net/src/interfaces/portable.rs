@@ -28,7 +28,7 @@ const DEPRECATED: u32 = 0x20;
 const TENTATIVE: u32 = 0x40;
 
 /// A network interface as reported by a library.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Debug)]
 pub(super) struct RawInterface {
     pub(super) index: u32,
     pub(super) name: String,
@@ -39,7 +39,7 @@ pub(super) struct RawInterface {
 }
 
 /// An address with its prefix length.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(super) struct RawInterfaceAddress {
     pub(super) ip: IpAddr,
     pub(super) length: u8,

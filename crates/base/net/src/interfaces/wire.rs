@@ -77,7 +77,7 @@ pub fn parse_dump(
 }
 
 /// A change that the kernel reports.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub enum NetworkChange {
     /// The interface is new or has changed.
     Link(NetworkLink),

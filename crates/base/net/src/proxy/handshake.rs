@@ -169,17 +169,18 @@ async fn log_in(stream: &mut impl ByteStream, login: &ProxyLogin) -> Result<(), 
 
 /// The meaning of a reply code (RFC 1928 §6).
 fn refusal(to: Destination<'_>, reply: u8) -> ProxyError {
-    match reply {
-        2 => to.not_allowed("SOCKS error 2"),
-        1 => to.failed("unknown reason (SOCKS error 1)"),
-        3 => to.failed("the network is unreachable (SOCKS error 3)"),
-        4 => to.failed("the host is unreachable, or its name does not exist (SOCKS error 4)"),
-        5 => to.failed("the connection was refused (SOCKS error 5)"),
-        6 => to.failed("the time to live has expired (SOCKS error 6)"),
-        7 => to.failed("it does not support outgoing connections (SOCKS error 7)"),
-        8 => to.failed("it does not support this type of address (SOCKS error 8)"),
-        _ => to.failed(format!("SOCKS error {reply}")),
-    }
+    let reason = match reply {
+        1 => "unknown reason",
+        2 => return to.not_allowed("SOCKS error 2"),
+        3 => "the network is unreachable",
+        4 => "the host is unreachable, or its name does not exist",
+        5 => "the connection was refused",
+        6 => "the time to live has expired",
+        7 => "it does not support outgoing connections",
+        8 => "it does not support this type of address",
+        _ => return to.failed(format!("SOCKS error {reply}")),
+    };
+    to.failed(format!("{reason} (SOCKS error {reply})"))
 }
 
 #[cfg(test)]

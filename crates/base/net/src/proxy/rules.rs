@@ -11,7 +11,7 @@ use std::net::IpAddr;
 const LOCAL_SUFFIXES: [&str; 5] = [".home.arpa", ".internal", ".lan", ".local", ".localhost"];
 
 /// The proxies for connections. The default uses none.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct ProxyRules {
     /// For `http://` URLs.
     http: Option<Proxy>,
@@ -24,10 +24,10 @@ pub struct ProxyRules {
 }
 
 /// Servers that are contacted directly: those in the own network, and those in a list.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct ProxyExceptions(Vec<Exception>);
 
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 enum Exception {
     /// `*`
     Everything,

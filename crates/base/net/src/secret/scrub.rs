@@ -10,7 +10,7 @@ use dynflare_core::fault::Fault;
 const MIN_LENGTH: usize = 4;
 
 /// Masks credentials in all encodings in which they are sent.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct SecretMasker(Vec<Secret>);
 
 impl SecretMasker {

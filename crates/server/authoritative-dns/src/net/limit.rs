@@ -28,7 +28,7 @@ const SLIP: usize = 2;
 
 /// Limits of answers per second for one network (an IPv4 /24, an IPv6 /56). Bursts may be twice as
 /// large.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct ResponseRateLimits {
     /// For one question: name and type.
     pub per_question: u32,

@@ -17,7 +17,7 @@ use std::time::Instant;
 use tokio::sync::watch;
 
 /// What the listener does in addition to the name server.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct DnsListenerSettings {
     /// Limits the answers over UDP. `None` disables the limit.
     pub rate: Option<ResponseRateLimits>,

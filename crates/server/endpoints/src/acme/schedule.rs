@@ -74,7 +74,7 @@ pub(super) fn earliest_allowed_renewal(validity: TimeRange, now: SystemTime) -> 
 
 /// The failed attempts since the last success, with times in seconds since 1970. This is also their
 /// saved form.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct AcmeFailures {
     /// The times of the last failures, at most [`MAX_FAILURES`], the oldest first.
     pub(super) recent: Vec<u64>,

@@ -44,10 +44,9 @@ impl Database {
     }
 
     /// Reads the accounts again if `version` is not the last one that was read.
-    pub async fn accounts_of(&self, version: i64) -> Result<Arc<SharedAccounts>, DatabaseError> {
-        let known = self.accounts();
-        if known.version == Some(version) {
-            return Ok(known);
+    pub async fn refresh_accounts(&self, version: i64) -> Result<(), DatabaseError> {
+        if self.accounts().version == Some(version) {
+            return Ok(());
         }
         let rows = self.query(LOAD, &[]).await?;
         let version = rows.first().map(|row| row.try_get(0)).transpose()?;
@@ -57,9 +56,8 @@ impl Database {
         });
         let accounts = accounts.collect_vec();
         let permissions = UpdatePermissions::of(&accounts);
-        let loaded = Arc::new(SharedAccounts { version, accounts, permissions });
-        self.accounts.store(Arc::clone(&loaded));
-        Ok(loaded)
+        self.accounts.store(Arc::new(SharedAccounts { version, accounts, permissions }));
+        Ok(())
     }
 
     /// All accounts by name.

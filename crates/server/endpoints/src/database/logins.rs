@@ -45,7 +45,7 @@ impl Database {
                 age: Duration::try_from_secs_f64(row.try_get(3)?).unwrap_or_default(),
             });
         }
-        self.accounts_of(version).await?;
+        self.refresh_accounts(version).await?;
         Ok(logins)
     }
 }

@@ -226,7 +226,7 @@ pub struct RequestedUpdate {
 }
 
 /// The result of storing updates.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub enum StoreOutcome {
     /// These records will be written, each with the number of its value. The others are up to date.
     Stored(HashMap<RrSetKey, i64>),

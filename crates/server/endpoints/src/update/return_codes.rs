@@ -15,7 +15,7 @@ use std::time::Duration;
 use strum::{Display, EnumString, IntoStaticStr, VariantArray};
 
 /// A return code, the first word of a line.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Display, EnumString, IntoStaticStr, VariantArray)]
+#[derive(Clone, Copy, Debug, Display, EnumString, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "lowercase")]
 pub enum Dyndns2Code {
     /// The record is updated.

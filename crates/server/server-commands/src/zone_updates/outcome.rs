@@ -11,7 +11,7 @@ use dynflare_report::words;
 use std::time::Duration;
 
 /// The result for one record.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(super) enum WriteOutcome {
     /// The record is up to date.
     Done(UpdateOutcome),
@@ -45,7 +45,7 @@ impl WriteOutcome {
 }
 
 /// Why an update must be retried.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) struct RetryReason {
     /// The fault that delays it.
     pub(super) fault: Fault,

@@ -188,7 +188,7 @@ impl SharedZone {
             match self.database.store(&self.queue.zone, &updates, version, audit).await {
                 Ok(StoreOutcome::Stored(stored)) => break Ok(stored),
                 Ok(StoreOutcome::AccountsChanged(version)) => {
-                    if let Err(error) = self.database.accounts_of(version).await {
+                    if let Err(error) = self.database.refresh_accounts(version).await {
                         break Err(error);
                     }
                 }
@@ -284,7 +284,7 @@ impl SharedZone {
                 Ok(NextStep::Pause)
             }
             ZoneClaimState::Held(records) => {
-                self.database.accounts_of(claim.accounts_version).await?;
+                self.database.refresh_accounts(claim.accounts_version).await?;
                 let turn = WriteTurn { claimed, lease, now: claim.now, failures: claim.failures };
                 self.write_records(writer, records, turn).await
             }
