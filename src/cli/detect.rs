@@ -36,7 +36,6 @@ pub struct Args {
 pub(super) async fn run(settings: &Settings, arguments: Args, output: &Output) -> Exit {
     let network = round_setup::network(settings);
     let setup = round_setup::detection_setup(settings, &network, &SavedState::default());
-    let needs = settings.records.iter().flat_map(|record| record.template.needs()).collect_vec();
     // The default route, and every uplink.
     let uplinks = [None].into_iter().chain(setup.uplinks.keys().cloned().map(Some));
     let paths = uplinks.flat_map(|uplink| {
@@ -44,9 +43,8 @@ pub(super) async fn run(settings: &Settings, arguments: Args, output: &Output) -
     });
 
     let tasks = async {
-        let reports =
-            detect_all(&setup, paths.collect(), &needs, &round_setup::detection_history(settings))
-                .await;
+        let history = round_setup::detection_history(settings);
+        let reports = detect_all(settings, setup.clone(), paths.collect(), history).await;
         let named = round_setup::ask_named_sources(settings, &setup).await;
         (reports, named, ask_router(settings, arguments.router, &network).await)
     };

@@ -48,24 +48,29 @@ pub async fn detect_nat(detections: &[DetectionReport], router: Option<IpAddr>) 
 }
 
 /// The answers of all sources for these detection paths, requested in parallel.
-pub async fn detect_all(
-    setup: &DetectionSetup,
+pub fn detect_all(
+    settings: &Settings,
+    setup: DetectionSetup,
     paths: Vec<DetectionPath>,
-    needs: &[(Family, AddressPart)],
-    history: &DetectionHistory,
-) -> Vec<DetectionReport> {
-    let mut tasks = JoinSet::new();
-    for (index, path) in paths.into_iter().enumerate() {
-        let family_needs = needs.iter().filter(|(family, _)| *family == path.family);
-        let parts: Vec<AddressPart> = family_needs.map(|(_, part)| *part).collect();
-        let (setup, history) = (setup.clone(), history.clone());
-        tasks.spawn(async move { (index, setup.ask_all(&path, &parts, &history).await) });
-    }
-    let mut reports: BTreeMap<usize, DetectionReport> = BTreeMap::new();
-    while let Some(result) = tasks.join_next().await {
-        if let Ok((index, Some(report))) = result {
-            reports.insert(index, report);
+    history: DetectionHistory,
+) -> impl Future<Output = Vec<DetectionReport>> + Send + use<> {
+    let needs: Vec<(Family, AddressPart)> =
+        settings.records.iter().flat_map(|record| record.template.needs()).collect();
+
+    async move {
+        let mut tasks = JoinSet::new();
+        for (index, path) in paths.into_iter().enumerate() {
+            let family_needs = needs.iter().filter(|(family, _)| *family == path.family);
+            let parts: Vec<AddressPart> = family_needs.map(|(_, part)| *part).collect();
+            let (setup, history) = (setup.clone(), history.clone());
+            tasks.spawn(async move { (index, setup.ask_all(&path, &parts, &history).await) });
         }
+        let mut reports: BTreeMap<usize, DetectionReport> = BTreeMap::new();
+        while let Some(result) = tasks.join_next().await {
+            if let Ok((index, Some(report))) = result {
+                reports.insert(index, report);
+            }
+        }
+        reports.into_values().collect()
     }
-    reports.into_values().collect()
 }

@@ -41,8 +41,9 @@ pub(super) async fn check_network(
     let needs = detection_needs(settings);
     let paths: Vec<DetectionPath> = needs.keys().cloned().collect();
     let setup = round_setup::detection_setup(settings, network, &SavedState::default());
+    let history = round_setup::detection_history(settings);
     let (detections, router, named, trust) = tokio::join!(
-        spawn_check(Sources, run_detections(settings, setup.clone(), paths)),
+        spawn_check(Sources, detect_all(settings, setup.clone(), paths, history)),
         ask_router(settings, arguments.router, network),
         round_setup::ask_named_sources(settings, &setup),
         check_trust(settings, network, cleaner),
@@ -131,18 +132,6 @@ fn detection_needs(settings: &Settings) -> BTreeMap<DetectionPath, FamilyRequire
         }
     }
     needs
-}
-
-/// The answers of all sources about the addresses that the records need.
-fn run_detections(
-    settings: &Settings,
-    setup: DetectionSetup,
-    paths: Vec<DetectionPath>,
-) -> impl Future<Output = Vec<DetectionReport>> + Send + use<> {
-    let needs: Vec<(Family, AddressPart)> =
-        settings.records.iter().flat_map(|record| record.template.needs()).collect();
-    let history = round_setup::detection_history(settings);
-    async move { detect_all(&setup, paths, &needs, &history).await }
 }
 
 /// Checks the trusted certificate authorities.
