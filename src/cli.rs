@@ -346,11 +346,10 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
         CliCommand::Sources => context.run_blocking(SecretsToRead::None, sources::run),
         CliCommand::Config => context.run_blocking(SecretsToRead::None, check::print_settings),
         CliCommand::Providers { id } => providers::run(id.as_deref(), &plain),
-        CliCommand::History(arguments) => {
-            context.run(SecretsToRead::None, async |settings, output| {
-                history::run(arguments, invocation.verbosity, settings, output).await
-            })
-        }
+        CliCommand::History(arguments) => context
+            .run(SecretsToRead::None, async |settings, output| {
+                history::run(arguments, settings, output).await
+            }),
         CliCommand::Run(arguments) => run_daemon(arguments, context, &plain),
         #[cfg(feature = "setup")]
         CliCommand::Import(arguments) => import::run(arguments, environment, &plain),

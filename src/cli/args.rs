@@ -23,7 +23,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
 /// The parsed command line.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct ParsedArguments {
     /// The command, with its own options.
     pub command: CliCommand,
@@ -44,7 +44,7 @@ struct CommandLine {
 }
 
 /// The commands.
-#[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
+#[derive(Debug, PartialEq, Eq, Subcommand)]
 #[allow(
     clippy::large_enum_variant,
     reason = "there is only one instance, and its size depends on the features"
@@ -164,7 +164,7 @@ pub enum CliCommand {
 }
 
 /// The commands of `dynflare notify`.
-#[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
+#[derive(Debug, PartialEq, Eq, Subcommand)]
 pub enum NotifyCommand {
     /// Add a notification target, and send a test message to it
     #[cfg(feature = "setup")]

@@ -3,11 +3,12 @@
 //! The daemon still starts, because it can update records without saving anything.
 
 use dynflare_command::output::Output;
+use dynflare_command::output_file::paths_in;
 use dynflare_config::{self as config, ConfigArguments, Environment, Installation};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;
 use dynflare_net::atomic_file;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
@@ -38,9 +39,7 @@ fn denied_path(directory: &Path) -> Option<PathBuf> {
 
     // Opening a socket or a pipe would fail or wait. Only root can open the `lost+found` of a
     // volume.
-    let entries =
-        fs::read_dir(directory).ok()?.flatten().filter(|entry| entry.file_name() != "lost+found");
-    let mut paths =
-        entries.map(|entry| entry.path()).filter(|path| path.is_file() || path.is_dir());
+    let entries = paths_in(directory).filter(|path| !path.ends_with("lost+found"));
+    let mut paths = entries.filter(|path| path.is_file() || path.is_dir());
     paths.find(|path| File::open(path).is_err_and(is_denied))
 }

@@ -2,7 +2,7 @@
 //! Current failures follow at the end, because the history only contains them once they last.
 
 use dynflare_command::exit::Exit;
-use dynflare_command::options::{OutputFormat, Verbosity};
+use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
@@ -13,6 +13,7 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_net::suggest::nearest;
 use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::human::DetailLevel;
 use dynflare_report::status::text::record_problems;
 use dynflare_report::time_format::TimeFormatter;
 use std::collections::BTreeSet;
@@ -20,7 +21,7 @@ use std::io;
 use std::path::Path;
 
 /// The options of `dynflare history`.
-#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+#[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct Args {
     /// Only show events of these names
     #[arg(value_name = "NAME")]
@@ -34,12 +35,7 @@ pub struct Args {
 }
 
 /// Prints the events, the oldest first. With `--json`, one object per line.
-pub(super) async fn run(
-    arguments: &Args,
-    verbosity: Verbosity,
-    settings: &Settings,
-    output: &Output,
-) -> Exit {
+pub(super) async fn run(arguments: &Args, settings: &Settings, output: &Output) -> Exit {
     let since = match &arguments.since {
         Some(text) => TimeFormatter::local().parse_past(text, dynflare_engine::now()),
         None => Ok(0),
@@ -61,10 +57,10 @@ pub(super) async fn run(
         return output.fail(&problem, Exit::Usage);
     };
 
+    let shows_remarks = output.format == OutputFormat::Text && output.detail > DetailLevel::Quiet;
     let has_only_hidden_events =
         folders.hide_running_service() && matches!(last_event_time(folder), Ok(None));
-    if has_only_hidden_events && output.format == OutputFormat::Text && verbosity > Verbosity::Quiet
-    {
+    if has_only_hidden_events && shows_remarks {
         output.error("the service is running, but only root can read its history");
         folders.show_service_hint("history", output);
         return Exit::Success;
@@ -73,12 +69,12 @@ pub(super) async fn run(
     let names = arguments.only.iter().chain(&arguments.names);
     let filter =
         Filter { since, selectors: names.map(|name| RecordSelector::parse(name)).collect() };
-    if let Err(error) = show(folder, &filter, verbosity, output) {
+    if let Err(error) = show(folder, &filter, output) {
         return output
             .fail(&Problem::error("cannot read the history").with_cause(error), Exit::Failed);
     }
 
-    if output.format == OutputFormat::Text && verbosity > Verbosity::Quiet {
+    if shows_remarks {
         let mut status = status::failures(&folders, folder, settings).await;
         status.records.retain(|record| filter.matches_record(&record.record));
         for problem in record_problems(&status, dynflare_engine::now(), output.detail) {
@@ -126,9 +122,8 @@ impl Filter {
     }
 }
 
-fn show(folder: &Path, filter: &Filter, verbosity: Verbosity, output: &Output) -> io::Result<()> {
-    let mut printer =
-        EventPrinter { output, verbosity, formatter: TimeFormatter::local(), rows: Vec::new() };
+fn show(folder: &Path, filter: &Filter, output: &Output) -> io::Result<()> {
+    let mut printer = EventPrinter { output, formatter: TimeFormatter::local(), rows: Vec::new() };
     let mut has_events = false;
     let mut has_matches = false;
     let skipped = history::read_each(folder, |event| {
@@ -139,7 +134,7 @@ fn show(folder: &Path, filter: &Filter, verbosity: Verbosity, output: &Output) -
         }
     })?;
     printer.finish();
-    if verbosity == Verbosity::Quiet {
+    if output.detail == DetailLevel::Quiet {
         return Ok(());
     }
 
@@ -162,7 +157,6 @@ fn show(folder: &Path, filter: &Filter, verbosity: Verbosity, output: &Output) -
 /// Prints each event at once, except for the brief table at a terminal, which needs all rows.
 struct EventPrinter<'p> {
     output: &'p Output,
-    verbosity: Verbosity,
     formatter: TimeFormatter,
     rows: Vec<Vec<String>>,
 }
@@ -182,7 +176,7 @@ impl EventPrinter<'_> {
             OutputFormat::Text => {
                 let sentence = output.cleaner.clean(&event.sentence());
                 output.line(&format!("{}  {sentence}", self.formatter.format(event.at)));
-                if self.verbosity >= Verbosity::Verbose {
+                if output.detail >= DetailLevel::Verbose {
                     print_ballots(event, output);
                 }
             }

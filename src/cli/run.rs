@@ -31,7 +31,7 @@ use tokio::sync::mpsc;
 const TRIGGER_QUEUE: usize = 64;
 
 /// The options of `dynflare run`.
-#[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
+#[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct Args {
     /// Serve the status page, /healthz, /metrics and /status on this address; may be repeated
     /// [default: off]

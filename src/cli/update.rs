@@ -19,7 +19,7 @@ use dynflare_net::Network;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::event::{OutcomeSeverity, RecordEvent};
 use dynflare_report::history::History;
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::round_text::{self, RoundResults};
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
@@ -116,7 +116,7 @@ pub(super) async fn run(
             outcome.round.records.iter().any(|record| changes_verdict(record, &state.lock()));
         let evaluation = save(&mut outcome, &settings, &setup, &state, output);
         let events = evaluation.events.iter().chain(&evaluation.dns_events);
-        outcome.recovered = events.filter(|event| is_recovery(event)).cloned().collect();
+        outcome.recovered = events.filter(|event| event.details.is_recovered()).cloned().collect();
         notify(notifications, evaluation, problems.failures, &state);
 
         if has_news_for_daemon && let Some(folder) = &settings.state_dir.value {
@@ -330,10 +330,6 @@ fn changes_verdict(record: &RecordEvent, saved: &SavedState) -> bool {
 
 fn is_up_to_date(record: &RecordEvent) -> bool {
     matches!(record.outcome.severity(), OutcomeSeverity::UpToDate | OutcomeSeverity::Updated)
-}
-
-fn is_recovery(event: &HistoryEvent) -> bool {
-    matches!(event.details, HistoryEventDetails::Recovered { .. })
 }
 
 /// Waits until the notifications are sent, and prints the targets that could not be reached.

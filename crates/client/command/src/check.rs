@@ -85,7 +85,7 @@ fn summary(settings: &Settings) -> String {
     if records == 0 && settings.serve.is_some() {
         return serve;
     }
-    let names = settings.all_records().unique_by(|record| &record.key().name).count();
+    let names = settings.all_records().unique_by(|record| record.name()).count();
     let names =
         if names < records { format!(" ({})", pluralize(names, "name")) } else { String::new() };
     let discovery = settings.discovery.as_ref().map_or_else(String::new, |discovery| {

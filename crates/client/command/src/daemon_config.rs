@@ -10,7 +10,7 @@ use dynflare_report::status::ConfigStatus;
 use std::path::{Path, PathBuf};
 
 /// How the daemon in a state directory relates to a configuration file.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Debug)]
 pub enum DaemonConfig {
     /// No daemon is running.
     NoDaemon,

@@ -80,8 +80,7 @@ impl Exit {
 
     /// The exit code of `plan`, where pending changes have a code of their own.
     pub fn for_plan(records: &[RecordEvent]) -> Self {
-        let pending =
-            records.iter().any(|record| record.outcome.severity() == OutcomeSeverity::Pending);
+        let pending = records.iter().any(|record| record.outcome.is_pending());
         match Self::for_round(records) {
             Self::Success if pending => Self::Pending,
             exit => exit,

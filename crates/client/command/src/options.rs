@@ -36,7 +36,7 @@ pub enum OutputFormat {
 }
 
 /// The amount of output.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd)]
 pub enum Verbosity {
     /// Only errors (`-q`).
     Quiet,

@@ -26,7 +26,7 @@ const USER_CRONTABS: [&str; 3] = ["/var/spool/cron/crontabs", "/var/spool/cron",
 const UPDATING_COMMANDS: [&str; 2] = ["run", "update"];
 
 /// Another instance, and how to end it.
-#[derive(Clone, Debug, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
+#[derive(Debug, serde::Deserialize, serde::Serialize)]
 pub struct OtherInstance {
     /// Such as "the crontab of ada".
     pub name: String,

@@ -92,7 +92,7 @@ impl FileToWrite {
 }
 
 /// Files that were written.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct WrittenFiles {
     /// Those that did not exist.
     pub new_files: Vec<PathBuf>,

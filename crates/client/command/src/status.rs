@@ -30,7 +30,7 @@ pub const STOPPED_SERVICE_HINT: &str = "`sudo dynflare service logs` shows the r
                                         dynflare service install` starts it again";
 
 /// The options of `dynflare status`.
-#[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
+#[derive(clap::Args, Debug, Default, PartialEq, Eq)]
 pub struct Args {
     /// Only show these names
     #[arg(value_name = "NAME", conflicts_with_all = ["check", "alive"])]

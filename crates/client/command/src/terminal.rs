@@ -12,7 +12,7 @@ use std::io::{self, IsTerminal};
 use std::sync::OnceLock;
 
 /// The environment variables that concern the terminal.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct TerminalSettings {
     no_color: bool,
     force_color: bool,

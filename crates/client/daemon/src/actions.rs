@@ -24,7 +24,7 @@ const LOAD_TIMEOUT: Duration = Duration::from_secs(60);
 pub type ConfigLoadResult = Result<(Settings, Vec<String>), ConfigLoadError>;
 
 /// Why the configuration cannot be used.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct ConfigLoadError {
     /// All errors in one line.
     pub reason: String,

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
 
 /// The start or the end of a round.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub enum RoundEvent {
     /// A round has started.
     Began,

@@ -70,7 +70,7 @@ pub enum ServiceObstacle {
 }
 
 /// All services of a platform, or of one part of it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServiceGroup {
     /// The part that the list covers, such as a kind of objects. Empty for the whole platform.
     pub part: String,

@@ -128,7 +128,7 @@ impl RecordTracker {
     /// What a failure at a provider that can be read means for the next request. `None` if the
     /// outcome is no such failure.
     pub(super) fn failure_kind(&self, outcome: &RecordOutcome) -> Option<FailureKind> {
-        if matches!(outcome, RecordOutcome::Refused(_)) {
+        if outcome.is_refused() {
             return Some(FailureKind::Refusal);
         }
         Some(FailureKind::at_readable(outcome.fault()?.class, self.is_accepted))
@@ -207,8 +207,7 @@ impl RecordTracker {
             (false, _) => None,
         };
         // A pending change is no problem, because another replica makes it.
-        let is_pending = matches!(event.outcome, RecordOutcome::Pending(..));
-        let reason = if is_pending { None } else { explain(event, cleaner) };
+        let reason = if event.outcome.is_pending() { None } else { explain(event, cleaner) };
         status.short_hint =
             reason.as_ref().and_then(|reason| reason.hint.as_ref()?.without_details());
         (status.cause, status.hint) = match reason {
@@ -245,8 +244,8 @@ impl RecordTracker {
             event.knowledge_origin == KnowledgeOrigin::Provider && event.desired.is_some();
         self.status.read = if was_read { Some(now) } else { self.status.read.or(self.saved.at) };
 
-        let is_held = matches!(event.outcome, RecordOutcome::NotAgreed(_))
-            && event.detections.iter().any(|report| report.is_held());
+        let is_held =
+            event.outcome.is_not_agreed() && event.detections.iter().any(|report| report.is_held());
         self.delays_address = self.status.condition() == RecordCondition::Failing
             && !is_held
             && !is_harmless_failure(event, state);
@@ -260,7 +259,7 @@ impl RecordTracker {
         let details = state.details_mut(&record_key);
         details.proxied = event.is_proxied().unwrap_or(details.proxied);
         details.source.clone_from(&event.named_source);
-        details.skipped = matches!(event.outcome, RecordOutcome::Absent(_));
+        details.skipped = event.outcome.is_absent();
         let explanation = explain(event, cleaner);
         details.hint = self.advice();
         details.values = match (event.outcome.severity(), &event.existing) {

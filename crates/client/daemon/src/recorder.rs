@@ -20,7 +20,7 @@ use dynflare_core::scheduler::{
 use dynflare_engine::round::{DnsSightings, ManagedRecord, UnsavedFailures};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::detection::{DetectionReport, SourceOutcome};
-use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::event::RecordEvent;
 use dynflare_report::fault_text::waiting_hint;
 use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
@@ -150,14 +150,14 @@ impl Recorder {
         cleaner: &Cleaner,
     ) -> RecordNews {
         let counters = &mut self.daemon.counters;
-        counters.changes += u64::from(matches!(event.outcome, RecordOutcome::Changed(..)));
+        counters.changes += u64::from(event.outcome.is_changed());
         if let Some(fault) = event.outcome.fault() {
             *counters.failures.entry(fault.class.as_str().to_owned()).or_default() += 1;
         }
         let tracker = &mut self.records[index];
         let has_proxy_changed =
             event.is_proxied().is_some_and(|now| now != tracker.details.proxied);
-        if has_proxy_changed || matches!(event.outcome, RecordOutcome::Changed(..)) {
+        if has_proxy_changed || event.outcome.is_changed() {
             self.sightings.lock().entry(event.account_rrset_key()).or_default().reset();
         }
 

@@ -125,7 +125,7 @@ impl SandboxUse {
 }
 
 /// What a rule allows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PathAccess {
     Read,
     /// Also includes reading.
@@ -144,7 +144,7 @@ pub(crate) struct PathRule {
 }
 
 /// Everything on this machine that a command with a configuration needs.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub struct SandboxPolicy {
     pub(crate) rules: Vec<PathRule>,
     /// The programs, and what needs them.

@@ -9,7 +9,7 @@ use dynflare_messages::problem::Problem;
 use std::path::Path;
 
 /// The part of the process that gives up root.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub enum IdentityScope {
     /// All of it, for ever. There must be no other thread yet.
     Process,

@@ -23,7 +23,7 @@ pub const SECRET_LIST: &str = "/etc/dynflare/service-secrets";
 
 const HEADING: &str = "# The service gets this access again if you replace one of these files.\n";
 
-#[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq)]
 enum Access {
     #[display("read")]
     Read,

@@ -2,7 +2,8 @@
 
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
-use dynflare_net::http::header::{HOST, HeaderMap, HeaderValue};
+use dynflare_net::http::HttpResponse;
+use dynflare_net::http::header::{HOST, HeaderValue};
 use dynflare_net::streamed_response::{self, ServerAddress};
 use serde::de::DeserializeOwned;
 use std::time::Duration;
@@ -22,13 +23,6 @@ pub(super) struct PlatformApi {
     needs_empty_host: bool,
 }
 
-/// A complete response.
-pub(super) struct PlatformResponse {
-    status: u16,
-    pub(super) headers: HeaderMap,
-    pub(super) body: Vec<u8>,
-}
-
 impl PlatformApi {
     pub(super) fn new(network: &Network, server: &ServerAddress) -> Self {
         Self { network: network.clone(), server: server.clone(), needs_empty_host: false }
@@ -36,7 +30,7 @@ impl PlatformApi {
 
     /// Reads a JSON document.
     pub(super) async fn read<T: DeserializeOwned>(&mut self, path: &str) -> Result<T, String> {
-        let PlatformResponse { status, body, .. } = self.get(path).await?;
+        let HttpResponse { status, body, .. } = self.get(path).await?;
         let server = &self.server;
         if status != 200 {
             let text = Cleaner::default().excerpt(&String::from_utf8_lossy(&body));
@@ -47,7 +41,7 @@ impl PlatformApi {
     }
 
     /// Sends a request. Only fails if there is no response.
-    pub(super) async fn get(&mut self, path: &str) -> Result<PlatformResponse, String> {
+    pub(super) async fn get(&mut self, path: &str) -> Result<HttpResponse, String> {
         let response = self.send(path, self.needs_empty_host).await?;
         // On a socket, Caddy before 2.10 refuses `localhost`. Other servers refuse an empty name.
         if response.status == 403 && matches!(self.server, ServerAddress::Socket(_)) {
@@ -60,13 +54,13 @@ impl PlatformApi {
         Ok(response)
     }
 
-    async fn send(&self, path: &str, has_empty_host: bool) -> Result<PlatformResponse, String> {
+    async fn send(&self, path: &str, has_empty_host: bool) -> Result<HttpResponse, String> {
         let host = has_empty_host.then(|| (HOST, HeaderValue::from_static("")));
         let exchange = async {
             let response =
                 streamed_response::get(&self.network, &self.server, path, host.as_slice()).await?;
             let (status, headers) = (response.status, response.headers.clone());
-            response.read_all(MAX_SIZE).await.map(|body| PlatformResponse { status, headers, body })
+            response.read_all(MAX_SIZE).await.map(|body| HttpResponse { status, headers, body })
         };
         match tokio::time::timeout(TIMEOUT, exchange).await {
             Ok(result) => result.map_err(|error| error.to_string()),

@@ -37,8 +37,7 @@ pub(super) struct AddressTimeline<'a> {
 impl<'a> AddressTimeline<'a> {
     pub(super) fn new(PageContent { events, status, .. }: PageContent<'a>) -> Self {
         // A task writes its own event and those of its records with the same time.
-        let tasks =
-            events.iter().filter(|event| matches!(event.details, HistoryEventDetails::Task { .. }));
+        let tasks = events.iter().filter(|event| event.details.is_task());
         let of_tasks: BTreeSet<_> =
             tasks.flat_map(|task| task.records().map(|record| (task.at, record))).collect();
 

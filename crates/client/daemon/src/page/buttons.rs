@@ -11,14 +11,14 @@ use maud::{Markup, html};
 const PAGE_OPTIONS: [&str; 5] = ["confirm", "paused", "proxied", "ttl", "type"];
 
 /// A button.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct PageButton {
     label: String,
     route: PageRoute,
     request: Request,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 enum Request {
     Link,
     /// A link with a key and a value.

@@ -5,7 +5,7 @@ use crate::page::{PageContent, capitalize, prose, section, text, time, value};
 use dynflare_core::quantity::{format_rounded_duration, pluralize};
 use dynflare_messages::event_kind::HistoryEventKind;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::history_event::HistoryEvent;
 use itertools::Itertools as _;
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
@@ -121,15 +121,10 @@ fn group_events(events: Vec<&HistoryEvent>) -> Vec<Entry<'_>> {
     let mut last_with_sentence: BTreeMap<String, usize> = BTreeMap::new();
 
     // A task says itself which options it has changed.
-    let task_times: BTreeSet<u64> = events
-        .iter()
-        .filter(|event| matches!(event.details, HistoryEventDetails::Task { .. }))
-        .map(|task| task.at)
-        .collect();
-    let repeats_task = |event: &HistoryEvent| {
-        matches!(event.details, HistoryEventDetails::Options { .. })
-            && task_times.contains(&event.at)
-    };
+    let task_times: BTreeSet<u64> =
+        events.iter().filter(|event| event.details.is_task()).map(|task| task.at).collect();
+    let repeats_task =
+        |event: &HistoryEvent| event.details.is_options() && task_times.contains(&event.at);
 
     for event in events.into_iter().filter(|event| !repeats_task(event)) {
         let sentence = event.details.sentence_with_arrow(event.at, "→");
@@ -142,7 +137,7 @@ fn group_events(events: Vec<&HistoryEvent>) -> Vec<Entry<'_>> {
             entry.names.extend(name);
         } else {
             last_with_sentence.insert(sentence.clone(), entries.len());
-            let is_failure = matches!(event.details, HistoryEventDetails::Failing { .. });
+            let is_failure = event.details.is_failing();
             entries.push(Entry {
                 at: event.at,
                 sentence,

@@ -4,7 +4,7 @@
 use maud::{Markup, html};
 
 /// An icon for a state. Its name is the CSS class that colours it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[derive(Clone, Copy, Debug, strum::Display)]
 #[strum(serialize_all = "lowercase")]
 pub enum StatusIcon {
     /// Up to date.

@@ -23,7 +23,7 @@ const VISIBLE_TIME: u64 = MONTH / 120;
 const MAX_STRIPS: usize = 3;
 
 /// The time during which an address was published.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 struct Segment {
     time: Range<u64>,
     address: String,

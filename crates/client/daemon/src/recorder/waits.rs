@@ -5,7 +5,7 @@ use crate::clock::DaemonClock;
 use crate::recorder::Recorder;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::scheduler::{CurrentTime, RoundCause, WaitOutcome};
-use dynflare_report::event::{RecordEvent, RecordOutcome};
+use dynflare_report::event::RecordEvent;
 
 impl Recorder {
     /// Adds the wait to the event of a failed record, and passes it to the scheduler. This must
@@ -14,7 +14,7 @@ impl Recorder {
         let key = event.account_rrset_key();
         let Some(kind) = self.records[index].failure_kind(&event.outcome) else {
             // Without an address, nothing was learned about the provider.
-            if !matches!(event.outcome, RecordOutcome::NotAgreed(_)) {
+            if !event.outcome.is_not_agreed() {
                 self.failures.forget(&key);
             }
             return;

@@ -15,7 +15,7 @@ impl Daemon {
 
         let setup =
             round_setup::detection_setup(&self.settings, self.setup.network(), &self.state.lock());
-        for family in [Family::V4, Family::V6] {
+        for family in Family::BOTH {
             let setup = setup.clone();
             self.background.spawn(async move {
                 match setup.detect_family(family).await {

@@ -65,7 +65,7 @@ impl Daemon {
         let (now, mut changes) = (self.clock.now().wall, Vec::new());
         for event in events {
             // If no record existed, a change in progress may still create it.
-            if !matches!(event.outcome, RecordOutcome::Unchanged(_)) {
+            if !event.outcome.is_unchanged() {
                 self.unconfirmed
                     .retain(|record| record.account_rrset_key() != event.account_rrset_key());
             }

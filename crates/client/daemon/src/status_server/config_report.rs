@@ -4,7 +4,7 @@ use dynflare_report::status::{ConfigStatus, DaemonStatus};
 use serde::{Deserialize, Serialize};
 
 /// The configuration that the daemon has read last.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct ConfigReport {
     /// Where it comes from.
     pub config: ConfigStatus,

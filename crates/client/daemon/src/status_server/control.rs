@@ -334,7 +334,7 @@ async fn reload(
 }
 
 /// A request to the daemon.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[derive(Clone, Copy, Debug, strum::Display)]
 #[strum(serialize_all = "lowercase")]
 pub enum ControlRequest {
     /// The current status.

@@ -10,7 +10,7 @@ use crate::trigger::Trigger;
 use crate::trigger::watcher::{WatcherOutcome, WatcherReporter};
 
 /// The clocks at one moment, in milliseconds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub struct ClockReadings {
     /// The system time since 1970-01-01 UTC.
     pub wall: i64,

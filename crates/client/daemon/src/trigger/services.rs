@@ -26,7 +26,7 @@ const LONGEST_RETRY: Duration = Duration::from_secs(15);
 const QUIET: Duration = Duration::from_millis(100);
 
 /// The services of a platform.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct ServiceReport {
     /// The platform, as a trigger.
     pub kind: TriggerKind,

@@ -36,8 +36,7 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
         return [findings, error_findings(&[settings.no_records()], cleaner)].concat();
     }
 
-    let names =
-        pluralize(settings.all_records().unique_by(|record| &record.key().name).count(), "name");
+    let names = pluralize(settings.all_records().unique_by(|record| record.name()).count(), "name");
     let accounts = pluralize(settings.accounts.len(), "account");
     let server = if has_server { ", and a server" } else { "" };
     findings.push(Finding::ok(Configuration, format!("valid: {names} at {accounts}{server}")));

@@ -264,7 +264,7 @@ fn find_interface(address: IpAddr) -> Option<String> {
 
 /// The configured name that the user may have meant instead of this one.
 fn find_similar_name(settings: &Settings, name: &str) -> Option<String> {
-    let configured = settings.all_records().map(|record| record.key().name.as_str());
+    let configured = settings.all_records().map(|record| record.name().as_str());
     let similar = nearest(name, configured)?;
     (similar != name).then(|| similar.to_owned())
 }
@@ -276,7 +276,7 @@ fn find_record<'s>(settings: &'s Settings, key: &RrSetKey) -> Option<&'s RecordS
     }
 
     let wildcards = settings.all_records().filter(|record| is_wildcard_for(record.key(), key));
-    wildcards.max_by_key(|record| record.key().name.as_str().len())
+    wildcards.max_by_key(|record| record.name().as_str().len())
 }
 
 fn is_wildcard_for(candidate: &RrSetKey, key: &RrSetKey) -> bool {

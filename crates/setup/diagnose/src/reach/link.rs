@@ -87,7 +87,7 @@ pub(super) enum LinkRelevance {
 }
 
 /// The result for one link.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct LinkOutcome {
     /// Whether the link works.
     pub state: LinkState,

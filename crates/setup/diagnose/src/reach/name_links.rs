@@ -83,7 +83,7 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
 fn record_fix(facts: &VisitorFacts) -> Hint {
     match &facts.record {
         Some(record) if record.is_paused => {
-            let name = &record.key().name;
+            let name = record.name();
             Hint::command(
                 format!("run `dynflare set {name} paused=false`"),
                 HintAction::set(name, "paused", false),

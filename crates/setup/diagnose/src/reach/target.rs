@@ -6,7 +6,7 @@ use dynflare_net::port_probe::PortProtocol;
 use std::net::IpAddr;
 
 /// A name with a port.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct ServiceTarget {
     pub(super) name: DomainName,
     pub(super) port: u16,

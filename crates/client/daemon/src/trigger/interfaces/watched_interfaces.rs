@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 /// The relevant interfaces, addresses and routes.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub(super) struct WatchedInterfaces {
     addresses: BTreeSet<Address>,
     /// The addresses whose prefix the router no longer advertises, with their interfaces.

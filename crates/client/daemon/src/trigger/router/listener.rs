@@ -28,7 +28,7 @@ const MAX_CONNECTIONS: usize = 4;
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An event from the router.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub(super) struct UpnpEvent {
     /// The number of the subscription in its callback URL.
     pub(super) number: usize,
