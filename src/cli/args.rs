@@ -492,7 +492,7 @@ fn parse_words(
         Err(error) => {
             let word = match error.get(ContextKind::InvalidSubcommand) {
                 Some(ContextValue::String(word)) if is_record(word) => word,
-                Some(_) | None => return Err(error),
+                _ => return Err(error),
             };
             // Without a command, the names are those of `update`.
             words.insert(1, "update".into());

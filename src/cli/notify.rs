@@ -23,7 +23,7 @@ pub(super) fn list(settings: &Settings, output: &Output) -> Exit {
     let rows = settings.notify.iter().map(|(name, target)| {
         let destination = match target.resource() {
             Some(Resource::Host(text) | Resource::Program(text)) => output.cleaner.clean(&text),
-            Some(_) | None => String::new(),
+            _ => String::new(),
         };
         let events = match target.kind.purpose {
             ChannelPurpose::Events => target.event_kinds.iter().map(|kind| kind.as_str()).collect(),

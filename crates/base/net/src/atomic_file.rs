@@ -176,7 +176,7 @@ pub fn make_directory(directory: &Path) -> io::Result<()> {
                 ErrorKind::NotADirectory,
                 format!("{} is not a directory", path.display()),
             ),
-            Some(_) | None => error,
+            _ => error,
         }
     })
 }

@@ -87,7 +87,7 @@ impl BaseUrl {
         let scheme = match uri.scheme_str() {
             Some("http") => UrlScheme::Http,
             Some("https") => UrlScheme::Https,
-            Some(_) | None => return Err(BaseUrlError::Scheme),
+            _ => return Err(BaseUrlError::Scheme),
         };
         let authority = uri.authority().ok_or(BaseUrlError::Form)?;
         if authority.as_str().contains('@') {

@@ -129,7 +129,7 @@ async fn connect_from(address: SocketAddr, route: ConnectionRoute) -> io::Result
 fn more_specific(current: Option<io::Error>, new: io::Error) -> io::Error {
     match current {
         Some(current) if is_no_route(&new) || !is_no_route(&current) => current,
-        Some(_) | None => new,
+        _ => new,
     }
 }
 

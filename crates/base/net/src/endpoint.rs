@@ -91,7 +91,7 @@ impl Endpoint {
             Some(proxy) if phase == RequestPhase::Connect => {
                 proxy.timeout_error(self.to_string(), after)
             }
-            Some(_) | None => NetError::TimedOut { to: self.to_string(), phase, after },
+            _ => NetError::TimedOut { to: self.to_string(), phase, after },
         }
     }
 

@@ -234,7 +234,7 @@ impl ConnectionRoute {
             Some(from) if local_address::is_usable_source(from, to) => {
                 socket.bind(&SocketAddr::new(from, 0).into())
             }
-            Some(_) | None => Ok(()),
+            _ => Ok(()),
         }
     }
 

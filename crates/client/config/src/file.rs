@@ -137,7 +137,7 @@ fn unreadable_file_hint(path: &Path, environment: &Environment) -> Option<String
         Err(ErrorKind::PermissionDenied) => {
             "run this command with `sudo`, or as the owner of the file"
         }
-        Ok(_) | Err(_) => return None,
+        _ => return None,
     };
     Some(hint.to_owned())
 }

@@ -163,7 +163,7 @@ impl<'t> Scanner<'t> {
             let start = self.position;
             match self.next() {
                 Some(quote @ ('"' | '\'')) => self.skip_string(quote),
-                Some(_) | None => {
+                _ => {
                     self.skip(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-'));
                 }
             }
@@ -227,7 +227,7 @@ impl<'t> Scanner<'t> {
                 });
                 self.in_secret_table = previous;
             }
-            Some(_) | None => {
+            _ => {
                 self.skip(|c| !c.is_whitespace() && !matches!(c, ',' | ']' | '}' | '#'));
                 if is_visible || matches!(&self.text[start..self.position], "true" | "false") {
                     self.show_text(start..self.position);

@@ -320,7 +320,7 @@ pub fn full_name(record: &str) -> String {
         Some((zone, _)) if zone.text != "auto" => {
             names::parse_in_zone(record.name.text, &names::parse_absolute(zone.text).ok()?).ok()
         }
-        Some(_) | None => names::parse_absolute(record.name.text).ok(),
+        _ => names::parse_absolute(record.name.text).ok(),
     });
     name.map_or_else(|| split_options(record).0.to_lowercase(), |name| name.to_string())
 }

@@ -142,7 +142,7 @@ fn parse_line(value: &LocatedValue) -> Result<(String, String), Diagnostic> {
         Some((before, after)) if !after.contains("{ip}") => {
             Ok((before.to_owned(), after.to_owned()))
         }
-        Some(_) | None => Err(value.error("the text must contain `{ip}` exactly once")),
+        _ => Err(value.error("the text must contain `{ip}` exactly once")),
     }
 }
 

@@ -165,7 +165,7 @@ impl Rfc2136 {
             Some(owner) if owner != encode_name(zone) => {
                 fault(format!("{} has no zone {zone}", self.server), primary_hint)
             }
-            Some(_) | None => Ok(()),
+            _ => Ok(()),
         }
     }
 

@@ -56,7 +56,7 @@ impl InterfaceEngine {
         let name = match name.strip_prefix(':') {
             Some(name) if is_name(name) => Some(name.to_owned()),
             None if name.is_empty() => None,
-            Some(_) | None => return Err(InterfaceSpecError::Name),
+            _ => return Err(InterfaceSpecError::Name),
         };
         let mut criteria = AddressCriteria { name, ..AddressCriteria::default() };
         for option in options.into_iter().flat_map(|options| options.split('&')) {
@@ -73,7 +73,7 @@ impl InterfaceEngine {
                 Some(("temporary", other)) => {
                     return Err(InterfaceSpecError::Temporary(spec_excerpt(other)));
                 }
-                Some(_) | None => return Err(InterfaceSpecError::Option(spec_excerpt(option))),
+                _ => return Err(InterfaceSpecError::Option(spec_excerpt(option))),
             }
         }
         Ok(Self { criteria })

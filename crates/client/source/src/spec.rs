@@ -138,7 +138,7 @@ impl Source {
             Some(("dns", question)) => of_question(question),
             Some(("stun", server)) => of_stun(server),
             Some(("http" | "https", _)) => Err(SpecError::BareUrl),
-            Some(_) | None => Err(unknown(text)),
+            _ => Err(unknown(text)),
         }
     }
 }

@@ -150,7 +150,7 @@ impl NotificationSettings {
     pub fn text_list(&self, key: &str) -> &[String] {
         match self.values.get(key) {
             Some(ChannelFieldValue::List(items)) => items,
-            Some(_) | None => &[],
+            _ => &[],
         }
     }
 
@@ -158,7 +158,7 @@ impl NotificationSettings {
     pub fn headers(&self) -> &[(HeaderName, HeaderValue)] {
         match self.values.get("headers") {
             Some(ChannelFieldValue::Headers(headers)) => headers,
-            Some(_) | None => &[],
+            _ => &[],
         }
     }
 }

@@ -226,7 +226,7 @@ fn read_head(file: &mut File) -> Result<[u8; SEED_SIZE], JournalError> {
     }
     match head[MAGIC.len()..].split_first_chunk() {
         Some((seed, checksum)) if checksum == check(seed, 0, MAGIC) => Ok(*seed),
-        Some(_) | None => invalid("is damaged at its beginning; restore it from a backup"),
+        _ => invalid("is damaged at its beginning; restore it from a backup"),
     }
 }
 

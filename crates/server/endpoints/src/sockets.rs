@@ -120,7 +120,7 @@ pub(crate) fn open_each<T>(
     }
     match last_error {
         Some(error) if opened.is_empty() => Err(error),
-        Some(_) | None => Ok(opened),
+        _ => Ok(opened),
     }
 }
 

@@ -146,7 +146,7 @@ impl ConfigDraft {
                 file.begin("version", 1);
                 Ok(file)
             }
-            Some(_) | None => {
+            _ => {
                 let cause = "it is the configuration of another client";
                 Err(EditError::usage(
                     &self.cannot_change(),

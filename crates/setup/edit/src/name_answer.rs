@@ -212,7 +212,7 @@ fn covering_places(place: &RecordPlace) -> Vec<RecordPlace> {
             .into_iter()
             .map(|key| place.with_key(key))
             .collect(),
-        Some(_) | None => Vec::new(),
+        _ => Vec::new(),
     }
 }
 

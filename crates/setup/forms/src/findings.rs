@@ -66,7 +66,7 @@ fn by_remedy(findings: Vec<&Finding>) -> Vec<Vec<&Finding>> {
     let groups = group(findings.into_iter().map(|finding| {
         let remedy = match finding.problem.explanation.hint.as_deref() {
             Some(hint) if finding.problem.level > ProblemLevel::Ok => hint.to_owned(),
-            Some(_) | None => finding.message(),
+            _ => finding.message(),
         };
         ((finding.subject, finding.problem.level, remedy), finding)
     }));

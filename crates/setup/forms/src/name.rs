@@ -160,7 +160,7 @@ pub(super) fn render(
         for field in [key.to_owned(), shown_field(key)] {
             let answer = match page.form.get(&field) {
                 Some(answer) if page.is_submitted => answer,
-                Some(_) | None => saved,
+                _ => saved,
             };
             answers.push((field, answer.to_owned()));
         }

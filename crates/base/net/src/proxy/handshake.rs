@@ -163,7 +163,7 @@ async fn log_in(stream: &mut impl ByteStream, login: &ProxyLogin) -> Result<(), 
     match stream.read_exact(&mut answer).await {
         Ok(_) if answer[1] == 0 => Ok(()),
         Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => Err(error.into()),
-        Ok(_) | Err(_) => Err(ProxyError::LoginRejected),
+        _ => Err(ProxyError::LoginRejected),
     }
 }
 

@@ -159,7 +159,7 @@ fn missing_fields_error(missing: &[&AccountField], account: &AccountReader<'_, '
             Some(variable) if account.is_built_in() => {
                 format!("set {variable}, or {setting}: {}", field.description)
             }
-            Some(_) | None => format!("set {setting}: {}", field.description),
+            _ => format!("set {setting}: {}", field.description),
         }
     };
     account.table.error(message, missing.iter().map(instruction).join("; "))

@@ -158,7 +158,7 @@ fn check_server(
             Err(Diagnostic::error(message, location)
                 .with_hint("set `transport = \"tls\"`, or remove the name after `#`"))
         }
-        Some(_) | None => Ok(text.trim().to_owned()),
+        _ => Ok(text.trim().to_owned()),
     }
 }
 

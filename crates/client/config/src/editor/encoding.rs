@@ -50,7 +50,7 @@ impl FileEncoding {
         for character in text.chars() {
             match u8::try_from(u32::from(character).wrapping_sub(BYTE_OFFSET)) {
                 Ok(byte @ 0x80..) => bytes.push(byte),
-                Ok(_) | Err(_) => bytes.extend(character.encode_utf8(&mut [0; 4]).bytes()),
+                _ => bytes.extend(character.encode_utf8(&mut [0; 4]).bytes()),
             }
         }
         bytes

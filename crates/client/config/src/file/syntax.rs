@@ -114,7 +114,7 @@ fn explain<'m>(parser_message: &'m str, line: &str) -> (&'m str, &'static str) {
             Some("True" | "TRUE" | "False" | "FALSE") => {
                 ("the value has capital letters", "write `true` or `false`")
             }
-            Some(_) | None => ("this text is not in quotes", "put it in quotes, as in `\"text\"`"),
+            _ => ("this text is not in quotes", "put it in quotes, as in `\"text\"`"),
         };
     }
     if parser_message.starts_with(MISSING_COMMA)

@@ -103,7 +103,7 @@ impl ConfigReader<'_> {
 
         let mut examples = match parse(format!("{account}{separator}{name}")) {
             Ok(examples) if domain.contains('.') => examples,
-            Ok(_) | Err(_) => {
+            _ => {
                 let message =
                     format!("`domains`: `{domain}` is not a domain such as `example.org`");
                 self.add(item.error(message));

@@ -93,7 +93,7 @@ fn read_external_dns(
     match value("ingress-hostname-source").or_else(|| value("gateway-hostname-source")) {
         Some("annotation-only") => hosts.clear(),
         Some("defined-hosts-only") => names.clear(),
-        Some(_) | None => {}
+        _ => {}
     }
     // With an empty target, a route does not use that of its Gateway.
     let target = value("target").filter(|target| !target.is_empty());

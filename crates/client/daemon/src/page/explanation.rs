@@ -35,7 +35,7 @@ impl PageFrame {
             Some(button) if self.is_for_owner() => {
                 html! { (paragraph(hint.advice())) (self.buttons(&[button])) }
             }
-            Some(_) | None => paragraph(hint.steps()),
+            _ => paragraph(hint.steps()),
         }
     }
 }

@@ -125,7 +125,7 @@ fn append(strip: &mut Vec<Segment>, segment: Segment) {
             last.time.end = segment.time.end;
             last.count += 1;
         }
-        Some(_) | None => strip.push(segment),
+        _ => strip.push(segment),
     }
 }
 

@@ -216,7 +216,7 @@ fn require_no_daemon(path: &Path, folder: &Path) -> Result<(), ControlSocketErro
         Ok(Some(peer)) if is_trusted_user(peer.uid()) => {
             Err(ControlSocketError::Running { pid: peer.pid(), folder: folder.to_owned() })
         }
-        Ok(_) | Err(_) => Ok(()),
+        _ => Ok(()),
     }
 }
 

@@ -232,7 +232,7 @@ impl CustomApiAdapter {
         match json.as_ref().and_then(|json| json.pointer(pointer)) {
             Some(Value::String(value)) => Ok(value.trim().to_owned()),
             Some(Value::Null) => Ok(String::new()),
-            Some(_) | None => {
+            _ => {
                 Err(self.unexpected_response(&format!("no string at `{pointer}`"), text))
             }
         }

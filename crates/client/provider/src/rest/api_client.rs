@@ -259,7 +259,7 @@ impl ApiClient {
             all.extend(items);
             match next {
                 Some(next) if page.as_ref() != Some(&next) => page = Some(next),
-                Some(_) | None => return Ok(all),
+                _ => return Ok(all),
             }
         }
         Err(Fault::new(

@@ -145,7 +145,7 @@ pub(super) fn read(body: &str, names: usize, sent: &[IpAddr]) -> Option<Vec<Pars
         let precedence = |response: &&ParsedReply| match response.meaning {
             Some(ReplyMeaning::Unchanged) => 2,
             Some(ReplyMeaning::Updated) => 1,
-            Some(_) | None => 0,
+            _ => 0,
         };
         return Some(vec![replies.iter().min_by_key(precedence).unwrap_or(first).clone()]);
     }

@@ -170,7 +170,7 @@ fn account_field(field: &'static UpdateUrlField, definition: &UpdateUrlDefinitio
     match definition.variants.iter().position(|variant| uses(variant, field)) {
         Some(0) if has_choice => account_field.one_of(FieldChoice::Usual),
         Some(_) if has_choice => account_field.one_of(FieldChoice::Alternative),
-        Some(_) | None => account_field.optional(),
+        _ => account_field.optional(),
     }
 }
 

@@ -148,7 +148,7 @@ impl<'a> Attributes<'a> {
                 _ if signed => {}
                 XOR_MAPPED_ADDRESS => match found.mapped {
                     Some(first) if first != value => return None,
-                    Some(_) | None => found.mapped = Some(value),
+                    _ => found.mapped = Some(value),
                 },
                 ERROR_CODE => found.error = found.error.or(Some(value)),
                 _ if is_unknown_and_mandatory(kind) => found.unknown = found.unknown.or(Some(kind)),

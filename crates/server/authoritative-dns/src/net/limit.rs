@@ -126,7 +126,7 @@ fn class(answer: &[u8]) -> Class {
         Some((0, [0, 0])) => Class::NoData,
         Some((0, _)) => Class::Question,
         Some((3, _)) => Class::NxDomain,
-        Some(_) | None => Class::Error,
+        _ => Class::Error,
     }
 }
 

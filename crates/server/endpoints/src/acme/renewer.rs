@@ -156,7 +156,7 @@ impl CertificateRenewer {
                     schedule::renewal(certificate.validity, self.suggested, certificate.jitter);
                 due.max(self.store.state.earliest_allowed_renewal(self.now()))
             }
-            Some(_) | None => SystemTime::UNIX_EPOCH,
+            _ => SystemTime::UNIX_EPOCH,
         };
         renewal.max(self.earliest)
     }

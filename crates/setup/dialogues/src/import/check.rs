@@ -67,7 +67,7 @@ fn without_commands(text: &str) -> String {
         Some((key, value)) if value.trim_start_matches(['"', ' ']).starts_with("cmd:") => {
             format!("{key} = \"example\"")
         }
-        Some(_) | None => line.to_owned(),
+        _ => line.to_owned(),
     };
     text.lines().map(replace).join("\n")
 }

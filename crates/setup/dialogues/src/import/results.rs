@@ -108,7 +108,7 @@ fn print_secrets(imported: &ImportedConfig, arguments: &ImportArgs, output: &Out
 fn secret_path(secret: &ExtractedSecret, arguments: &ImportArgs) -> PathBuf {
     match &arguments.output {
         Some(path) if !arguments.include_secrets => secrets_folder(path).join(&secret.file),
-        Some(_) | None => Path::new(DEFAULT_DIR).join(&secret.file),
+        _ => Path::new(DEFAULT_DIR).join(&secret.file),
     }
 }
 
@@ -192,7 +192,7 @@ fn print_report(imported: &ImportedConfig, arguments: &ImportArgs, output: &Outp
 fn service_steps(imported: &ImportedConfig, arguments: &ImportArgs) -> Option<String> {
     match &arguments.output {
         Some(path) if arguments.generate.is_some() => Some(service::next_steps(path, imported)),
-        Some(_) | None => None,
+        _ => None,
     }
 }
 

@@ -160,7 +160,7 @@ async fn offer_similar_name(
     let is_further_account = credentials.is_given() || missing.provider.is_some();
     let similar = match add::similar_name(draft, &missing.name) {
         Some(similar) if !is_further_account => similar,
-        Some(_) | None => return Ok(None),
+        _ => return Ok(None),
     };
 
     if !terminal.is_interactive {

@@ -84,7 +84,7 @@ pub(super) fn run(
     // A task takes the two locks in the same order.
     let config_lock = match draft {
         Some(draft) if invocation.steps == StepMode::Apply => configuration::lock(draft, output)?,
-        Some(_) | None => ConfigLock::default(),
+        _ => ConfigLock::default(),
     };
     let _lock = files::lock();
     // Another installation may have created the user in the meantime.

@@ -136,7 +136,7 @@ impl<'a> Subscriptions<'a> {
         }
         match refused {
             Some(fault) if subscriptions.is_empty() => Err(fault),
-            Some(_) | None => Ok(Self { network, gateway, listener, subscriptions }),
+            _ => Ok(Self { network, gateway, listener, subscriptions }),
         }
     }
 
@@ -174,7 +174,7 @@ impl<'a> Subscriptions<'a> {
                     // The router may have restarted. Renewing the subscriptions shows whether it
                     // still knows them.
                     Ok(gateway) if gateway == self.gateway => self.renew(|_| true).await?,
-                    Ok(_) | Err(_) => return Err(SubscriptionEnd::NetworkChanged),
+                    _ => return Err(SubscriptionEnd::NetworkChanged),
                 },
                 () = wait_for_stop(stop) => return Err(SubscriptionEnd::Stop),
             }
