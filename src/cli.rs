@@ -28,7 +28,7 @@ use args::{CliCommand, EarlyExit, NotifyCommand, ParsedArguments};
 use dynflare_command::daemon_config::DaemonConfig;
 pub use dynflare_command::exit;
 use dynflare_command::failure::{print_notices, report_errors};
-use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
+use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::{Output, take_write_error};
 #[cfg(unix)]
 use dynflare_command::privileges::daemon_user::switch_user;
@@ -56,11 +56,11 @@ use dynflare_dialogues::{init, service_setup};
 use dynflare_install::service::unit_command::{CommandUnit, UnitInput};
 #[cfg(feature = "setup")]
 use dynflare_install::{generate, service};
-use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::{container, shell};
 #[cfg(all(feature = "setup", target_os = "linux"))]
 use dynflare_net::process_limits::UNIT_INPUT_VARIABLE;
+use dynflare_report::human::DetailLevel;
 #[cfg(feature = "serve")]
 use dynflare_server_commands::{command as serve, demo};
 use exit::Exit;
@@ -272,7 +272,7 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
     let CommandContext { invocation, environment, .. } = *context;
     let format = invocation.output;
     let plain = Output::without_masking(format);
-    let detailed = Output { detail: Output::detail_level(invocation.verbosity), ..plain.clone() };
+    let detailed = Output { detail: invocation.detail, ..plain.clone() };
     let update_command = match invocation.steps {
         StepMode::Apply => RoundCommand::Update,
         StepMode::Show => RoundCommand::DryRun,
@@ -585,7 +585,7 @@ impl CommandContext<'_> {
             // Tells a user who has typed a name that nothing keeps it up to date.
             #[cfg(feature = "setup")]
             if is_update
-                && self.invocation.verbosity > Verbosity::Quiet
+                && self.invocation.detail > DetailLevel::Quiet
                 && self.invocation.arguments.values().any(|(key, _)| key == "records")
             {
                 notices
@@ -606,16 +606,15 @@ impl CommandContext<'_> {
         secrets: SecretsToRead,
         command: &dyn Fn(&Settings, Vec<ConfigNotice>, &Output) -> Exit,
     ) -> Exit {
-        let Invocation { ref arguments, output: format, verbosity, .. } = *self.invocation;
+        let Invocation { ref arguments, output: format, detail, .. } = *self.invocation;
         let (settings, mut notices) = match config::load(self.environment, arguments, secrets) {
             Ok(loaded) => loaded,
             Err(errors) => return report_errors(&errors, format),
         };
 
-        let cleaner = Cleaner::new(settings.secrets());
-        let output =
-            Output { detail: Output::detail_level(verbosity), format, cleaner, writer: None };
-        if verbosity == Verbosity::Quiet {
+        let cleaner = settings.cleaner();
+        let output = Output { detail, format, cleaner, writer: None };
+        if detail == DetailLevel::Quiet {
             notices.clear();
         }
 

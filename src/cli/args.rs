@@ -9,13 +9,15 @@
 use crate::cli::help;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
-use dynflare_command::options::{Invocation, OutputFormat, StepMode, Verbosity};
+use dynflare_command::options::{Invocation, OutputFormat, StepMode};
+use dynflare_command::output::Output;
 use dynflare_config::ConfigArguments;
 #[cfg(feature = "setup")]
 use dynflare_diagnose::reach::ServiceTarget;
 #[cfg(feature = "setup")]
 use dynflare_install::service::ServiceCommand;
 use dynflare_net::secret::Secret;
+use dynflare_report::human::DetailLevel;
 use itertools::Itertools;
 use std::cell::LazyCell;
 use std::convert::Infallible;
@@ -249,7 +251,7 @@ struct Global {
     /// Print JSON
     #[arg(long)]
     json: bool,
-    /// Show more details; -vv shows everything
+    /// Show more details
     #[arg(short, long, action = ArgAction::Count, conflicts_with = "quiet")]
     verbose: u8,
     /// Show only errors
@@ -396,11 +398,10 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
 
     let steps = if global.dry_run { StepMode::Show } else { StepMode::Apply };
     let output = if global.json { OutputFormat::Json } else { OutputFormat::Text };
-    let verbosity = match (global.quiet, global.verbose) {
-        (true, _) => Verbosity::Quiet,
-        (false, 0) => Verbosity::Normal,
-        (false, 1) => Verbosity::Verbose,
-        (false, _) => Verbosity::Debug,
+    let detail = match (global.quiet, global.verbose) {
+        (true, _) => DetailLevel::Quiet,
+        (false, 0) => Output::usual_detail(),
+        (false, _) => DetailLevel::Verbose,
     };
 
     #[cfg(feature = "setup")]
@@ -410,7 +411,7 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
     let mut arguments = arguments(global, &command, names);
     arguments.replaced_lists = replaced;
 
-    let invocation = Invocation { arguments, steps, output, verbosity, command_names };
+    let invocation = Invocation { arguments, steps, output, detail, command_names };
     Ok(ParsedArguments { command, invocation })
 }
 

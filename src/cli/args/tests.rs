@@ -35,7 +35,7 @@ fn no_command_means_update() {
     assert_eq!(command, CliCommand::Update(update::Args::default()));
     assert_eq!(invocation.steps, StepMode::Apply);
     assert_eq!(invocation.output, OutputFormat::Text);
-    assert_eq!(invocation.verbosity, Verbosity::Normal);
+    assert_eq!(invocation.detail, Output::usual_detail());
 }
 
 #[test]
@@ -190,12 +190,12 @@ fn accepts_options_before_and_after_the_command() {
         let ParsedArguments { command, invocation } = parsed(line);
         assert_eq!(command, CliCommand::Plan);
         assert_eq!(invocation.output, OutputFormat::Json);
-        assert_eq!(invocation.verbosity, Verbosity::Verbose);
+        assert_eq!(invocation.detail, DetailLevel::Verbose);
         let panel = settings(line).panel;
         assert_eq!((panel.value, panel.origin.to_string().as_str()), (3, "--panel"));
     }
-    assert_eq!(invoke("-q").verbosity, Verbosity::Quiet);
-    assert_eq!(invoke("-vv").verbosity, Verbosity::Debug);
+    assert_eq!(invoke("-q").detail, DetailLevel::Quiet);
+    assert_eq!(invoke("-vv").detail, DetailLevel::Verbose);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The options that all commands have.
 
 use dynflare_config::ConfigArguments;
+use dynflare_report::human::DetailLevel;
 
 /// The options that all commands have.
 #[derive(Clone, Debug)]
@@ -12,7 +13,7 @@ pub struct Invocation {
     /// The output format.
     pub output: OutputFormat,
     /// The amount of output.
-    pub verbosity: Verbosity,
+    pub detail: DetailLevel,
     /// The names and aliases of all commands of this build.
     pub command_names: Vec<String>,
 }
@@ -33,17 +34,4 @@ pub enum OutputFormat {
     Text,
     /// One JSON value on standard output (`--json`).
     Json,
-}
-
-/// The amount of output.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd)]
-pub enum Verbosity {
-    /// Only errors (`-q`).
-    Quiet,
-    /// Changes and errors.
-    Normal,
-    /// The reasons, too (`-v`).
-    Verbose,
-    /// Everything (`-vv`).
-    Debug,
 }

@@ -1,7 +1,7 @@
 //! Standard output and standard error. A closed pipe (`dynflare records | head`) is not an error.
 
 use crate::background_writer::{BackgroundWriter, OutputText};
-use crate::options::{OutputFormat, Verbosity};
+use crate::options::OutputFormat;
 use crate::table::{table, wrap_text, wrap_text_to_terminal};
 use crate::terminal;
 use dynflare_messages::clean::Cleaner;
@@ -34,8 +34,7 @@ pub struct Output {
 impl Output {
     /// Output without secrets to mask, for example before the configuration is loaded.
     pub fn without_masking(format: OutputFormat) -> Self {
-        let (detail, cleaner) = (Self::detail_level(Verbosity::Normal), Cleaner::default());
-        Self { detail, format, cleaner, writer: None }
+        Self { detail: Self::usual_detail(), format, cleaner: Cleaner::default(), writer: None }
     }
 
     /// The same output for a service, which never waits for the reader. At the end, call
@@ -75,15 +74,10 @@ impl Output {
         }
     }
 
-    /// The amount of output at this verbosity. The default is everything on a terminal and only
-    /// changes elsewhere.
-    pub fn detail_level(verbosity: Verbosity) -> DetailLevel {
-        match verbosity {
-            Verbosity::Quiet => DetailLevel::Quiet,
-            Verbosity::Normal if io::stdout().is_terminal() => DetailLevel::All,
-            Verbosity::Normal => DetailLevel::Changes,
-            Verbosity::Verbose | Verbosity::Debug => DetailLevel::Verbose,
-        }
+    /// The amount of output without `-q` or `-v`: everything on a terminal, and only changes
+    /// elsewhere.
+    pub fn usual_detail() -> DetailLevel {
+        if io::stdout().is_terminal() { DetailLevel::All } else { DetailLevel::Changes }
     }
 
     /// Prints an event, unless the format or the verbosity excludes it.

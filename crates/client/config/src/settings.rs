@@ -17,6 +17,7 @@ use crate::uplinks::UplinkSettings;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::safety::SafetyLimits;
+use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_net::resource::Resource;
@@ -111,7 +112,12 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Every secret that was read, so that it can be masked in all output.
+    /// What masks the secrets of these settings in output.
+    pub fn cleaner(&self) -> Cleaner {
+        Cleaner::new(self.secrets())
+    }
+
+    /// Every secret that was read.
     pub fn secrets(&self) -> Vec<Secret> {
         let from_accounts = self.accounts.values().flat_map(AccountSettings::secrets);
         // Sources are identified by their URLs, and a path may contain a key.

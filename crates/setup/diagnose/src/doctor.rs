@@ -52,7 +52,7 @@ impl LoadedConfig {
         match config::load(environment, arguments, SecretsToRead::All).map(Box::new) {
             Ok(loaded) => {
                 let (settings, notices) = &*loaded;
-                let cleaner = Cleaner::new(settings.secrets());
+                let cleaner = settings.cleaner();
                 let findings = configuration::judge(settings, notices, &cleaner);
                 Self { loaded: Some(loaded), has_accounts: true, findings, cleaner }
             }
@@ -60,7 +60,7 @@ impl LoadedConfig {
                 let loaded =
                     config::load(environment, arguments, SecretsToRead::Sources).map(Box::new).ok();
                 let cleaner = match loaded.as_deref() {
-                    Some((settings, _)) => Cleaner::new(settings.secrets()),
+                    Some((settings, _)) => settings.cleaner(),
                     None => Cleaner::default(),
                 };
                 let findings = configuration::error_findings(&errors, &cleaner);
@@ -111,7 +111,7 @@ pub async fn run(
     ask: Option<impl AsyncFn(&str) -> bool>,
 ) -> Exit {
     let config = LoadedConfig::load(environment, &invocation.arguments);
-    let detail = Output::detail_level(invocation.verbosity);
+    let detail = invocation.detail;
     let output =
         Output { detail, format: invocation.output, cleaner: config.cleaner.clone(), writer: None };
 
