@@ -7,7 +7,6 @@ use crate::finding::{ImportFinding, ImportFindingKind, ImportRemark};
 use crate::ledger::{KnownSettings, Ledger};
 use crate::place::ImportPlace;
 use crate::target::DraftTarget;
-use crate::time::TIME_SETTINGS;
 use crate::toml_text::{TomlValues, assignment};
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
@@ -17,6 +16,9 @@ use dynflare_provider::registry::ProviderInfo;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use toml_edit::Value;
+
+/// The settings for the times of checks. They exclude each other.
+pub(crate) const TIME_SETTINGS: [&str; 2] = ["interval", "schedule"];
 
 /// An account at one of Dynflare's providers.
 #[derive(Clone)]

@@ -26,7 +26,7 @@ pub(crate) use ddclient::find_server_row;
 type Templates = &'static [(&'static str, &'static str)];
 
 /// One set of credentials for a provider of the other program.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct MappingRow {
     /// The name of the provider in the other program, in lower case.
     foreign_name: &'static str,

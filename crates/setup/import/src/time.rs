@@ -1,6 +1,6 @@
 //! Converts durations and schedules of other programs.
 
-use crate::draft::ImportDraft;
+use crate::draft::{ImportDraft, TIME_SETTINGS};
 use crate::script::has_times;
 use crate::shell::ShellWord;
 use crate::text::{has_word, split_pair};
@@ -22,9 +22,6 @@ const CRON_FIELDS: [(u32, &str); 5] = [
     (12, "jan feb mar apr may jun jul aug sep oct nov dec"),
     (7, "sun mon tue wed thu fri sat"),
 ];
-
-/// The settings for the times of checks. They exclude each other.
-pub(crate) const TIME_SETTINGS: [&str; 2] = ["interval", "schedule"];
 
 /// Parses a number of seconds: `300`, `300.0`, `5m`, `1h30m`, `2 minutes`, `500ms` (rounded up). A
 /// number without a unit that is too large for the type becomes the largest one.
@@ -191,7 +188,7 @@ impl ImportDraft {
 
         match interval_minutes(&fields) {
             Some(minutes) => self.set_interval(Some(minutes * 60), scalar),
-            None => self.set("schedule", &fields.join(" ").replace('?', "*"), scalar),
+            None => self.set("schedule", fields.join(" ").replace('?', "*"), scalar),
         }
     }
 }
