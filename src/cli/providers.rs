@@ -89,7 +89,7 @@ fn page(info: &ProviderInfo, output: &Output) {
         ("note", info.note.unwrap_or_default().to_owned()),
         ("verified", info.evidence.to_string()),
         ("API", info.docs.to_owned()),
-        ("credentials", info.credential_page().unwrap_or_default().to_owned()),
+        ("credentials", info.credential_page.unwrap_or_default().to_owned()),
     ];
     for (label, value) in rows.iter().filter(|(_, value)| !value.is_empty()) {
         output.line(&format!("  {label:12} {value}"));
@@ -135,7 +135,7 @@ fn value(info: &ProviderInfo) -> Value {
         "zone_auto": info.capabilities.zone_lookup,
         "verified": info.evidence.to_string(),
         "docs": info.docs,
-        "console": info.credential_page(),
+        "console": info.credential_page,
         "variables": variables,
     })
 }

@@ -117,7 +117,7 @@ fn every_provider_with_the_name_of_an_operator_is_known_to_run_its_sources() {
 #[test]
 fn the_link_for_a_token_of_cloudflare_is_complete_and_its_question_asks_for_one_zone() {
     let info = registry::find("cloudflare").expect("a provider");
-    let link = info.credential_page().expect("a link");
+    let link = info.credential_page.expect("a link");
     assert!(link.contains("permissionGroupKeys=") && link.contains("&zoneId=all"), "{link}");
     assert!(info.setup_fields()[0].description.contains("limit it to your domain"));
 }

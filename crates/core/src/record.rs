@@ -73,6 +73,12 @@ impl RecordType {
         }
     }
 
+    /// Whether it is A or AAAA.
+    #[doc(hidden)]
+    pub fn is_address(self) -> bool {
+        self.family().is_some()
+    }
+
     fn row(self) -> &'static (Self, &'static str, u16) {
         TYPES.iter().find(|row| row.0 == self).expect("every variant has a row in TYPES")
     }

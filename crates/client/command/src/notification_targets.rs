@@ -3,7 +3,6 @@
 
 use dynflare_config::Settings;
 use dynflare_core::fault::Fault;
-use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::Hint;
 use dynflare_notify::losses::MessageLosses;
 use dynflare_report::status::DaemonProblem;
@@ -27,7 +26,7 @@ pub async fn note_tests(settings: &Settings, results: &[(String, Result<(), Faul
         return;
     };
     let mut losses = MessageLosses::read(Some(folder));
-    let cleaner = Cleaner::new(settings.secrets());
+    let cleaner = settings.cleaner();
 
     let mut has_news = false;
     for (name, result) in results {

@@ -76,7 +76,7 @@ pub fn supports_option(info: &ProviderInfo, option: &str) -> bool {
         "comment" | "proxied" | "tags" | "ttl" => {
             info.attributes.iter().any(|attribute| attribute.as_str() == option)
         }
-        "zone_id" => info.supports_zone_id(),
+        "zone_id" => info.supports_zone_id,
         "refresh_after" => info.adapter != AdapterKind::Records,
         _ => true,
     }

@@ -161,7 +161,7 @@ impl Daemon {
         let mut daemon = Self {
             dependencies,
             guard: dynflare_round_setup::guard(&settings),
-            cleaner: Cleaner::new(settings.secrets()),
+            cleaner: settings.cleaner(),
             settings,
             setup,
             sentinel,

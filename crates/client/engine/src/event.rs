@@ -142,7 +142,7 @@ impl RecordEvent {
 
     /// Whether it is an A or AAAA record.
     pub fn is_address(&self) -> bool {
-        self.key.rtype.family().is_some()
+        self.key.rtype.is_address()
     }
 
     /// The values that the record should have. Empty if they are not known.

@@ -30,8 +30,11 @@ pub struct ProviderInfo {
     /// Replaces the comparison with `min_ttl`, if the provider has other rules.
     pub(crate) ttl_check: Option<TtlCheck>,
     pub(crate) publication: PublicationKind,
-    pub(crate) supports_zone_id: bool,
-    pub(crate) is_kubernetes_api: bool,
+    /// Whether a record can contain the provider's identifier of its zone.
+    pub supports_zone_id: bool,
+    /// Whether it is the API server of a Kubernetes cluster, so that a pod can use its own service
+    /// account.
+    pub is_kubernetes_api: bool,
     /// Which other features it supports.
     pub capabilities: ProviderCapabilities,
     /// Whether only records that name the type AAAA get it, because it is known from reports only.
@@ -48,10 +51,10 @@ pub struct ProviderInfo {
     pub usual_mistakes: Option<&'static str>,
     /// The documentation page of its API.
     pub docs: &'static str,
-    /// An address from public documentation, if necessary just the console's start page. Users open
-    /// it in their browser; the program does not. Without it, `docs` explains how to get
+    /// The web page where users create credentials, if necessary just the console's start page.
+    /// Users open it in their browser; the program does not. Without it, `docs` explains how to get
     /// credentials.
-    pub(crate) credential_page: Option<&'static str>,
+    pub credential_page: Option<&'static str>,
     /// The fields of an account. Empty if the adapter reads its settings itself.
     pub fields: &'static [AccountField],
     /// The environment variables of adapters that read their settings themselves, each with a
@@ -349,17 +352,6 @@ impl ProviderInfo {
         self.publication != PublicationKind::NoDns
     }
 
-    /// Whether a record can contain the provider's identifier of its zone.
-    pub fn supports_zone_id(&self) -> bool {
-        self.supports_zone_id
-    }
-
-    /// Whether it is the API server of a Kubernetes cluster, so that a pod can use its own service
-    /// account.
-    pub fn is_kubernetes_api(&self) -> bool {
-        self.is_kubernetes_api
-    }
-
     /// Checks a TTL in seconds. The error describes the values that the provider accepts.
     pub fn check_ttl(&self, ttl: u32) -> Result<(), String> {
         match self.ttl_check {
@@ -386,11 +378,6 @@ impl ProviderInfo {
         let mut clauses =
             fields.iter().map(|field| format!("`{}` is {}", field.key, field.description));
         format!("check the credentials: {}", clauses.join("; "))
-    }
-
-    /// The web page where users create credentials, if it is known.
-    pub fn credential_page(&self) -> Option<&'static str> {
-        self.credential_page
     }
 
     /// The minimum TTL as text.

@@ -235,10 +235,10 @@ mod tests {
 
     #[test]
     fn every_credential_page_has_an_https_url() {
-        for page in all().iter().filter_map(|info| info.credential_page()) {
+        for page in all().iter().filter_map(|info| info.credential_page) {
             assert!(page.starts_with("https://") && !page.contains(char::is_whitespace), "{page}");
         }
-        let page = |id: &str| find(id).expect("a provider").credential_page();
+        let page = |id: &str| find(id).expect("a provider").credential_page;
         assert!(page("cloudflare").is_some_and(|page| page.contains("dns")));
         assert_eq!((page("duckdns"), page("powerdns")), (Some("https://www.duckdns.org/"), None));
     }

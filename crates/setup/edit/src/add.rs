@@ -23,7 +23,7 @@ use account_search::AccountSearch;
 use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_engine::event::RecordEvent;
 use dynflare_net::suggest::quoted_list;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use itertools::Itertools as _;
@@ -200,8 +200,7 @@ fn note_other_accounts(edit: &mut PreparedEdit, before: &Settings) {
 
 /// The events without an agreed address, except for the entries whose IPv4 address is unknown, too.
 fn unknown_ipv6_events(events: &[RecordEvent]) -> Vec<&RecordEvent> {
-    let unknown =
-        events.iter().filter(|event| matches!(event.outcome, RecordOutcome::NotAgreed(_)));
+    let unknown = events.iter().filter(|event| event.outcome.is_not_agreed());
     let unknown_ipv4 = unknown.clone().filter(|event| event.key.rtype == RecordType::A);
     let entries_without_ipv4: BTreeSet<_> = unknown_ipv4.map(|event| &event.record_text).collect();
 

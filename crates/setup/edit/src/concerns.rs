@@ -13,7 +13,6 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
-use dynflare_messages::clean::Cleaner;
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::update_url;
 use dynflare_report::words::join_some;
@@ -116,7 +115,7 @@ pub(super) fn find(
     }
     concerns.extend(edit.named.keys().filter_map(|key| facts.missing_ipv4(key)));
 
-    let cleaner = Cleaner::new(settings.secrets());
+    let cleaner = settings.cleaner();
     for concern in &mut concerns {
         concern.message = cleaner.clean(&concern.message);
     }

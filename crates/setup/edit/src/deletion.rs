@@ -12,7 +12,6 @@ use dynflare_core::record::{AccountRrSetKey, Record};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
-use dynflare_messages::clean::Cleaner;
 use dynflare_report::block::Block;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
@@ -136,7 +135,7 @@ impl DeletionRequest {
 
     /// One line for each value. `verb` says what happens to those that are deleted.
     pub(super) fn describe(&self, deletions: &[RecordDeletion], verb: &str) -> Vec<Block> {
-        let cleaner = Cleaner::new(self.settings.secrets());
+        let cleaner = self.settings.cleaner();
         let value = |record: &Record| cleaner.excerpt(&record.content);
 
         let mut lines = Vec::new();

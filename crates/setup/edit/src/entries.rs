@@ -102,7 +102,7 @@ impl<'s> ConfigEntries<'s> {
 impl ConfigEntry<'_> {
     /// Whether its records are of type A or AAAA.
     pub fn has_addresses(&self) -> bool {
-        self.record.key().rtype.family().is_some()
+        self.record.key().rtype.is_address()
     }
 
     /// Its record of this type, which need not exist.

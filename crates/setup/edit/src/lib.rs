@@ -48,7 +48,6 @@ use dynflare_command::output::Output;
 use dynflare_command::output_file::FileError;
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::{Problem, ProblemLevel, ProblemLine};
 use dynflare_net::error::os_error_text;
 use itertools::Itertools as _;
@@ -103,7 +102,7 @@ impl EditError {
 
     /// The fault of a request to a provider, without the secrets of these settings.
     pub fn of_fault(head: &str, fault: &Fault, settings: &Settings) -> Self {
-        let mut problem = Problem::of_fault(head, fault, &Cleaner::new(settings.secrets()));
+        let mut problem = Problem::of_fault(head, fault, &settings.cleaner());
         if fault.class == FaultClass::Unavailable && fault.retry_after.is_none() {
             problem.explanation.hint.get_or_insert_with(|| fault.class.remedy().into());
         }

@@ -9,7 +9,6 @@ use dynflare_command::notification_targets::{monitor_advice, note_tests};
 use dynflare_command::output_file::unused_name;
 use dynflare_config::{SecretsToRead, Settings};
 use dynflare_core::fault::Fault;
-use dynflare_messages::clean::Cleaner;
 use dynflare_net::suggest::quoted_list;
 use dynflare_notify as notify;
 use dynflare_round_setup as round_setup;
@@ -118,7 +117,7 @@ fn first_failure(
 ) -> Result<(), EditError> {
     for (name, result) in results {
         if let Err(fault) = result {
-            let cleaner = Cleaner::new(settings.secrets());
+            let cleaner = settings.cleaner();
             let problem =
                 notify::failure::problem(name, settings.notify[name].kind.title, fault, &cleaner);
             return Err(EditError::Failed(vec![problem], Exit::Failed));

@@ -39,8 +39,7 @@ pub struct DnsEffect {
 impl DnsEffect {
     /// Whether a record is deleted, or gets other values or options.
     pub fn has_changes(&self) -> bool {
-        self.deletes_records
-            || self.events.iter().any(|event| matches!(event.outcome, RecordOutcome::Pending(..)))
+        self.deletes_records || self.events.iter().any(|event| event.outcome.is_pending())
     }
 
     /// Whether a name leads elsewhere afterwards.
@@ -84,7 +83,7 @@ impl PreparedEdit {
 
         if self.updates_records() {
             let settings = self.round_settings()?;
-            cleaner = Cleaner::new(settings.secrets());
+            cleaner = settings.cleaner();
             effect.events = match &self.planned {
                 Some(events) => events.clone(),
                 None => self.plan_round(&settings).await?,
@@ -96,7 +95,7 @@ impl PreparedEdit {
 
         let mut deletions = Vec::new();
         if let Some(request) = &self.deletion {
-            cleaner = Cleaner::new(request.settings.secrets());
+            cleaner = request.settings.cleaner();
             deletions = request.read(&state, &self.draft.adapters).await?;
             if !effect.has_changes() {
                 // The summary of the round would say that nothing changes.

@@ -265,7 +265,7 @@ impl<'t> Transaction<'t> {
         if lines.is_err() {
             // The changes are undone after an error, so its message leaves them out.
             let mut unchanged = self.events.clone();
-            unchanged.retain(|event| !matches!(event.outcome, RecordOutcome::Changed(..)));
+            unchanged.retain(|event| !event.outcome.is_changed());
             self.edit.describe(&unchanged, RoundMode::Apply, &self.settings)?;
         }
         lines

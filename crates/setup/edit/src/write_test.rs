@@ -103,7 +103,7 @@ fn write_permissions<'z>(
     zones: &'z [ZonePermissions],
     events: &[&RecordEvent],
 ) -> BTreeMap<&'z DomainName, bool> {
-    let written = events.iter().filter(|event| matches!(event.outcome, RecordOutcome::Changed(..)));
+    let written = events.iter().filter(|event| event.outcome.is_changed());
     let written_zones: BTreeSet<_> = written.filter_map(|event| event.zone.as_ref()).collect();
 
     let mut permissions = BTreeMap::new();

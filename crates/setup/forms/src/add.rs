@@ -280,7 +280,7 @@ pub(super) fn credential_fields(
     info: &ProviderInfo,
     has_focus: bool,
 ) -> Markup {
-    let (url, action) = match info.credential_page() {
+    let (url, action) = match info.credential_page {
         Some(url) => (url, "Create"),
         None => (info.docs, "Read where to find"),
     };

@@ -10,7 +10,6 @@ use dynflare_daemon::page::{PageRoute, prose, text};
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, notifications};
-use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::resource::Resource;
@@ -28,7 +27,7 @@ pub(super) fn render(
     problems: &[Problem],
 ) -> Result<ServerResponse, EditError> {
     let settings = draft.settings(SecretsToRead::Notifications)?;
-    let cleaner = Cleaner::new(settings.secrets());
+    let cleaner = settings.cleaner();
 
     let hint = "such as `phone`, to tell it from the others";
     let fields = html! {

@@ -45,9 +45,7 @@ pub(super) fn is_vpn(name: &str, driver: Option<(&str, u16)>) -> bool {
         // With Ethernet frames, the driver also connects virtual machines and containers without
         // root.
         Some(("tun", link_type)) if link_type != ETHERNET => !starts_with(&TRANSLATOR_PREFIXES),
-        _ => {
-            starts_with(&VPN_PREFIXES) || VPN_WORDS.iter().any(|word| name.contains(word))
-        }
+        _ => starts_with(&VPN_PREFIXES) || VPN_WORDS.iter().any(|word| name.contains(word)),
     }
 }
 

@@ -90,7 +90,7 @@ fn cluster_default(
     let server = server_url(environment)?;
     let names_server =
         account.table.has("server") || environment.get("EXTERNALDNS_SERVER").is_some();
-    if !account.provider.is_kubernetes_api() || names_server {
+    if !account.provider.is_kubernetes_api || names_server {
         return None;
     }
 

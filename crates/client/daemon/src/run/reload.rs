@@ -5,7 +5,6 @@ use crate::run::{BackgroundOutcome, Daemon, sentinel};
 use crate::translate;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::scheduler::DaemonEvent;
-use dynflare_messages::clean::Cleaner;
 use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::status::ConfigStatus;
 use dynflare_round_setup::RoundSetup;
@@ -45,7 +44,7 @@ impl Daemon {
             Ok((mut settings, notices)) => {
                 self.recorder.daemon.config_mistake = None;
                 self.recorder.daemon.config_hint = None;
-                self.cleaner = Cleaner::new(settings.secrets());
+                self.cleaner = settings.cleaner();
                 self.dependencies.host.borrow_mut().reconfigure(&settings);
                 for notice in notices {
                     self.log_notice(notice);

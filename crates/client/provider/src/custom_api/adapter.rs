@@ -218,7 +218,7 @@ impl CustomApiAdapter {
         if value.is_empty() {
             return Ok(empty_set);
         }
-        if key.rtype.family().is_some() && value.parse::<std::net::IpAddr>().is_err() {
+        if key.rtype.is_address() && value.parse::<std::net::IpAddr>().is_err() {
             return Err(self.unexpected_response("an invalid address", &value));
         }
         Ok(RrSet { values: vec![presentation_form(key.rtype, &value)], ..empty_set })
@@ -232,9 +232,7 @@ impl CustomApiAdapter {
         match json.as_ref().and_then(|json| json.pointer(pointer)) {
             Some(Value::String(value)) => Ok(value.trim().to_owned()),
             Some(Value::Null) => Ok(String::new()),
-            _ => {
-                Err(self.unexpected_response(&format!("no string at `{pointer}`"), text))
-            }
+            _ => Err(self.unexpected_response(&format!("no string at `{pointer}`"), text)),
         }
     }
 

@@ -51,7 +51,7 @@ impl<'a> RecordQuery<'a> {
     /// Whether the request should ask for both A and AAAA if the API can do that, so that they
     /// share one response.
     pub(super) fn is_for_both_families(&self) -> bool {
-        self.is_shared && self.key.rtype.family().is_some()
+        self.is_shared && self.key.rtype.is_address()
     }
 
     /// Whether an API's word for a record type is the requested type.

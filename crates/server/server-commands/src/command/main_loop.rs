@@ -19,7 +19,6 @@ use dynflare_endpoints::ServerStartError;
 use dynflare_endpoints::event::ServerEvent;
 use dynflare_endpoints::server::Server;
 use dynflare_endpoints::sockets::InheritedSockets;
-use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::Problem;
 use dynflare_report::event::LogEvent;
 use dynflare_round_setup as round_setup;
@@ -103,7 +102,7 @@ pub(super) async fn run_server(
         match reload(invocation, environment, &mut server, &dispatcher, cause, log).await {
             Ok(new) => {
                 watchers.set_files(new.files());
-                cleaner = Cleaner::new(new.secrets());
+                cleaner = new.cleaner();
             }
             Err(reason) => log(LogEvent::Notice(format!(
                 "the changed configuration is invalid; the previous one stays active: {reason}"

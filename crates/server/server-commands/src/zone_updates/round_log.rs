@@ -6,7 +6,7 @@ use crate::zone_updates::zone_round::ZoneRoundRecord;
 use dynflare_core::quantity::pluralize;
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::cause::undeleted_values;
-use dynflare_report::event::{LogEvent, RecordOutcome};
+use dynflare_report::event::LogEvent;
 
 /// The maximum number of failed records that are logged for each round, because they usually have
 /// the same cause.
@@ -17,7 +17,7 @@ pub(super) fn log_round(queue: &ZoneQueue, results: &[ZoneRoundRecord], with_cha
     let mut failures: usize = 0;
     for ZoneRoundRecord { update, outcome, event } in results {
         // Most checks after an unsettled write find nothing.
-        if update.unsettled.is_some() && matches!(event.outcome, RecordOutcome::Unchanged(_)) {
+        if update.unsettled.is_some() && event.outcome.is_unchanged() {
             continue;
         }
 

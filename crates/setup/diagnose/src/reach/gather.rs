@@ -10,7 +10,6 @@ use dynflare_core::address::{Family, check_publishable};
 use dynflare_core::record::RrSetKey;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, ResolverAnswer};
 use dynflare_engine::round::ExpectedAddresses;
-use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
 use dynflare_net::interfaces::network_snapshot;
 use dynflare_net::local_address;
@@ -242,7 +241,7 @@ impl Survey<'_> {
         match timeout_at(self.start + limit, request).await {
             Ok(Ok(has_connected)) => Ok(has_connected),
             Ok(Err(fault)) => {
-                let cleaner = Cleaner::new(self.settings.secrets());
+                let cleaner = self.settings.cleaner();
                 Err(format!("{id}: {}", fault_cause(&fault, &cleaner)))
             }
             Err(_elapsed) => Err(format!("{id} did not answer in time")),

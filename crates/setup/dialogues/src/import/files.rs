@@ -5,6 +5,7 @@ use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
 use dynflare_config::Diagnostic;
 use dynflare_import::ImportedConfig;
 use dynflare_install::generate::absolute_path;
+use dynflare_net::atomic_file::make_directory;
 use dynflare_net::error::os_error_text;
 use std::fs;
 use std::io::{self, Read};
@@ -160,7 +161,7 @@ fn write_all(
     files: &[FileToWrite],
 ) -> Result<(), Error> {
     for folder in folders {
-        create_private_directory(folder)?;
+        make_directory(folder).map_err(|cause| io_error("create the directory", folder, &cause))?;
     }
 
     // The configuration is written last, so that its secrets always exist.
@@ -173,15 +174,6 @@ fn write_all(
         &files.iter().map(|file| file.path.clone()).collect::<Vec<_>>(),
     );
     Ok(())
-}
-
-/// Creates a directory that only the owner can access, unless it exists.
-fn create_private_directory(folder: &Path) -> Result<(), Error> {
-    let mut builder = fs::DirBuilder::new();
-    builder.recursive(true);
-    #[cfg(unix)]
-    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    Ok(builder.create(folder).map_err(|cause| io_error("create the directory", folder, &cause))?)
 }
 
 fn heading(imported: &ImportedConfig, files: &[PathBuf]) -> String {

@@ -190,7 +190,7 @@ impl CredentialArgs {
         terminal: &TerminalSession<'_>,
     ) -> Result<BTreeMap<String, String>, EditError> {
         self.check(info)?;
-        let mut link = Some(match info.credential_page() {
+        let mut link = Some(match info.credential_page {
             Some(page) => format!("  create it at {page}"),
             None => format!("  see {}", info.docs),
         });

@@ -179,7 +179,7 @@ impl NewEntry {
         let rtype = self.record.key().rtype;
         let types = if options.moves_names {
             RecordSelector::parse(text).types
-        } else if rtype.family().is_some() {
+        } else if rtype.is_address() {
             vec![RecordType::A, RecordType::Aaaa]
         } else {
             vec![rtype]

@@ -103,7 +103,7 @@ impl AccountTrial<'_> {
 
             if self.has_ttl_only_in_dns(&candidate.entry) {
                 let sets = found.into_iter().flatten().flatten();
-                with_zone_ttl.extend(sets.filter(|set| set.key.rtype.family().is_some()));
+                with_zone_ttl.extend(sets.filter(|set| set.key.rtype.is_address()));
             }
         }
 

@@ -31,11 +31,11 @@ impl PreparedEdit {
         let with_address = names_with_address(events);
         let is_needless = |event: &RecordEvent| {
             self.kind == TaskKind::Add
-                && matches!(event.outcome, RecordOutcome::Absent(_))
+                && event.outcome.is_absent()
                 && with_address.contains(&event.key.name)
         };
         let shown = events.iter().filter(|event| !is_needless(event)).cloned().collect_vec();
-        let lines = lines(&shown, mode, &Cleaner::new(settings.secrets()));
+        let lines = lines(&shown, mode, &settings.cleaner());
 
         let exit = Exit::for_round(&self.relevant_events(events)?);
         if exit == Exit::Success {
@@ -61,10 +61,8 @@ impl PreparedEdit {
 
         // An unknown address of one family says nothing about this change, if the other one works.
         let tested = names_with_address(events);
-        relevant.retain(|event| {
-            !matches!(event.outcome, RecordOutcome::NotAgreed(_))
-                || !tested.contains(&event.key.name)
-        });
+        relevant
+            .retain(|event| !event.outcome.is_not_agreed() || !tested.contains(&event.key.name));
 
         // One mistyped name or one alias must not keep all others from getting working credentials.
         if self.new_credentials.is_some() && events.iter().any(has_reached_provider) {

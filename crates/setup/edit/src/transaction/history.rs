@@ -22,7 +22,7 @@ struct NameRecords {
 impl Transaction<'_> {
     pub(super) fn write_history(&mut self) {
         let now = dynflare_engine::now();
-        let cleaner = Cleaner::new(self.settings.secrets());
+        let cleaner = self.settings.cleaner();
 
         let mut events = Vec::new();
         if !self.events.is_empty() {

@@ -8,7 +8,6 @@ use dynflare_command::output_file::WrittenFiles;
 use dynflare_config::RecordSettings;
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_engine::event::{ApplyProgress, RecordOutcome};
-use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
 use dynflare_report::words::join_and;
 use itertools::Itertools as _;
@@ -76,7 +75,7 @@ impl Transaction<'_> {
             .await
             .unwrap_or_default();
 
-        let cleaner = Cleaner::new(self.settings.secrets());
+        let cleaner = self.settings.cleaner();
         let mut remaining = Vec::new();
         let mut lines = Vec::new();
         for (index, change) in self.dns_changes.iter().enumerate() {

@@ -117,7 +117,7 @@ fn add_provider(info: &ProviderInfo, page: &mut String) {
         None => format!("[Documentation]({})", info.docs),
     };
     let credentials = info
-        .credential_page()
+        .credential_page
         .map(|page| format!("[Create credentials]({page}) · "))
         .unwrap_or_default();
     write_to(page, format_args!("* {credentials}{docs}\n"));

@@ -80,7 +80,7 @@ impl ExistingRecords {
                 }
             }
         }
-        addresses.retain(|address| address.key.rtype.family().is_some());
+        addresses.retain(|address| address.key.rtype.is_address());
         addresses
     }
 

@@ -15,7 +15,7 @@ pub(super) fn note_proxied_names(listing: &ExistingRecords, events: &mut RecordE
     // For each name, whether each of its address records is proxied. A new record has its value in
     // place of an ID.
     let mut names: BTreeMap<DomainName, BTreeMap<String, bool>> = BTreeMap::new();
-    for record in listed.values().flatten().filter(|record| record.key.rtype.family().is_some()) {
+    for record in listed.values().flatten().filter(|record| record.key.rtype.is_address()) {
         let is_proxied = record.attributes.proxied == Some(true);
         names.entry(record.key.name.clone()).or_default().insert(record.id.clone(), is_proxied);
     }

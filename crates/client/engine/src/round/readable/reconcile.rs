@@ -137,8 +137,8 @@ fn keys_to_read(zone: &ReadableZone, records: &[RoundRecord]) -> Vec<RrSetKey> {
 
         // Whether a name is proxied or belongs to others depends on its records of both types.
         // Cloudflare returns them in one response.
-        let may_be_proxied = matches!(zone.adapter, ReadableAdapter::Records(_))
-            && record.key().rtype.family().is_some();
+        let may_be_proxied =
+            matches!(zone.adapter, ReadableAdapter::Records(_)) && record.key().rtype.is_address();
         if may_be_proxied || record.template.takeover() == TakeoverPolicy::Forbidden {
             for family in Family::BOTH {
                 keys.insert(RrSetKey { name: record.name().clone(), rtype: family.into() });

@@ -87,10 +87,8 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<A
         item["type"] == "ALIAS"
             && item.optional_text("/name").is_some_and(|name| query.has_name(name))
     };
-    if let Some(alias) = all
-        .iter()
-        .find(is_alias)
-        .filter(|_| records.is_empty() && query.key.rtype.family().is_some())
+    if let Some(alias) =
+        all.iter().find(is_alias).filter(|_| records.is_empty() && query.key.rtype.is_address())
     {
         records.push(ApiRecord::exclusive(alias.text("/content")?));
     }
