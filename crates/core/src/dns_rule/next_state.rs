@@ -1,5 +1,11 @@
 //! What a check leaves for the next one. Each function takes the earlier state, and returns a new
 //! state or one of its fields.
+//!
+//! | field | meaning |
+//! |---|---|
+//! | `expected` | the values that the state is about; empty until a check has noted them |
+//! | `previous` | the values before them, as long as DNS has never returned the record |
+//! | `last_difference` | when DNS was last overdue; a day later, a warning is news again |
 
 use crate::dns_finding::{DnsAnswers, DnsDifference, DnsFinding, DnsObstacle};
 use crate::dns_rule::{DAY, DnsFacts, DnsObservation, DnsProvider, DnsVerdict};
@@ -41,19 +47,24 @@ impl DnsFacts<'_> {
 
     /// The provider already had the values, but they can be new to the state.
     fn after_unchanged(&self, earlier: DnsState, looks: &[DnsAnswers]) -> DnsState {
-        // It is unknown when values were written that this check has read for the first time.
         let has_new_values = earlier.expected != self.values;
-        let is_first_read = has_new_values
-            && self.provider != DnsProvider::WriteOnly
-            && self.written == Some(self.now);
-        let facts = Self { written: if is_first_read { None } else { self.written }, ..*self };
-
-        let earlier = if has_new_values && !earlier.expected.is_empty() {
+        let has_noted_values = !earlier.expected.is_empty();
+        let state = if has_new_values && has_noted_values {
             self.after_change(earlier)
         } else {
             DnsState { expected: self.values.to_vec(), ..earlier }
         };
-        if looks.is_empty() { earlier } else { facts.after_looks(earlier, looks) }
+        if looks.is_empty() {
+            return state;
+        }
+
+        // Values that this check has only found at the provider are saved with the current time.
+        // They can be much older, so their age counts as unknown.
+        let is_first_read = has_new_values
+            && self.provider != DnsProvider::WriteOnly
+            && self.written == Some(self.now);
+        let written = if is_first_read { None } else { self.written };
+        Self { written, ..*self }.after_looks(state, looks)
     }
 
     /// New values end an alarm. Only an obstacle in the network or the name outlasts them.
@@ -64,9 +75,9 @@ impl DnsFacts<'_> {
             _ => None,
         };
 
-        // The replaced values can still prove the record.
-        let needs_replaced = !self.is_proven(&earlier) && earlier.expected != self.values;
-        let previous = if needs_replaced { &earlier.expected } else { &earlier.previous }.clone();
+        // If DNS later returns the old values, that proves that the record is public.
+        let keeps_old_values = !self.is_proven(&earlier) && earlier.expected != self.values;
+        let previous = if keeps_old_values { &earlier.expected } else { &earlier.previous }.clone();
 
         let expected = self.values.to_vec();
         DnsState { finding, expected, previous, ..self.without_finding(earlier) }
@@ -96,6 +107,7 @@ impl DnsFacts<'_> {
                 _ => None,
             },
             last_difference: match verdict {
+                // DNS is not overdue while the provider may still be publishing.
                 Recent | Warning(DnsWarningKind::UnknownAge) => earlier.last_difference,
                 Warning(_) | Error => self.renewed_hourly(earlier.last_difference),
                 AsBefore => earlier.last_difference.or(Some(self.now)),
@@ -140,7 +152,7 @@ impl DnsFacts<'_> {
         })
     }
 
-    /// When the last alarm has ended, given that there is none after this check.
+    /// `last_difference` after a check without an alarm: now, if this check has ended one.
     fn end_of_alarm(&self, earlier: &DnsState) -> Option<u64> {
         if earlier.is_overdue() { Some(self.now) } else { earlier.last_difference }
     }

@@ -4,10 +4,13 @@
 //! |---|---|
 //! | a final refusal of a whole account or name | all of its records |
 //! | the failed update of a record | that record |
-//! | the same, if the reply is about the account or the name | also its other unchanged records |
+//! | the same, if the reply is about the account or the name | also its other records |
 //! | the same, if the credentials were rejected for a new record | also the other new records |
 //!
 //! A record is new until the provider has accepted it with the current settings of the account.
+//!
+//! A refusal pauses nothing if its request also contained a record that the user has removed since.
+//! For example, A and AAAA are refused together, and the user removes AAAA: A is tried at once.
 
 use crate::round::write_only::account::other_family;
 use crate::round::write_only::pass::PushTarget;
@@ -41,7 +44,8 @@ impl Pause {
         !matches!(self.attempt.kind, FailureKind::Outage | FailureKind::UnknownReply)
     }
 
-    /// The same pause, as if these values had failed.
+    /// The same pause, as if these values had failed. [`decide_wait`] ignores a failure of other
+    /// values, so this makes the failure of an A record pause an AAAA record, too.
     fn for_values(mut self, values: &[String]) -> Self {
         self.attempt.values = values.to_vec();
         self
@@ -97,10 +101,8 @@ fn pauses_from_other_records(target: &PushTarget, state: &SavedState) -> Vec<Pau
         let pauses_target = if failure.refusal.holds_new_records {
             other.pauses_new_target()
         } else {
-            other.pauses_unchanged_target()
+            other.pauses_related_target()
         };
-
-        // A wait is for certain values. Two records rarely have the same ones, as with A and AAAA.
         if pauses_target {
             pauses.push(other.to_pause().for_values(&target.values));
         }
@@ -153,8 +155,8 @@ impl SavedFailure<'_> {
         FailedAttempt { is_released: true, ..attempt }
     }
 
-    /// Whether the reply is also about the target, and that has nothing new to send.
-    fn pauses_unchanged_target(&self) -> bool {
+    /// The third row: whether the target must wait because the reply is about it, too.
+    fn pauses_related_target(&self) -> bool {
         let Self { target, state, owner, failure } = self;
         let is_about_target = match failure.subject {
             FailureSubject::Account => true,
@@ -165,13 +167,18 @@ impl SavedFailure<'_> {
             return false;
         }
 
-        let has_own_pause = state.failed_update(&target.key).is_some_and(|own| !own.is_outage());
+        // A target that was refused itself follows its own wait.
+        let has_own_refusal = state.failed_update(&target.key).is_some_and(|own| !own.is_outage());
+
+        // A new address is worth a request. A new record has no address to compare, so it waits.
         let accepted = target.account.accepted_values(&target.key, state);
         let has_new_address = accepted.is_some_and(|accepted| accepted != target.values);
-        !has_own_pause && !has_new_address
+
+        !has_own_refusal && !has_new_address
     }
 
-    /// Whether the credentials, which were rejected for one new record, may fail for the target.
+    /// The fourth row: whether the target must wait because the credentials were rejected for
+    /// another new record.
     fn pauses_new_target(&self) -> bool {
         let Self { target, state, owner, .. } = self;
 
@@ -180,17 +187,19 @@ impl SavedFailure<'_> {
             return false;
         }
 
-        let own = state.failed_update(&target.key);
-        let has_own_refusal =
-            own.is_some_and(|own| own.is_known_refusal() && !own.refusal.holds_new_records);
-        // A refused AAAA record says nothing about A records.
-        let is_comparable =
-            owner.key.rtype != RecordType::Aaaa || target.record.key().rtype == RecordType::Aaaa;
+        // The user has removed the record that may have caused the refusal.
+        if !self.is_configured(owner) || self.was_sent_with_removed_record() {
+            return false;
+        }
 
-        !has_own_refusal
-            && is_comparable
-            && self.is_configured(owner)
-            && !self.was_sent_with_removed_record()
+        // A refused AAAA record says nothing about A records.
+        if owner.key.rtype == RecordType::Aaaa && target.record.key().rtype != RecordType::Aaaa {
+            return false;
+        }
+
+        // A target that was refused for a reason of its own follows its own wait.
+        let own = state.failed_update(&target.key);
+        !own.is_some_and(|own| own.is_known_refusal() && !own.refusal.holds_new_records)
     }
 
     /// Whether the refused request also contained a record that the user has removed since. That
@@ -212,7 +221,7 @@ impl SavedFailure<'_> {
             && other_family(owner).is_some_and(|(_, other)| is_removed_companion(&other))
     }
 
-    /// The records of one request have the same saved reply, including its time.
+    /// Requests are not saved, but their records get the same reply, including its time.
     fn was_in_same_request(&self, other: &AccountRrSetKey) -> bool {
         let reply = self.state.refusal(other).map(|refusal| &refusal.suspension);
         other != self.owner && reply == Some(&self.failure.refusal.suspension)
