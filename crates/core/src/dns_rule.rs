@@ -6,8 +6,9 @@
 //! function changes its arguments, so callers may use them in any order.
 //!
 //! A *look* asks the name servers of a record once, and has an *answer* from each that replies. A
-//! check makes one look, and more if it would start or end an *alarm*: an error or an overdue
-//! warning. A record is *proven* once a public name server has returned it.
+//! check makes one look, or more as [`DnsFacts::missing_looks`] says. An *alarm* is an error or an
+//! overdue warning. A record is *proven* at Cloudflare, or once a public name server has returned
+//! it.
 
 use crate::address::is_proxy_address;
 use crate::decision::PUBLICATION_TIME;

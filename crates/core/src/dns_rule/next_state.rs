@@ -5,6 +5,8 @@
 //! |---|---|
 //! | `expected` | the values that the state is about; empty until a check has noted them |
 //! | `previous` | the values before them, as long as DNS has never returned the record |
+//! | `differs_since` | when the current difference was first seen |
+//! | `last_look` | when a look was made that need not be repeated for an hour |
 //! | `last_difference` | when DNS was last overdue; a day later, a warning is news again |
 
 use crate::dns_finding::{DnsAnswers, DnsDifference, DnsFinding, DnsObstacle};
@@ -37,7 +39,7 @@ impl DnsFacts<'_> {
             state.notified_error = state.notified_error.or(state.error().map(|error| error.since));
         }
 
-        // After a day without an alarm, a warning is news again.
+        // If DNS agrees and there was no alarm for a day, a warning is news again.
         if state.is_agreement() && !self.is_within(state.last_difference, DAY) {
             state.last_difference = None;
             state.is_warning_notified = false;
@@ -67,7 +69,7 @@ impl DnsFacts<'_> {
         Self { written, ..*self }.after_looks(state, looks)
     }
 
-    /// New values end an alarm. Only an obstacle in the network or the name outlasts them.
+    /// New values end an alarm. An obstacle outlasts them, except a proxy that is now off.
     fn after_change(&self, earlier: DnsState) -> DnsState {
         let finding = match earlier.finding {
             Some(DnsFinding::Unknown { reason: DnsObstacle::Proxy }) if !self.is_proxied => None,

@@ -9,8 +9,9 @@
 //!
 //! A record is new until the provider has accepted it with the current settings of the account.
 //!
-//! A refusal pauses nothing if its request also contained a record that the user has removed since.
-//! For example, A and AAAA are refused together, and the user removes AAAA: A is tried at once.
+//! A refusal of single records pauses nothing once the user has removed one of them, because that
+//! one may have been the cause. If A and AAAA are refused together and the user removes AAAA, A is
+//! tried at once. The refusal of a whole name or account still applies after a removal.
 
 use crate::round::write_only::account::other_family;
 use crate::round::write_only::pass::PushTarget;
@@ -79,7 +80,7 @@ pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Paus
     pauses.into_iter().min_by_key(|pause| Reverse(wait(pause)))
 }
 
-/// The second row of the table.
+/// The pause after the failed update of the target itself.
 fn own_pause(target: &PushTarget, state: &SavedState) -> Option<Pause> {
     let failure = state.failed_update(&target.key)?;
     let own = SavedFailure { target, state, owner: &target.key, failure };
@@ -89,7 +90,7 @@ fn own_pause(target: &PushTarget, state: &SavedState) -> Option<Pause> {
     Some(own.to_pause())
 }
 
-/// The last two rows.
+/// The pauses after the failed updates of other records of the account.
 fn pauses_from_other_records(target: &PushTarget, state: &SavedState) -> Vec<Pause> {
     let mut pauses = Vec::new();
     for (owner, failure) in state.failed_updates() {
@@ -155,7 +156,7 @@ impl SavedFailure<'_> {
         FailedAttempt { is_released: true, ..attempt }
     }
 
-    /// The third row: whether the target must wait because the reply is about it, too.
+    /// Whether the target must wait because the reply is about it, too.
     fn pauses_related_target(&self) -> bool {
         let Self { target, state, owner, failure } = self;
         let is_about_target = match failure.subject {
@@ -177,8 +178,7 @@ impl SavedFailure<'_> {
         !has_own_refusal && !has_new_address
     }
 
-    /// The fourth row: whether the target must wait because the credentials were rejected for
-    /// another new record.
+    /// Whether the target must wait because the credentials were rejected for another new record.
     fn pauses_new_target(&self) -> bool {
         let Self { target, state, owner, .. } = self;
 
@@ -202,29 +202,33 @@ impl SavedFailure<'_> {
         !own.is_some_and(|own| own.is_known_refusal() && !own.refusal.holds_new_records)
     }
 
-    /// Whether the refused request also contained a record that the user has removed since. That
-    /// may have been the cause, so the failure pauses nothing.
+    /// Whether the user has removed another record that was refused in the same request.
     fn was_sent_with_removed_record(&self) -> bool {
         let Self { target, state, owner, failure } = *self;
-        let is_removed_companion =
-            |other: &AccountRrSetKey| self.was_in_same_request(other) && !self.is_configured(other);
 
-        // Rejected credentials are saved for all new records of the request, and the refusal of a
-        // name for both of its families.
+        // The credentials were rejected for several new records, which can have any name.
         if failure.refusal.holds_new_records {
-            let mut failed = state.failed_updates().map(|(other, _)| other);
-            return failed
-                .any(|other| other.account == owner.account && is_removed_companion(other));
+            let mut failed = state.failed_updates();
+            return failed.any(|(other, _)| self.is_removed_part_of_request(other));
         }
+
+        // Otherwise, a request has at most A and AAAA of one name. Each of them gets a failure with
+        // the subject `Record`.
         failure.subject == FailureSubject::Record
             && target.account.joins_families()
-            && other_family(owner).is_some_and(|(_, other)| is_removed_companion(&other))
+            && other_family(owner).is_some_and(|(_, other)| self.is_removed_part_of_request(&other))
     }
 
-    /// Requests are not saved, but their records get the same reply, including its time.
-    fn was_in_same_request(&self, other: &AccountRrSetKey) -> bool {
+    /// Whether `other` was in the same request as `owner`, and is no longer configured.
+    fn is_removed_part_of_request(&self, other: &AccountRrSetKey) -> bool {
+        // Requests are not saved, so equal replies with equal times stand for one request. Records
+        // whose waits had grown differently are not recognized, and their waits run out as usual.
         let reply = self.state.refusal(other).map(|refusal| &refusal.suspension);
-        other != self.owner && reply == Some(&self.failure.refusal.suspension)
+        let was_in_request = other != self.owner
+            && other.account == self.owner.account
+            && reply == Some(&self.failure.refusal.suspension);
+
+        was_in_request && !self.is_configured(other)
     }
 
     fn is_configured(&self, key: &AccountRrSetKey) -> bool {

@@ -102,8 +102,10 @@ pub(super) enum PausedRecords {
     Account,
     /// All of the name.
     Name,
-    /// These new ones. The other new ones wait for them.
+    /// These records, which the provider has never accepted. Further records of that kind wait,
+    /// too, because the credentials may be wrong for all of them.
     New(Vec<AccountRrSetKey>),
+    /// These records, and no others.
     Only(Vec<AccountRrSetKey>),
 }
 

@@ -7,7 +7,8 @@
 //! | minimum interval | any request for the record | after the provider's interval |
 //! | pause (`pauses.rs`) | a failed request | as its `FailureKind` says, or with a new address |
 //!
-//! A final refusal is the exception: its pause has no end, not even with a new address.
+//! A final refusal is the exception: its pause has no end, not even with a new address. A record
+//! that has never been accepted also keeps waiting for the failure of another one.
 
 use crate::round::write_only::account::other_family;
 use crate::round::write_only::pass::{PushPass, PushTarget};
