@@ -9,9 +9,9 @@
 //!
 //! A record is new until the provider has accepted it with the current settings of the account.
 //!
-//! A refusal of single records pauses nothing once the user has removed one of them, because that
-//! one may have been the cause. If A and AAAA are refused together and the user removes AAAA, A is
-//! tried at once. The refusal of a whole name or account still applies after a removal.
+//! If single records are refused together and the user removes one of them, the others are normally
+//! tried at once, because the removed one may have been the cause: for example A after AAAA is
+//! removed. The refusal of a whole name or account still applies after a removal.
 
 use crate::round::write_only::account::other_family;
 use crate::round::write_only::pass::PushTarget;
@@ -53,7 +53,7 @@ impl Pause {
     }
 }
 
-/// The pause that keeps a record waiting longest. `None` if all have ended.
+/// The pause that keeps a record waiting longest. `None` if nothing keeps it waiting.
 pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Pause> {
     let PushTarget { account, key, values, .. } = target;
     if let Some((scope, refusal)) = state.stops.lasting(account.name, &key.key.name) {
@@ -68,7 +68,7 @@ pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Paus
     let mut pauses = Vec::from_iter(own_pause(target, state));
     pauses.extend(pauses_from_other_records(target, state));
 
-    // A task is the user's request, so only a final refusal stops it.
+    // A task, such as `add` or `login`, is the user's request, so only a final refusal stops it.
     if account.round().state.is_for_task {
         pauses.retain(|pause| pause.attempt.kind == FailureKind::Final);
     }
@@ -168,21 +168,21 @@ impl SavedFailure<'_> {
             return false;
         }
 
-        // A target that was refused itself follows its own wait.
-        let has_own_refusal = state.failed_update(&target.key).is_some_and(|own| !own.is_outage());
+        // After its own refusal or unknown reply, the target has a growing wait of its own.
+        let has_own_wait = state.failed_update(&target.key).is_some_and(|own| !own.is_outage());
 
         // A new address is worth a request. A new record has no address to compare, so it waits.
         let accepted = target.account.accepted_values(&target.key, state);
         let has_new_address = accepted.is_some_and(|accepted| accepted != target.values);
 
-        !has_own_refusal && !has_new_address
+        !has_own_wait && !has_new_address
     }
 
     /// Whether the target must wait because the credentials were rejected for another new record.
     fn pauses_new_target(&self) -> bool {
         let Self { target, state, owner, .. } = self;
 
-        // A task asks the provider for its own names.
+        // A task tries its new names even if the refusal of the other one was final.
         if target.account.round().state.is_for_task || !target.account.is_new(&target.key, state) {
             return false;
         }
@@ -197,7 +197,8 @@ impl SavedFailure<'_> {
             return false;
         }
 
-        // A target that was refused for a reason of its own follows its own wait.
+        // If the provider has named another reason for the target, such as `nohost`, the
+        // credentials are not its problem. An unknown reply does not show that.
         let own = state.failed_update(&target.key);
         !own.is_some_and(|own| own.is_known_refusal() && !own.refusal.holds_new_records)
     }
@@ -221,8 +222,9 @@ impl SavedFailure<'_> {
 
     /// Whether `other` was in the same request as `owner`, and is no longer configured.
     fn is_removed_part_of_request(&self, other: &AccountRrSetKey) -> bool {
-        // Requests are not saved, so equal replies with equal times stand for one request. Records
-        // whose waits had grown differently are not recognized, and their waits run out as usual.
+        // Requests are not saved, but records that are refused together get equal suspensions: the
+        // reply, and the start and end of the wait. If one of them had failed before, these times
+        // differ. It is then not recognized, and the pause lasts until its usual end.
         let reply = self.state.refusal(other).map(|refusal| &refusal.suspension);
         let was_in_request = other != self.owner
             && other.account == self.owner.account

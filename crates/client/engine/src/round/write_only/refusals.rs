@@ -7,8 +7,8 @@
 //! | is missing, or not understood | [`FailureKind::at_write_only`] | the record |
 //! | is a known refusal | [`FailureKind::of_refusal`] | see [`PausedRecords::of_refusal`] |
 //!
-//! Each record has at most one failed update in the saved state. What applies to a whole name or
-//! account, that is a named time or a final refusal, is in [`SavedState::stops`].
+//! Each record has at most one failed update in the saved state. Two things are in
+//! [`SavedState::stops`] instead: a named time, and the final refusal of a whole name or account.
 
 use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::pass::{PendingPush, PushResult, PushTarget};
@@ -102,8 +102,8 @@ pub(super) enum PausedRecords {
     Account,
     /// All of the name.
     Name,
-    /// These records, which the provider has never accepted. Further records of that kind wait,
-    /// too, because the credentials may be wrong for all of them.
+    /// These records, which are *new*: not accepted yet with the current settings. Other new
+    /// records wait, too, because the credentials may be wrong for all of them.
     New(Vec<AccountRrSetKey>),
     /// These records, and no others.
     Only(Vec<AccountRrSetKey>),
@@ -127,7 +127,7 @@ impl PausedRecords {
             (None, _) => Self::Account,
             (Some(_), FaultClass::Barred) => Self::Name,
             (Some(_), FaultClass::NoSuchName) => Self::Only(sent),
-            // The request may have had both families of the name.
+            // If the request had both families, the one that has worked is unlikely to be the cause.
             (Some(_), _) if account.joins_families() && !new.is_empty() => Self::Only(new),
             (Some(_), _) => Self::Only(sent),
         }

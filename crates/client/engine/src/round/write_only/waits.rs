@@ -7,8 +7,8 @@
 //! | minimum interval | any request for the record | after the provider's interval |
 //! | pause (`pauses.rs`) | a failed request | as its `FailureKind` says, or with a new address |
 //!
-//! A final refusal is the exception: its pause has no end, not even with a new address. A record
-//! that has never been accepted also keeps waiting for the failure of another one.
+//! A final refusal is the exception: its pause has no end, not even with a new address. A new address
+//! also does not help a record that was not accepted yet and is paused because of another record.
 
 use crate::round::write_only::account::other_family;
 use crate::round::write_only::pass::{PushPass, PushTarget};
@@ -56,7 +56,7 @@ pub(super) fn add_to_events(pass: &mut PushPass) {
         let Some(event) = pass.events.get_mut(&target.record) else { continue };
         let has_failed = event.outcome.fault().is_some() && !event.is_superseded;
 
-        // The next run only knows a new wait if the state is saved.
+        // The next run only knows a new wait if the state is saved. A held record has an old one.
         if has_failed && (is_saved || event.was_held) {
             event.wait = find_wait(&PushTarget::new(pass.account, target));
         }
