@@ -25,6 +25,7 @@ mod pass;
 mod pauses;
 mod plan;
 mod refusals;
+mod removed_records;
 mod responses;
 mod restored_names;
 mod unclear_updates;

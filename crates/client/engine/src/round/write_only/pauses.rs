@@ -8,12 +8,8 @@
 //! | the same, if the credentials were rejected for a new record | also the other new records |
 //!
 //! A record is new until the provider has accepted it with the current settings of the account.
-//!
-//! If single records are refused together and the user removes one of them, the others are normally
-//! tried at once, because the removed one may have been the cause: for example A after AAAA is
-//! removed. The refusal of a whole name or account still applies after a removal.
+//! `removed_records.rs` has the exceptions for records that the user has removed.
 
-use crate::round::write_only::account::other_family;
 use crate::round::write_only::pass::PushTarget;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -68,7 +64,7 @@ pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Paus
     let mut pauses = Vec::from_iter(own_pause(target, state));
     pauses.extend(pauses_from_other_records(target, state));
 
-    // A task, such as `add` or `login`, is the user's request, so only a final refusal stops it.
+    // A task, such as `add` or `login`, is the user's request, so only a final refusal pauses it.
     if account.round().state.is_for_task {
         pauses.retain(|pause| pause.attempt.kind == FailureKind::Final);
     }
@@ -84,7 +80,7 @@ pub(super) fn find_pause(target: &PushTarget, state: &SavedState) -> Option<Paus
 fn own_pause(target: &PushTarget, state: &SavedState) -> Option<Pause> {
     let failure = state.failed_update(&target.key)?;
     let own = SavedFailure { target, state, owner: &target.key, failure };
-    if own.was_sent_with_removed_record() {
+    if own.has_removed_companion() {
         return None;
     }
     Some(own.to_pause())
@@ -188,7 +184,7 @@ impl SavedFailure<'_> {
         }
 
         // The user has removed the record that may have caused the refusal.
-        if !self.is_configured(owner) || self.was_sent_with_removed_record() {
+        if !self.is_configured(owner) || self.has_removed_companion() {
             return false;
         }
 
@@ -201,41 +197,5 @@ impl SavedFailure<'_> {
         // credentials are not its problem. An unknown reply does not show that.
         let own = state.failed_update(&target.key);
         !own.is_some_and(|own| own.is_known_refusal() && !own.refusal.holds_new_records)
-    }
-
-    /// Whether the user has removed another record that was refused in the same request.
-    fn was_sent_with_removed_record(&self) -> bool {
-        let Self { target, state, owner, failure } = *self;
-
-        // The credentials were rejected for several new records, which can have any name.
-        if failure.refusal.holds_new_records {
-            let mut failed = state.failed_updates();
-            return failed.any(|(other, _)| self.is_removed_part_of_request(other));
-        }
-
-        // Otherwise, a request has at most A and AAAA of one name. Each of them gets a failure with
-        // the subject `Record`.
-        failure.subject == FailureSubject::Record
-            && target.account.joins_families()
-            && other_family(owner).is_some_and(|(_, other)| self.is_removed_part_of_request(&other))
-    }
-
-    /// Whether `other` was in the same request as `owner`, and is no longer configured.
-    fn is_removed_part_of_request(&self, other: &AccountRrSetKey) -> bool {
-        // Requests are not saved, but records that are refused together get equal suspensions: the
-        // reply, and the start and end of the wait. If one of them had failed before, these times
-        // differ. It is then not recognized, and the pause lasts until its usual end.
-        let reply = self.state.refusal(other).map(|refusal| &refusal.suspension);
-        let was_in_request = other != self.owner
-            && other.account == self.owner.account
-            && reply == Some(&self.failure.refusal.suspension);
-
-        was_in_request && !self.is_configured(other)
-    }
-
-    fn is_configured(&self, key: &AccountRrSetKey) -> bool {
-        let round = self.target.account.round();
-        round.listed_records.contains(key)
-            || round.records.iter().any(|managed| managed.account_rrset_key() == *key)
     }
 }

@@ -7,8 +7,8 @@
 //! | is missing, or not understood | [`FailureKind::at_write_only`] | the record |
 //! | is a known refusal | [`FailureKind::of_refusal`] | see [`PausedRecords::of_refusal`] |
 //!
-//! Each record has at most one failed update in the saved state. Two things are in
-//! [`SavedState::stops`] instead: a named time, and the final refusal of a whole name or account.
+//! Each record has at most one failed update in the saved state. [`SavedState::stops`] has named
+//! times, and the final refusals of whole names and accounts.
 
 use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::pass::{PendingPush, PushResult, PushTarget};
@@ -127,7 +127,7 @@ impl PausedRecords {
             (None, _) => Self::Account,
             (Some(_), FaultClass::Barred) => Self::Name,
             (Some(_), FaultClass::NoSuchName) => Self::Only(sent),
-            // If the request had both families, the one that has worked is unlikely to be the cause.
+            // If the request had both families, the new one is the likely cause.
             (Some(_), _) if account.joins_families() && !new.is_empty() => Self::Only(new),
             (Some(_), _) => Self::Only(sent),
         }

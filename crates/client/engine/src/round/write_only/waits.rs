@@ -7,8 +7,8 @@
 //! | minimum interval | any request for the record | after the provider's interval |
 //! | pause (`pauses.rs`) | a failed request | as its `FailureKind` says, or with a new address |
 //!
-//! A final refusal is the exception: its pause has no end, not even with a new address. A new address
-//! also does not help a record that was not accepted yet and is paused because of another record.
+//! Two pauses outlast a new address: that after a final refusal, which has no end, and that of a
+//! new record after the failure of another one.
 
 use crate::round::write_only::account::other_family;
 use crate::round::write_only::pass::{PushPass, PushTarget};
