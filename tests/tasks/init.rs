@@ -515,6 +515,39 @@ async fn an_accepted_ttl_is_written_after_the_last_answer_and_the_address_stays(
 }
 
 #[tokio::test]
+async fn an_accepted_ttl_does_not_reach_the_records_of_another_machine() {
+    let lab = world().await;
+    let records = [
+        ("A", "198.51.100.7", "dynflare:home"),
+        ("A", "198.51.100.8", "dynflare:office"),
+        ("A", "198.51.100.9", "web server"),
+        ("AAAA", "2001:db8::5", "dynflare:office"),
+    ];
+    for (rtype, address, comment) in records {
+        let record = FakeRecord::new(rtype, "nas.example.org", address).comment(comment);
+        lab.cloudflare.add_record("example.org", record.ttl(3600));
+    }
+
+    let given = ["nas.example.org", "--provider", "cloudflare", "--owner", "home"];
+    let steps = [
+        ("(not shown): ", TOKEN),
+        ("Continue? [y/N]: ", "y"),
+        ("(ttl=60)? [y/N]: ", "y"),
+        NOTIFICATION,
+        PAGE,
+        START,
+    ];
+    let Some((shown, ..)) = conversation(&lab, &steps, &given).await else { return };
+
+    let mut records = lab.cloudflare.records("example.org");
+    records.retain(|record| record.name == "nas.example.org");
+    records.sort_by_key(|record| record.content.clone());
+    let ttls: Vec<_> = records.iter().map(|record| record.ttl).collect();
+    assert_eq!(ttls, [60, 3600, 3600, 3600], "{shown}");
+    assert!(shown.contains("the shorter TTL is set at the provider"), "{shown}");
+}
+
+#[tokio::test]
 async fn answers_can_be_edited_and_the_provider_can_be_searched() {
     let lab = world().await;
     for steps in [

@@ -67,7 +67,7 @@ impl PreparedEdit {
             (effect, changes) = Box::pin(self.plan_records()).await?;
         }
 
-        let cleaner = Cleaner::new(self.draft.settings_without_secrets()?.secrets());
+        let cleaner = self.draft.settings_without_secrets()?.cleaner();
         for line in changes.iter().filter_map(AnswerChange::line) {
             effect.lines.push(Block::Text(cleaner.clean(&line)));
         }
