@@ -8,8 +8,9 @@ use core::fmt;
 use core::str::FromStr;
 
 mod content;
-pub(crate) use content::contains_content;
 pub use content::{are_contents_exclusive, comparison_form, presentation_form};
+#[doc(hidden)]
+pub use content::{contains_content, without};
 
 #[doc(hidden)]
 pub use crate::renamed::record::*;

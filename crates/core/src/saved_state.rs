@@ -15,7 +15,7 @@ use crate::map_changes::apply_changes;
 use crate::name::DomainName;
 use crate::notice::ShownNotices;
 use crate::plan::{KnownValues, ObservedRecords, PlanEffect, PlannedChange, Steps};
-use crate::record::{AccountRrSetKey, contains_content};
+use crate::record::{AccountRrSetKey, contains_content, without};
 use crate::record_policy::{Absence, GraceState};
 #[cfg(feature = "serde")]
 use crate::serialization::{is_default, rows};
@@ -238,7 +238,7 @@ impl SavedState {
     /// the values that no earlier write has intended.
     pub fn note_intended(&mut self, key: &AccountRrSetKey, values: &[String]) -> Vec<String> {
         let intended = &mut self.entry_mut(key).intended;
-        let fresh = values.iter().filter(|value| !intended.contains(value)).cloned().collect();
+        let fresh = without(values, intended);
         intended.retain(|value| !values.contains(value));
         intended.extend_from_slice(values);
         let surplus = intended.len().saturating_sub(KEPT.max(values.len()));
@@ -339,14 +339,11 @@ impl SavedState {
     /// are noted.
     pub fn note_found_change(&mut self, key: &AccountRrSetKey, managed: &[String], now: u64) {
         let Some(entry) = self.places.get(key) else { return };
-        let missing = |values: &[String], others: &[String]| -> Vec<String> {
-            values.iter().filter(|value| !others.contains(value)).cloned().collect()
-        };
-        let added = missing(managed, &entry.published);
+        let added = without(managed, &entry.published);
         let is_new_record =
             entry.published.is_empty() && !added.iter().any(|value| entry.intended.contains(value));
         if !added.is_empty() && !is_new_record {
-            let removed = missing(&entry.published, managed);
+            let removed = without(&entry.published, managed);
             let effect = PlanEffect { key: key.key.clone(), added, removed, deletions: 0 };
             self.note_change(key, &effect, now);
         }

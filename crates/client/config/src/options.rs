@@ -266,7 +266,7 @@ impl RecordOptions {
         errors: &mut Vec<Diagnostic>,
     ) {
         if let [rtype] = types {
-            if rtype.family().is_none() && !self.has_option("content") {
+            if !rtype.is_address() && !self.has_option("content") {
                 let message = format!("a record of type {rtype} requires the option `content`");
                 let hint = match rtype {
                     RecordType::Txt => "add it, for example `?content=v=spf1 ip4:{ipv4} -all`",

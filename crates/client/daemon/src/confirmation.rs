@@ -2,7 +2,7 @@
 //! provider's API.
 
 use dynflare_config::{AccountSettings, Settings};
-use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::record::{AccountRrSetKey, without};
 use dynflare_engine::confirm::{ConfirmationRequest, Confirmer};
 use dynflare_net::Network;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
@@ -103,8 +103,7 @@ pub fn confirmation_request(
         return Some(Err(Confirmation::by_api()));
     }
     let values = event.desired.as_ref().map_or(&effect.added, |desired| &desired.values).clone();
-    let removed_values =
-        effect.removed.iter().filter(|value| !values.contains(value)).cloned().collect();
+    let removed_values = without(&effect.removed, &values);
     // The server that received the update may not be listed in the zone's NS records.
     let extra_servers =
         account.and_then(|account| account.name_server()?.address()).into_iter().collect();

@@ -5,7 +5,7 @@ use crate::event::{RecordEvent, RecordOutcome, Steps, changed_attributes};
 use crate::warning::has_difference;
 use crate::words::{attribute_change, change, format_wait, values};
 use dynflare_core::plan::{PlanEffect, PushReason, PushStep, RecordChange};
-use dynflare_core::record::RecordAttributes;
+use dynflare_core::record::{RecordAttributes, without};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::service_names::ServiceNeed;
 use dynflare_messages::clean::Cleaner;
@@ -112,9 +112,6 @@ pub fn step_lines(steps: &Steps, cleaner: &Cleaner) -> Vec<String> {
 
 /// Describes how the values of a set change. The others may belong to other clients.
 fn difference(before: &[String], after: &[String], cleaner: &Cleaner) -> String {
-    let without = |values: &[String], others: &[String]| -> Vec<String> {
-        values.iter().filter(|value| !others.contains(value)).cloned().collect()
-    };
     match (without(before, after).as_slice(), without(after, before).as_slice()) {
         ([], added) => format!("add {}", values(added, cleaner)),
         (removed, []) => format!("delete {}", values(removed, cleaner)),

@@ -53,13 +53,14 @@ pub fn comparison_form(rtype: RecordType, content: &str) -> String {
 }
 
 /// Whether `content` is one of the values, regardless of notation.
-pub(crate) fn contains_content(
-    rtype: RecordType,
-    values: &[impl AsRef<str>],
-    content: &str,
-) -> bool {
+pub fn contains_content(rtype: RecordType, values: &[impl AsRef<str>], content: &str) -> bool {
     let content = comparison_form(rtype, content);
     values.iter().any(|value| comparison_form(rtype, value.as_ref()) == content)
+}
+
+/// The values that are not among the others, in exactly the same notation.
+pub fn without(values: &[String], others: &[String]) -> Vec<String> {
+    values.iter().filter(|value| !others.contains(value)).cloned().collect()
 }
 
 /// Converts a content to the presentation form in which it is written: addresses as in RFC 5952,

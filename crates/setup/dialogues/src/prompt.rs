@@ -46,12 +46,12 @@ fn print(text: &str) {
     editor::print(&mut io::stderr(), text);
 }
 
-/// Asks for a line.
+/// Asks for a line, and returns it without the spaces around it.
 pub(crate) async fn line(prompt: &str) -> Result<String, PromptError> {
     if terminal::supports_cursor() {
         let prompt = prompt.to_owned();
         let edit = move || editor::edit_line(&prompt, &mut io::stdin().lock(), &mut io::stderr());
-        return with_single_keys(edit).await;
+        return Ok(with_single_keys(edit).await?.trim().to_owned());
     }
 
     QUESTIONS.fetch_add(1, Ordering::Relaxed);
@@ -60,7 +60,7 @@ pub(crate) async fn line(prompt: &str) -> Result<String, PromptError> {
         .await
         .map_err(io::Error::other)?;
     match line {
-        Some(line) => Ok(line?.trim_end_matches('\r').to_owned()),
+        Some(line) => Ok(line?.trim().to_owned()),
         None => Err(PromptError::Cancelled),
     }
 }

@@ -2,7 +2,6 @@
 //! warning for scripts.
 
 use crate::EditError;
-use crate::dns_change::is_among;
 use crate::lookup::RecordPlace;
 use crate::name_answer::{ADDRESS_TYPES, ANSWERING_TYPES, NameAnswer};
 use crate::name_change::AnswerChange;
@@ -10,7 +9,7 @@ use crate::prepared::PreparedEdit;
 use dynflare_config::RecordSettings;
 use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey, contains_content};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_provider::registry::AttributeKind;
@@ -234,7 +233,7 @@ impl Facts<'_> {
             let own =
                 [after.values(), self.state.managed_values(&change.place.with_type(*rtype).key)]
                     .concat();
-            set.values.iter().any(|value| !is_among(*rtype, value, &own))
+            set.values.iter().any(|value| !contains_content(*rtype, &own, value))
         })
     }
 

@@ -5,7 +5,7 @@ use crate::lookup::{self, FoundRecords, LookupResult, PARALLEL_REQUESTS, RecordP
 use crate::name_answer::values_of;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{DEFAULT_TTL, PlanEffect, RecordChange, RrSetReplacement, Steps};
-use dynflare_core::record::{Record, RecordAttributes, RecordType, comparison_form};
+use dynflare_core::record::{Record, RecordAttributes, contains_content};
 use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RrSetAdapter};
 use futures_util::{StreamExt as _, stream};
 use itertools::{EitherOrBoth, Itertools as _};
@@ -119,11 +119,7 @@ impl DnsChange {
 /// Whether a record has one of these contents. A provider can return another spelling than it was
 /// given.
 pub(super) fn has_content(contents: &[String], record: &Record) -> bool {
-    is_among(record.key.rtype, &record.content, contents)
-}
-
-pub(super) fn is_among(rtype: RecordType, content: &str, contents: &[String]) -> bool {
-    contents.iter().any(|other| comparison_form(rtype, other) == comparison_form(rtype, content))
+    contains_content(record.key.rtype, contents, &record.content)
 }
 
 /// Undoes changes, and returns their results.

@@ -2,13 +2,12 @@
 
 use crate::EditError;
 use crate::deletion::RecordDeletion;
-use crate::dns_change::is_among;
 use crate::lookup::{self, RecordPlace};
 use crate::name_answer::{ANSWERING_TYPES, KnownRecords, NameAnswer, values_of};
 use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{PlanNote, RecordChange, Steps};
-use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::record::{AccountRrSetKey, contains_content};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -160,7 +159,7 @@ fn apply_event(records: &mut KnownRecords, event: &RecordEvent) {
     if let Steps::Push(step) = steps {
         set.values.clone_from(&step.values);
     } else {
-        set.values.retain(|value| !is_among(event.key.rtype, value, &effect.removed));
+        set.values.retain(|value| !contains_content(event.key.rtype, &effect.removed, value));
         set.values.extend(effect.added.iter().cloned());
     }
 

@@ -3,7 +3,6 @@
 use crate::EditError;
 use crate::concerns::{self, ConcernKind, DeletableRecords, NameConcern};
 use crate::deletion::DeletionRequest;
-use crate::dns_change::is_among;
 use crate::entries::{ConfigEntries, list_names};
 use crate::entry_parts::{EntryEdit, EntryOptions};
 use crate::file_edit::FileEdit;
@@ -12,6 +11,7 @@ use crate::name_change::{self, AnswerChange};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::preview::{self, NamePreviews};
 use dynflare_config::RecordSelector;
+use dynflare_core::record::contains_content;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::RoundMode;
@@ -186,5 +186,5 @@ impl PreparedEdit {
 fn replaces_address(event: &RecordEvent, state: &SavedState) -> bool {
     let RecordOutcome::Pending(_, effect) = &event.outcome else { return false };
     let managed = state.managed_values(&event.account_rrset_key());
-    effect.removed.iter().any(|value| !is_among(event.key.rtype, value, &managed))
+    effect.removed.iter().any(|value| !contains_content(event.key.rtype, &managed, value))
 }

@@ -61,7 +61,7 @@ pub(super) async fn offer_notifications(
         .say("\nDynflare can send problems to your phone, for example with ntfy://A-SECRET-TOPIC.");
     loop {
         let url = prompt::line("Notification URL [none]: ").await?;
-        if url.trim().is_empty() {
+        if url.is_empty() {
             return Ok(edit);
         }
         match manage::add_notifications(edit.clone(), &url, terminal).await {
@@ -94,14 +94,14 @@ pub(super) async fn ask_start(terminal: &TerminalSession<'_>) -> Result<StartMet
     loop {
         let answer =
             prompt::line(&format!("Start Dynflare automatically with [{default}]: ")).await?;
-        if answer.trim() == "?" {
+        if answer == "?" {
             for method in &offered {
                 terminal.say(&format!("  {:10}  {}", method.to_string(), method.description()));
             }
             continue;
         }
 
-        match StartMethod::parse_answer(if answer.trim().is_empty() { &default } else { &answer }) {
+        match StartMethod::parse_answer(if answer.is_empty() { &default } else { &answer }) {
             Ok(method) => return Ok(method),
             Err(reason) => terminal.say(&reason),
         }

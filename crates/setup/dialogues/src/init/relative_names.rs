@@ -82,7 +82,7 @@ async fn choose_zone(
         only.to_string()
     } else {
         terminal.require_user("the zone", "--zone")?;
-        prompt::line("Zone, such as example.org: ").await?.trim().to_owned()
+        prompt::line("Zone, such as example.org: ").await?
     };
 
     let zone =

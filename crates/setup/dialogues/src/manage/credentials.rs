@@ -361,9 +361,7 @@ async fn ask(
         None => String::new(),
     };
     if field.visibility == FieldVisibility::Plain {
-        return Ok(Some(
-            prompt::line(&format!("{}{default}: ", field.key)).await?.trim().to_owned(),
-        ));
+        return Ok(Some(prompt::line(&format!("{}{default}: ", field.key)).await?));
     }
 
     let alternative = if terminal.environment.is_for_service() { "" } else { " or file:PATH" };

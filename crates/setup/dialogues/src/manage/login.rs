@@ -99,6 +99,6 @@ async fn choose_account(
         }
         let answer =
             prompt::line(&format!("Which account gets new credentials, {choices}? ")).await?;
-        wanted = Some(answer.trim().to_owned());
+        wanted = Some(answer);
     }
 }

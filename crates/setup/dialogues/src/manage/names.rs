@@ -123,8 +123,8 @@ async fn ask_for_correction(
             missing.name
         );
         let answer = prompt::line(&question).await?;
-        if !answer.trim().is_empty() {
-            replace_name(records, &missing.name, answer.trim());
+        if !answer.is_empty() {
+            replace_name(records, &missing.name, &answer);
             return Ok(());
         }
     }

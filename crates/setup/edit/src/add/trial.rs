@@ -357,7 +357,7 @@ impl AccountTrial<'_> {
     ) -> Option<LongTtl> {
         let mut long_ttls = Vec::new();
         for record in existing {
-            if record.attributes.proxied == Some(true) || record.key.rtype.family().is_none() {
+            if record.attributes.proxied == Some(true) || !record.key.rtype.is_address() {
                 continue;
             }
 

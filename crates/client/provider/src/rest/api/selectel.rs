@@ -36,7 +36,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         auth: ApiAuth::SessionHeader("x-auth-token"),
         login: Some(ApiLogin {
             request: |account, signing| Some(login_request(account, signing)),
-            read: read_session,
+            read: |response| Session::from_keystone(response, SESSION_LIFETIME),
         }),
 
         // `error` is only a code such as `bad_request`.
@@ -96,11 +96,6 @@ fn login_request(account: &ProviderAccount, signing: &SigningContext<'_>) -> Log
     });
     let body = keystone_login(&user, account.value("project_id"));
     LoginRequest::at_url(LOGIN_BASE, ApiRequest::post("/auth/tokens", body), DEFAULT_BASE, signing)
-}
-
-fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
-    let token = response.header("x-subject-token").ok_or("there is no token")?;
-    Ok(Session { token: Secret::new(token), lifetime: Some(SESSION_LIFETIME) })
 }
 
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
