@@ -64,7 +64,7 @@ const SHARE_MACROS: &str = "mkdir -p lints/debug/deps
 const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
 
 /// Most tests wait for servers, so more of them run at once than there are processors.
-const TEST_THREADS: usize = 7;
+const TEST_THREADS: usize = 6;
 
 /// The tests that a quick run leaves out although they need no installed program, because they are
 /// slow.

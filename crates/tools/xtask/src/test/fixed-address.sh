@@ -1,6 +1,7 @@
-#!/bin/sh
+#!/bin/bash
 # Wraps the compiler, and links the program for a fixed address. The tests start it thousands of times, and moving the
-# unoptimized program to a random address takes a fifth of a short run.
+# unoptimized program to a random address takes a fifth of a short run. Debian's sh would drop cargo's variables with a
+# hyphen in their names.
 if [ "${CARGO_BIN_NAME:-}" = dynflare ] && [ "$(uname)" = Linux ]; then
 	set -- "$@" -Crelocation-model=static
 fi
