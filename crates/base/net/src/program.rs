@@ -151,7 +151,7 @@ impl ProcessGroup {
                 read_stderr(stderr, &mut stderr_bytes).await;
                 Ok(())
             };
-            tokio::try_join!(read_stdout(stdout, limit, &mut stdout_bytes), read_errors).map(|_| ())
+            tokio::try_join!(read_stdout(stdout, limit, &mut stdout_bytes), read_errors).map(drop)
         });
         let mut is_read = false;
         let ((), status) = {

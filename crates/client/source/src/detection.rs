@@ -116,7 +116,7 @@ impl Detection {
 impl DetectionContext<'_> {
     /// Checks that enough sources serve the family to reach the quorum.
     pub fn check_source_count(&self, family: Family) -> Result<(), PoolError> {
-        self.pool(family).map(|_| ())
+        self.pool(family).map(drop)
     }
 
     /// Asks a panel of sources, drawn with `seed`, until each of these parts of the address is

@@ -97,7 +97,7 @@ impl Socket {
         // Datagrams can get lost anyway; the client repeats its request.
         let _lost = match &self.state {
             Some(state) => state.try_send((&self.socket).into(), &transmit),
-            None => self.socket.send_to(contents, addresses.peer).map(|_| ()),
+            None => self.socket.send_to(contents, addresses.peer).map(drop),
         };
     }
 }

@@ -94,8 +94,11 @@ impl ZoneContext {
 
     /// Adds the final outcome of an update to the audit log, after its client got another answer.
     fn note_late_outcome(&self, request: &RequestedUpdate, outcome: &WriteOutcome) {
+        let RequestedUpdate { key, address, identity } = request;
+        let desired = address.map_or(DesiredAddress::Offline, DesiredAddress::Address);
         if let Some(audit) = self.audit_log.upgrade()
-            && let Some(entry) = AuditEntry::for_postponed_update(request, &outcome.answer())
+            && let Some(entry) =
+                AuditEntry::for_postponed_update(identity, key, desired, &outcome.answer())
         {
             audit.note(entry);
         }

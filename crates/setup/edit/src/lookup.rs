@@ -2,7 +2,6 @@
 
 use crate::EditError;
 use crate::draft::ConfigDraft;
-use crate::name_answer::values_of;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -244,7 +243,8 @@ impl FoundRecords {
     /// The records as a set.
     pub(super) fn rrset(&self) -> RrSet {
         let ttl = self.records.first().and_then(|record| record.attributes.ttl);
-        RrSet { key: self.key.clone(), ttl, values: values_of(&self.records).values }
+        let values = self.records.iter().map(|record| record.content.clone()).sorted().collect();
+        RrSet { key: self.key.clone(), ttl, values }
     }
 }
 

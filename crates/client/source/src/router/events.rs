@@ -138,7 +138,7 @@ impl UpnpEventService {
 
     /// Cancels a subscription (§4.1.4).
     pub async fn unsubscribe(&self, id: &str, timeout: Duration) -> Result<(), Fault> {
-        self.send(b"UNSUBSCRIBE", &[("sid", id.to_owned())], timeout).await.map(|_| ())
+        self.send(b"UNSUBSCRIBE", &[("sid", id.to_owned())], timeout).await.map(drop)
     }
 
     async fn send(

@@ -7,11 +7,13 @@
 //! are only logged if the account exists, because users sometimes type a password into the wrong
 //! field.
 
-use crate::database::RequestedUpdate;
 use crate::update::counters::UpdateCounters;
-use crate::update::handler::{DesiredAddress, HostnameUpdate, UpdateOutcome, UpdateRefusal};
+use crate::update::handler::{
+    DesiredAddress, HostnameUpdate, UpdateAccountIdentity, UpdateOutcome, UpdateRefusal,
+};
 use crate::update::return_codes::{Dyndns2Code, Dyndns2Line};
 use dynflare_core::address::Family;
+use dynflare_core::record::RrSetKey;
 use dynflare_datagram::JoinedThread;
 use dynflare_net::clock::unix_now;
 use dynflare_net::rotating_file::{self, FileRotationPolicy};
@@ -80,10 +82,11 @@ impl AuditEntry {
 
     /// The outcome of a postponed update for one name and type, after its client was answered.
     pub fn for_postponed_update(
-        RequestedUpdate { key, address, identity }: &RequestedUpdate,
+        identity: &UpdateAccountIdentity,
+        key: &RrSetKey,
+        desired: DesiredAddress<IpAddr>,
         outcome: &UpdateOutcome,
     ) -> Option<Self> {
-        let desired = address.map_or(DesiredAddress::Offline, DesiredAddress::Address);
         let address = |family| text(desired).filter(|_| key.rtype.family() == Some(family));
         (*outcome != UpdateOutcome::Unchanged).then(|| Self {
             at: unix_now(),
@@ -199,7 +202,6 @@ fn write(path: &Path, entries: &Receiver<AuditEntry>, warn: &dyn Fn(String)) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::update::handler::UpdateAccountIdentity;
     use dynflare_core::name::DomainName;
 
     #[test]

@@ -41,7 +41,7 @@ impl LocalProvider {
             .load_full()
             .change(&zone.name, changes)
             .await
-            .map(|_| ())
+            .map(drop)
             .map_err(|error| fault(&error))
     }
 }
