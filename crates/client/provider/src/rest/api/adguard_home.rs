@@ -26,7 +26,6 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::plain("username", "the user name for the web interface")
             .also_from_env(&["ADGUARD_USER"]),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

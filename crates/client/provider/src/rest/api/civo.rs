@@ -16,7 +16,6 @@ const INFO: ProviderInfo = ProviderInfo {
     credential_page: Some("https://dashboard.civo.com/security"),
     fields: &[AccountField::secret("api_key", "the API key of the account, found under Security")
         .also_from_env(&["CIVO_TOKEN"])],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

@@ -22,7 +22,6 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::plain("user_id", "the ID of an API user")
             .also_from_env(&["CONOHAV3_API_USER_ID"]),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

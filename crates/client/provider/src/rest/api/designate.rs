@@ -34,7 +34,6 @@ const INFO: ProviderInfo = ProviderInfo {
             "the URL of Designate: the public endpoint of the service `dns` in the catalog",
         ),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

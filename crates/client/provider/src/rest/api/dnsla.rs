@@ -17,7 +17,6 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::secret("api_secret", "the API secret of the account"),
         AccountField::plain("api_id", "the API ID of the account"),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

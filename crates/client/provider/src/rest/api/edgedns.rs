@@ -33,7 +33,6 @@ const INFO: ProviderInfo = ProviderInfo {
         )
         .also_from_env(&["AKAMAI_HOST"]),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

@@ -17,7 +17,6 @@ const INFO: ProviderInfo = ProviderInfo {
     credential_page: Some("https://manager.infomaniak.com/v3/ng/accounts/token/list"),
     fields: &[AccountField::secret("token", "an API token with the scopes dns:read and dns:write")
         .also_from_env(&["INFOMANIAK_ACCESS_TOKEN"])],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

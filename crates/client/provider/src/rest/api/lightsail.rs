@@ -30,7 +30,6 @@ const INFO: ProviderInfo = ProviderInfo {
             .optional()
             .also_from_env(&["AWS_SESSION_TOKEN"]),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

@@ -30,7 +30,6 @@ const INFO: ProviderInfo = ProviderInfo {
         )
         .also_from_env(&["ROUTEROS_USERNAME"]),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

@@ -32,7 +32,6 @@ const INFO: ProviderInfo = ProviderInfo {
         )
         .also_from_env(&["OPNSENSE_HOST"]),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

@@ -34,7 +34,6 @@ const INFO: ProviderInfo = ProviderInfo {
         )
         .also_from_env(&["PIHOLE_URL", "PIHOLE_BASE_URL"]),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

@@ -23,7 +23,6 @@ const INFO: ProviderInfo = ProviderInfo {
         )
         .also_from_env(&["PLESK_SERVER_BASE_URL"]),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

@@ -18,7 +18,6 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::plain("username", "the name of an API user"),
         AccountField::secret("password", "the password of the API user"),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

@@ -24,7 +24,6 @@ const INFO: ProviderInfo = ProviderInfo {
             "the API key, found on the account page in the control panel",
         ),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

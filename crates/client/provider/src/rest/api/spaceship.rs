@@ -23,7 +23,6 @@ const INFO: ProviderInfo = ProviderInfo {
         ),
         AccountField::secret("api_secret", "the secret of the API key"),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

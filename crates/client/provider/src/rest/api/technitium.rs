@@ -24,7 +24,6 @@ const INFO: ProviderInfo = ProviderInfo {
         )
         .also_from_env(&["TECHNITIUM_SERVER_BASE_URL"]),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

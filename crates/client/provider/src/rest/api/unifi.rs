@@ -30,7 +30,6 @@ const INFO: ProviderInfo = ProviderInfo {
         .also_from_env(&["UNIFI_HOST"]),
         AccountField::plain("site", "the site (default: `default`)").optional(),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

@@ -22,7 +22,6 @@ const INFO: ProviderInfo = ProviderInfo {
         ),
         AccountField::secret("secret", "the secret of the API key"),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 

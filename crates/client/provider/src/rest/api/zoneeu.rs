@@ -19,7 +19,6 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::secret("api_key", "an API key of the user")
             .also_from_env(&["ZONEEE_API_KEY"]),
     ],
-    evidence: ProviderTestEvidence::OtherClients,
     ..ProviderInfo::DEFAULT
 };
 
