@@ -12,6 +12,7 @@ mod lifetime;
 mod own_server_guide;
 mod packages;
 mod quick_start;
+mod replaced_config;
 mod sandbox;
 mod serve_service;
 mod servers;

@@ -13,6 +13,7 @@ use dynflare_config::{
     ServiceUser,
 };
 use dynflare_net::atomic_file;
+use dynflare_net::file_versions::file_version;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
 use std::os::unix::fs::{MetadataExt, lchown};
@@ -47,9 +48,14 @@ pub fn repair() {
         _ => user,
     };
 
+    let config = Path::new(SERVICE_CONFIG);
+    let version = file_version(config);
     for (path, access) in update_list(user, earlier) {
         let Some(metadata) = plain_file(&path) else { continue };
-        if access == Access::Write {
+        // Root may be replacing the configuration right now. It must stay root's until the next
+        // repair has added its secrets to the list.
+        let is_unread = path == config && (metadata.len() == 0 || file_version(config) != version);
+        if access == Access::Write && !is_unread {
             give(user, &path, &metadata);
         } else if earlier != user && metadata.gid() == earlier.group {
             lchown(&path, None, Some(user.group)).ok();
