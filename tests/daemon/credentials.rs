@@ -1,4 +1,4 @@
-//! The daemon warns about credentials before they fail.
+//! The daemon warns about credentials before they fail, and finds those that come late.
 
 use super::idle::wait_for_checks;
 use crate::support::daemon::{Daemon, Start};
@@ -74,4 +74,20 @@ async fn a_rejected_token_causes_no_alert_about_a_family_that_the_machine_lacks(
     wait_for_checks(&daemon, 2).await;
     let errors = daemon.stop().await;
     assert!(errors.contains("home.example.org A at") && !errors.contains("AAAA"), "{errors}");
+}
+
+#[tokio::test]
+async fn a_secret_file_that_comes_after_its_configuration_is_loaded_without_a_command() {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    let config = lab.config("records = ['cloudflare:example.org:A:home']\ninterval = '10s'");
+    let mut daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
+    daemon.shows("203.0.113.7").await;
+
+    let target = "[notify.ntfy]\nbase_url = 'http://127.0.0.1:1'\ntopic = 'file:topic'\n";
+    daemon.lab.folder.file("dynflare.toml", &format!("{config}\n{target}"));
+    daemon.shows("the new configuration is invalid").await;
+
+    daemon.lab.folder.file("topic", "home");
+    daemon.says("the configuration is valid again and active").await;
 }

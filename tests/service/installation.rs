@@ -123,9 +123,8 @@ async fn the_service_can_read_secret_files_of_an_existing_configuration() {
     machine.wait_until("the service can read it", |machine| {
         succeed(machine, "stat -c '%U:%G %a' /etc/dynflare/ntfy-topic") == "root:dynflare 640\n"
     });
-    // The service may have been faster than the repair, and does not watch the files that only a
-    // rejected configuration names.
-    succeed(&machine, "touch /etc/dynflare/dynflare.toml");
+    // If the service was faster than the repair, it tries again with its next check.
+    succeed(&machine, "dynflare kick");
     machine.wait_until("the service accepts it", |machine| {
         !shell(machine, "dynflare status").1.contains("ntfy-topic")
     });
