@@ -216,7 +216,9 @@ async fn status_without_a_daemon_says_until_when_a_record_waits() {
         world.server.set_behaviour(Dyndns2Behaviour::Reply(200, reply.to_owned()));
         world.run(HOME).await;
 
+        // The time is rounded down, and a second may have passed.
         let status = world.run_as(HOME, PASSWORD, &["status"]).await.stdout;
+        let status = status.replace("in 29 minutes", "in 30 minutes");
         assert!(status.contains(reply) && status.contains(text), "{status}");
 
         let findings = world.run_as(HOME, PASSWORD, &["doctor"]).await.stdout;
