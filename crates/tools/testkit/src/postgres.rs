@@ -4,7 +4,7 @@
 
 use crate::folder::Folder;
 use crate::port;
-use crate::process::{RunningServer, command};
+use crate::process::{RunningServer, command, run};
 use crate::requirements::find;
 use crate::skipped::{check_programs_allowed, note_skipped};
 use crate::tls::{PemPair, TestCertificate};
@@ -15,6 +15,7 @@ use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 /// The password of all users except the administrator, who needs none.
@@ -62,16 +63,33 @@ impl PostgresServer {
         if let Some((user, group)) = user {
             chown(&data, Some(user), Some(group)).expect("root can change the owner");
         }
-        let mut initdb = postgres.command("initdb");
-        initdb.args(["--auth=trust", "--username=postgres", "--no-sync", "-D"]).arg(&data);
-        let output = initdb.output().expect("an installed program starts");
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        postgres.create_data();
         let rules = "host all postgres 127.0.0.1/32 trust\n\
                      host all all 127.0.0.1/32 scram-sha-256\n\
                      local all all scram-sha-256\n";
         fs::write(data.join("pg_hba.conf"), rules).expect("the file can be replaced");
         postgres.restart();
         Some(postgres)
+    }
+
+    /// Fills the data directory. `initdb` is slow, so later servers get a copy of its files.
+    fn create_data(&self) {
+        static ARCHIVE: OnceLock<Vec<u8>> = OnceLock::new();
+
+        let archive = ARCHIVE.get_or_init(|| {
+            let mut initdb = self.command("initdb");
+            initdb.args(["--auth=trust", "--username=postgres", "--no-sync", "-D"]);
+            run(initdb.arg(self.data())).expect("initdb succeeds");
+
+            let packed = command("tar").args(["-c", "."]).current_dir(self.data()).output();
+            packed.expect("tar is installed").stdout
+        });
+
+        let mut tar = command("tar");
+        tar.arg("-x").current_dir(self.data()).stdin(Stdio::piped());
+        let mut tar = tar.spawn().expect("tar is installed");
+        tar.stdin.take().expect("a pipe").write_all(archive).expect("tar reads the archive");
+        assert!(tar.wait().expect("tar ends").success());
     }
 
     /// The directory with the data, and with the Unix socket.

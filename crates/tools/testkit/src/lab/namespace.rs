@@ -7,14 +7,10 @@ use std::io::Write as _;
 use std::os::fd::AsFd as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::Mutex;
 use std::thread;
 
 /// The directory with the files of all namespaces. The last namespace deletes it.
 const ETC_NETNS: &str = "/etc/netns";
-
-/// Keeps one test from deleting that directory while another one creates it.
-static ETC_LOCK: Mutex<()> = Mutex::new(());
 
 /// The prefix of all namespaces that the testkit creates.
 const PREFIX: &str = "dfl-";
@@ -86,7 +82,7 @@ impl Namespace {
     /// Writes a file that programs inside see as `/etc/<file>`. Running programs see a change only
     /// if the file existed when they started.
     pub(super) fn etc(&self, file: &str, text: &str) -> Result<(), String> {
-        let _lock = ETC_LOCK.lock();
+        let _lock = lock_etc();
         let folder = folder(&self.name);
         fs::create_dir_all(&folder)
             .and_then(|()| fs::write(folder.join(file), text))
@@ -105,12 +101,19 @@ fn folder(name: &str) -> PathBuf {
     Path::new(ETC_NETNS).join(name)
 }
 
+/// Keeps one test from deleting [`ETC_NETNS`] while another one creates it, also in another process.
+fn lock_etc() -> File {
+    let shared = File::open(std::env::temp_dir()).expect("the temporary directory exists");
+    shared.lock().expect("a directory can be locked");
+    shared
+}
+
 fn remove(name: &str) {
     // If this fails, the next call of [`sweep`] tries again.
     let _gone = run(command("ip").args(["netns", "del", name]));
     let _gone = fs::remove_dir_all(folder(name));
 
-    let _lock = ETC_LOCK.lock();
+    let _lock = lock_etc();
     let _still_in_use = fs::remove_dir(ETC_NETNS);
 }
 

@@ -65,12 +65,16 @@ pub(super) fn prepare(directory: &Path, port: u16) -> io::Result<Launch> {
         pdnsutil(&["load-zone", zone, &format!("{path}/{zone}.zone")])?;
     }
     pdnsutil(&["add-record", ZONE, "whoami", "LUA", "0", "TXT \"bestwho:toString()\""])?;
+
+    let mut names = Vec::new();
     for key in KEYS.iter().chain([&HOME_ONLY]) {
         pdnsutil(&["import-tsig-key", key.name, key.algorithm, key.secret])?;
-        for zone in [ZONE, SUBZONE] {
-            pdnsutil(&["add-meta", zone, "TSIG-ALLOW-DNSUPDATE", key.name])?;
-        }
+        names.push(key.name);
     }
+    for zone in [ZONE, SUBZONE] {
+        pdnsutil(&[&["add-meta", zone, "TSIG-ALLOW-DNSUPDATE"], &names[..]].concat())?;
+    }
+
     let mut server = command("pdns_server");
     server.arg(format!("--config-dir={path}"));
     Ok(Launch { command: server, ready: "ready to distribute questions" })

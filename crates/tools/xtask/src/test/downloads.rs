@@ -65,7 +65,8 @@ const DOWNLOADS: &[(&str, Source, &[&str])] = &[
         ),
         &[],
     ),
-    ("moto", Source::Pypi(&["moto[server]==5.2.5"]), &[]),
+    // `moto[server]` would add the libraries for all services of AWS.
+    ("moto", Source::Pypi(&["moto==5.2.5", "flask==3.1.3", "flask-cors==6.0.5"]), &[]),
     ("nsupdate.info", Source::Pypi(&["nsupdate==0.13.0", "argon2-cffi==25.1.0"]), &[]),
     (
         // API descriptions collected by APIs.guru.
