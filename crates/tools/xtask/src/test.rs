@@ -10,41 +10,41 @@
 mod debian;
 mod downloads;
 mod failures;
+mod output;
 mod slowest;
 
 use crate::command::is_installed;
 use crate::cross::without_package_variables;
 use crate::files::root;
 use debian::{FILES, PROGRAMS};
-use std::io::{BufRead, BufReader};
+use output::{read_output, show_output};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
-/// One step of the tests: its name and the arguments of cargo.
-type Step = (&'static str, &'static [&'static str]);
+/// The arguments of cargo that check the format.
+const FORMAT: &[&str] = &["fmt", "--all", "--check"];
 
-/// Steps that need only cargo.
-const CHECKS: &[Step] = &[
-    ("format", &["fmt", "--all", "--check"]),
-    ("lints", &["clippy", "--workspace", "--all-targets", "--", "-Dwarnings"]),
+/// The name of each step with lints, and the arguments of cargo that select its code.
+const LINTS: [(&str, &[&str]); 2] = [
+    ("lints", &["--workspace", "--all-targets"]),
     // With the workspace and a test, the dependencies have the same features as in the step before,
     // and are not checked again.
     (
         "lints without features",
         &[
-            "clippy",
             "--workspace",
             "--exclude=devtools",
             "--no-default-features",
             "--bin=dynflare",
             "--test=skipped",
-            "--",
-            "-Dwarnings",
         ],
     ),
 ];
+
+/// Makes `cargo build` run the lints.
+const LINT_WRAPPER: &str = "crates/tools/xtask/src/test/lint-only.sh";
 
 /// The arguments of `cargo-deny`. The graphs of duplicate dependencies would fill thousands of
 /// lines.
@@ -54,17 +54,23 @@ const DENY: &[&str] =
 /// Runs a command that installs packages, and keeps their services stopped and disabled.
 const WITHOUT_SERVICES: &str = include_str!("test/without-services.sh");
 
-/// Gives the lints the macros and build scripts that were compiled for the tests. The lints cannot
-/// use the other libraries, but links to them need no space.
-const SHARE_MACROS: &str = "mkdir -p lints/debug/deps
+/// Gives the lints the dependencies that were compiled for the tests.
+const SHARE_DEPENDENCIES: &str = "mkdir -p lints/debug/deps
     cp -a debug/build debug/.fingerprint lints/debug
     ln debug/deps/*.so debug/deps/*.rlib debug/deps/*.rmeta lints/debug/deps";
 
 /// The packages that can replace a part of the C compiler.
 const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
 
-/// Most tests wait for servers, so more of them run at once than there are processors.
-const TEST_THREADS: usize = 6;
+/// The tests that start machines, containers, browsers or databases. The harness runs tests in the
+/// order of their names, so these would overload the processors for minutes, and the others, which
+/// mostly wait, would leave them idle. They therefore run next to the others, in a second process.
+const HEAVY_TESTS: [&str; 6] =
+    ["install::", "kubernetes::", "page::", "serve::", "service::", "tasks::"];
+
+/// How many heavy tests run at once, and how many others.
+const HEAVY_THREADS: usize = 3;
+const OTHER_THREADS: usize = 4;
 
 /// The tests that a quick run leaves out although they need no installed program, because they are
 /// slow.
@@ -117,7 +123,7 @@ pub(crate) fn run() -> Result<(), String> {
         report.check("dependencies", Command::new(downloads::cargo_deny()).args(DENY));
     }
 
-    report.run_tests(if in_ci() { "complete" } else { "" }, &[]);
+    report.run_all_tests(if in_ci() { "complete" } else { "" });
     for (name, output) in
         report.time("rest of the lints", || checks.join().expect("they do not panic"))
     {
@@ -141,18 +147,31 @@ fn run_checks_in_background() -> Vec<(&'static str, String)> {
     if !folder.exists() {
         // If this fails, cargo compiles what is missing.
         let mut share = Command::new("sh");
-        share.args(["-ec", SHARE_MACROS]).current_dir(target_folder()).status().ok();
+        share.args(["-ec", SHARE_DEPENDENCIES]).current_dir(target_folder()).status().ok();
     }
 
+    let mut steps = vec![("format", FORMAT.to_vec())];
+    steps.extend(LINTS.map(|(name, code)| (name, [&["build"], code].concat())));
+
     let mut failures = Vec::new();
-    for (name, arguments) in CHECKS {
+    for (name, arguments) in steps {
         let mut cargo = build_command("nice");
-        cargo.args(["-n", "19", "cargo", "--quiet"]).args(*arguments);
-        if let Err(output) = show_output(cargo.env("CARGO_TARGET_DIR", &folder), |_| {}) {
-            failures.push((*name, output));
+        cargo.args(["-n", "19", "cargo", "--quiet"]).args(arguments);
+        cargo.env("RUSTC_WORKSPACE_WRAPPER", root().join(LINT_WRAPPER));
+        if let Err(output) = show_output(cargo.env("CARGO_TARGET_DIR", &folder)) {
+            failures.push((name, output));
         }
     }
     failures
+}
+
+/// `cargo test` with these options. Further arguments go to the harness.
+/// `crates/tools/testkit/src/skipped.rs` describes the levels.
+fn test_command(options: &[&str], level: &str, threads: usize) -> Command {
+    let mut cargo = build_command("cargo");
+    cargo.args(["test", "--workspace", "--no-fail-fast"]).args(options);
+    cargo.args(["--", &format!("--test-threads={threads}")]).env("TEST_LEVEL", level);
+    cargo
 }
 
 /// A command that compiles, in the repository. Huge pages make the compiler faster.
@@ -187,7 +206,10 @@ fn target_folder() -> PathBuf {
 /// Runs the checks and tests that need only Rust; the error names what failed.
 pub(crate) fn run_quick() -> Result<(), String> {
     let mut report = Report::default();
-    report.run(CHECKS);
+    report.run("format", FORMAT);
+    for (name, code) in LINTS {
+        report.run(name, &[&["clippy"], code, &["--", "-Dwarnings"]].concat());
+    }
     report.run_tests("quick", LONG_TESTS);
 
     report.print();
@@ -214,11 +236,7 @@ impl Report {
     }
 
     fn check(&mut self, name: &'static str, command: &mut Command) {
-        let start = Instant::now();
-        let result = show_output(command, |line| self.test_times.note(line, start.elapsed()));
-        self.times.push((name, start.elapsed()));
-
-        if let Err(output) = result {
+        if let Err(output) = self.time(name, || show_output(command)) {
             self.note_failure(name, &output);
         }
     }
@@ -228,11 +246,9 @@ impl Report {
         self.reasons.push(format!("== failed: {name}\n{}", failures::summary(output)));
     }
 
-    fn run(&mut self, steps: &[Step]) {
-        for (name, arguments) in steps {
-            println!("== {name}: cargo {}", arguments.join(" "));
-            self.check(name, build_command("cargo").args(*arguments));
-        }
+    fn run(&mut self, name: &'static str, arguments: &[&str]) {
+        println!("== {name}: cargo {}", arguments.join(" "));
+        self.check(name, build_command("cargo").args(arguments));
     }
 
     fn build(&mut self) {
@@ -244,25 +260,52 @@ impl Report {
         self.check("build", &mut cargo);
     }
 
-    /// `crates/tools/testkit/src/skipped.rs` describes the levels.
+    /// Runs the heavy tests next to the others, and shows their output afterwards.
+    fn run_all_tests(&mut self, level: &str) {
+        // Each process has its own list of skipped tests.
+        let mut cargo = test_command(&["--tests"], level, HEAVY_THREADS);
+        cargo.args(HEAVY_TESTS).arg("lists_the_skipped_tests");
+
+        let (sender, lines) = mpsc::channel();
+        let heavy = std::thread::spawn(move || {
+            let start = Instant::now();
+            read_output(&mut cargo, |line| drop(sender.send((line.to_owned(), start.elapsed()))))
+        });
+        self.run_tests(level, &HEAVY_TESTS);
+
+        println!("== heavy tests: {}", HEAVY_TESTS.join(" "));
+        let start = Instant::now();
+        for (line, time) in lines {
+            println!("{line}");
+            self.test_times.note(&line, time, HEAVY_THREADS);
+        }
+        self.times.push(("rest of the heavy tests", start.elapsed()));
+
+        if let Err(output) = heavy.join().expect("it does not panic") {
+            self.note_failure("heavy tests", &output);
+        }
+    }
+
     fn run_tests(&mut self, level: &str, left_out: &[&str]) {
-        let mut cargo = build_command("cargo");
-        cargo.args([
-            "test",
-            "--workspace",
-            "--no-fail-fast",
-            "--",
-            &format!("--test-threads={TEST_THREADS}"),
-        ]);
+        let mut cargo = test_command(&[], level, OTHER_THREADS);
         cargo.args(left_out.iter().flat_map(|name| ["--skip", name]));
 
         println!("== tests: cargo test --workspace");
-        self.check("tests", cargo.env("TEST_LEVEL", level));
+        let start = Instant::now();
+        let result = read_output(&mut cargo, |line| {
+            println!("{line}");
+            self.test_times.note(line, start.elapsed(), OTHER_THREADS);
+        });
+        self.times.push(("tests", start.elapsed()));
+
+        if let Err(output) = result {
+            self.note_failure("tests", &output);
+        }
     }
 
     fn print(&self) {
         println!("== slowest tests");
-        for (time, name) in self.test_times.slowest(TEST_THREADS) {
+        for (time, name) in self.test_times.slowest() {
             println!("{:5} s  {name}", time.as_secs());
         }
 
@@ -314,40 +357,6 @@ fn install_packages(is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
         .collect()
 }
 
-/// Runs a command and shows its output. If it fails, the error is the output.
-fn show_output(command: &mut Command, mut on_line: impl FnMut(&str)) -> Result<(), String> {
-    let name = command.get_program().to_string_lossy().into_owned();
-    let failed = |error: std::io::Error| format!("cannot run {name}: {error}");
-    // One pipe for both streams keeps the order of their lines.
-    let (reader, writer) = std::io::pipe().map_err(failed)?;
-    command.stdin(Stdio::null()).stdout(writer.try_clone().map_err(failed)?).stderr(writer);
-    let mut child = command.spawn().map_err(failed)?;
-    // The pipe only ends when this process has closed its copies.
-    command.stdout(Stdio::null()).stderr(Stdio::null());
-    let (sender, lines) = mpsc::channel();
-    std::thread::spawn(move || {
-        BufReader::new(reader)
-            .split(b'\n')
-            .map_while(Result::ok)
-            .try_for_each(|line| sender.send(line))
-    });
-    let mut output = String::new();
-    loop {
-        match lines.recv_timeout(Duration::from_secs(2)) {
-            Ok(line) => {
-                let line = String::from_utf8_lossy(&line);
-                println!("{line}");
-                on_line(&line);
-                output.extend([&line, "\n"]);
-            }
-            Err(RecvTimeoutError::Timeout) if child.try_wait().map_err(failed)?.is_none() => {}
-            // A server that a crashed test has left behind keeps the pipe open.
-            Err(_) => break,
-        }
-    }
-    if child.wait().map_err(failed)?.success() { Ok(()) } else { Err(output) }
-}
-
 fn succeeds(program: &str, arguments: &[&str]) -> bool {
     Command::new(program)
         .args(arguments)
@@ -367,15 +376,22 @@ fn in_ci() -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{Command, show_output};
+    use super::{Command, LINT_WRAPPER, root, show_output};
 
     #[test]
-    fn keeps_both_streams_of_a_failed_command_in_their_order() {
-        let run = |script: &str| show_output(Command::new("sh").args(["-c", script]), |_| {});
-        assert_eq!(
-            run("echo one; echo two >&2; echo three; exit 1"),
-            Err("one\ntwo\nthree\n".to_owned())
-        );
-        assert_eq!(run("echo one"), Ok(()));
+    #[cfg(unix)]
+    fn a_warning_of_clippy_fails_the_lints() {
+        let lint = |code: &str| {
+            let script = r#"cd "$(mktemp -d)"; trap 'rm -r "$PWD"' EXIT; echo "$1" > one.rs
+                CARGO_CRATE_NAME=one "$0" rustc --crate-type=lib --emit=link one.rs \
+                    --out-dir . -C extra-filename=-1"#;
+            let mut shell = Command::new("sh");
+            shell.args(["-ec", script]).arg(root().join(LINT_WRAPPER)).arg(code);
+            show_output(&mut shell)
+        };
+
+        assert_eq!(lint("pub fn one() -> u8 { 1 }"), Ok(()));
+        let output = lint("pub fn one() -> u8 { return 1; }").expect_err("a warning");
+        assert!(output.contains("clippy::needless_return"), "{output}");
     }
 }

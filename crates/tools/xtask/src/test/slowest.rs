@@ -14,15 +14,17 @@ pub(super) struct TestTimes(Vec<Program>);
 
 struct Program {
     start: Duration,
+    /// How many tests have run at once.
+    threads: usize,
     /// The tests in the order in which they have ended.
     ends: Vec<(String, Duration)>,
 }
 
 impl TestTimes {
-    /// Adds a line of the output, which was printed at this time.
-    pub(super) fn note(&mut self, line: &str, time: Duration) {
+    /// Adds a line of the output, which a run with this many threads has printed at this time.
+    pub(super) fn note(&mut self, line: &str, time: Duration, threads: usize) {
         if line.starts_with("running ") {
-            self.0.push(Program { start: time, ends: Vec::new() });
+            self.0.push(Program { start: time, threads, ends: Vec::new() });
         }
 
         let result = line.strip_prefix("test ").and_then(|rest| rest.split_once(" ... "));
@@ -31,8 +33,8 @@ impl TestTimes {
         }
     }
 
-    /// The slowest tests, if this many have run at once.
-    pub(super) fn slowest(&self, threads: usize) -> Vec<(Duration, &str)> {
+    /// The slowest tests, with their durations.
+    pub(super) fn slowest(&self) -> Vec<(Duration, &str)> {
         let mut durations = Vec::new();
         for program in &self.0 {
             let mut by_name: Vec<_> = program.ends.iter().collect();
@@ -40,7 +42,7 @@ impl TestTimes {
 
             for (position, (name, end)) in by_name.into_iter().enumerate() {
                 let start = position
-                    .checked_sub(threads)
+                    .checked_sub(program.threads)
                     .map_or(program.start, |ended| program.ends[ended].1);
                 durations.push((end.saturating_sub(start), name.as_str()));
             }
@@ -65,11 +67,11 @@ mod tests {
             ("test c ... FAILED", 17),
             ("test a ... ok", 19),
         ] {
-            times.note(line, Duration::from_secs(seconds));
+            times.note(line, Duration::from_secs(seconds), 2);
         }
 
         let expected = [(9, "a"), (5, "c"), (2, "b")]
             .map(|(seconds, name)| (Duration::from_secs(seconds), name));
-        assert_eq!(times.slowest(2), expected);
+        assert_eq!(times.slowest(), expected);
     }
 }
