@@ -1,9 +1,7 @@
 //! No setting is lost silently: unknown settings and values are reported, and harmless ones do not
 //! count as affecting records.
 
-mod common;
-
-use common::{configuration, one, problems, records, try_files};
+use crate::common::{configuration, one, problems, records, try_files};
 use dynflare_import::{ImportError, ImportFinding, ImportedConfig};
 use std::fs;
 use std::path::Path;

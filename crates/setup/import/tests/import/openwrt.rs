@@ -1,8 +1,6 @@
 //! The services of `OpenWrt`, at which `username`, `password` and `domain` have different meanings.
 
-mod common;
-
-use common::{configuration, one, problems, records};
+use crate::common::{configuration, one, problems, records};
 use dynflare_import::ImportedConfig;
 
 /// Imports a service with options such as `domain=example.com`, which begin in line 5.

@@ -1,9 +1,7 @@
 //! Files that are unusual but clear must be read. If something cannot be imported, the report names
 //! the cause and its line.
 
-mod common;
-
-use common::{one, problems, records, try_files};
+use crate::common::{one, problems, records, try_files};
 use dynflare_import::{ImportFile, ImportOptions, LIMIT, Tool, import};
 use std::time::{Duration, Instant};
 

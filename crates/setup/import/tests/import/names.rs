@@ -1,8 +1,6 @@
 //! Names: a record must have the name that the other client has updated, and no further one.
 
-mod common;
-
-use common::{configuration, files, one, problems, records};
+use crate::common::{configuration, files, one, problems, records};
 
 #[test]
 fn ddclient_uses_the_zone_only_for_protocols_that_have_one() {

@@ -1,8 +1,6 @@
 //! An import keeps the behaviour of the other client, or says what will change.
 
-mod common;
-
-use common::{configuration, one, problems, records};
+use crate::common::{configuration, one, problems, records};
 
 const FAVONIA: &str = "CLOUDFLARE_API_TOKEN=t\nDOMAINS=vpn.example.com\n";
 const OZNU: &str = "API_KEY=t\nZONE=example.com\n";

@@ -1,8 +1,6 @@
 //! Variables of containers: the values that Docker Compose and shells would use.
 
-mod common;
-
-use common::{configuration, files, one, problems, records, try_files};
+use crate::common::{configuration, files, one, problems, records, try_files};
 use dynflare_import::{ImportFile, ImportOptions, Tool, import};
 
 fn compose(environment: &str) -> String {
@@ -377,7 +375,7 @@ fn a_file_with_settings_gets_the_variables_of_its_container() {
         "subdomains": ["${CF_DDNS_NAME}"]}], "aaaa": false}"#;
     let texts = [("config.json", settings), ("compose.yml", compose), (".env", variables)];
 
-    let imported = common::try_files(
+    let imported = crate::common::try_files(
         &texts.map(|(name, text)| (name, text.as_bytes())),
         &["CF_DDNS_ZONE=example.org"],
     );
