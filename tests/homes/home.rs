@@ -12,6 +12,8 @@ use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use regex_lite::Regex;
 use serde_json::Value;
 use std::fs::{self, Permissions};
+use std::io::{self, Write as _};
+use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::{Duration, Instant};
 
@@ -208,7 +210,7 @@ impl Home {
         let end = Instant::now() + PATIENCE;
         while !condition() {
             assert!(Instant::now() < end, "this did not happen: {description}\n{}", self.log());
-            self.get("/healthz");
+            self.poll_status();
             std::thread::sleep(Duration::from_millis(200));
         }
     }
@@ -248,7 +250,7 @@ impl Home {
         let end = Instant::now() + PATIENCE;
         let mut earlier = Value::Null;
         loop {
-            let report: Value = serde_json::from_str(&self.get("/status").text).unwrap_or_default();
+            let report = self.poll_status().unwrap_or_default();
             let status = report.get("status").unwrap_or(&report).clone();
             let done = status["counters"]["rounds"].as_u64().unwrap_or_default();
             let mut records = status["records"].as_array().into_iter().flatten();
@@ -325,6 +327,16 @@ impl Home {
             "--fail-with-body",
             &format!("http://127.0.0.1:9153{path}"),
         ])
+    }
+
+    /// The daemon's status, if it answers. Starting curl for each request would be slow.
+    fn poll_status(&self) -> Option<Value> {
+        let mut stream =
+            self.lab.enter(LabHost::HOME, || TcpStream::connect("127.0.0.1:9153")).ok()?;
+        stream.write_all(b"GET /status HTTP/1.0\r\nHost: 127.0.0.1:9153\r\n\r\n").ok()?;
+
+        let response = io::read_to_string(stream).ok()?;
+        serde_json::from_str(response.split_once("\r\n\r\n")?.1).ok()
     }
 
     fn run_program(&self, command: &[&str]) -> CommandOutput {
