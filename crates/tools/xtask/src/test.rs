@@ -62,11 +62,21 @@ const SHARE_DEPENDENCIES: &str = "mkdir -p lints/debug/deps
 /// The packages that can replace a part of the C compiler.
 const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
 
-/// The tests that start machines, containers, browsers or databases. The harness runs tests in the
-/// order of their names, so these would overload the processors for minutes, and the others, which
-/// mostly wait, would leave them idle. They therefore run next to the others, in a second process.
-const HEAVY_TESTS: [&str; 6] =
-    ["install::", "kubernetes::", "page::", "serve::", "service::", "tasks::"];
+/// Most tests that start machines, containers, browsers or large servers. The harness runs tests in
+/// the order of their names, so these would overload the processors for minutes, and the others,
+/// which mostly wait, would leave them idle. They therefore run next to the others, in a second
+/// process, which should take about as long as the first.
+const HEAVY_TESTS: &[&str] = &[
+    "cloudflare::schema::",
+    "install::",
+    "kubernetes::",
+    "page::",
+    "rfc2136::",
+    "serve::",
+    "service::",
+    "source::",
+    "tasks::",
+];
 
 /// How many heavy tests run at once, and how many others.
 const HEAVY_THREADS: usize = 3;
@@ -271,7 +281,7 @@ impl Report {
             let start = Instant::now();
             read_output(&mut cargo, |line| drop(sender.send((line.to_owned(), start.elapsed()))))
         });
-        self.run_tests(level, &HEAVY_TESTS);
+        self.run_tests(level, HEAVY_TESTS);
 
         println!("== heavy tests: {}", HEAVY_TESTS.join(" "));
         let start = Instant::now();
