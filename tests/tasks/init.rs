@@ -2,7 +2,7 @@
 //! `check` accepts the configuration that it writes, and `update` can use it.
 
 use crate::support::lab::{Lab, Ran, TOKEN, program};
-use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::cloudflare::{FakeRecord, FakeZone, RequestFilter, ScriptedFailure};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use serde_json::{Value, json};
@@ -544,7 +544,41 @@ async fn an_accepted_ttl_does_not_reach_the_records_of_another_machine() {
     records.sort_by_key(|record| record.content.clone());
     let ttls: Vec<_> = records.iter().map(|record| record.ttl).collect();
     assert_eq!(ttls, [60, 3600, 3600, 3600], "{shown}");
-    assert!(shown.contains("the shorter TTL is set at the provider"), "{shown}");
+    assert!(shown.contains("the shorter TTL of nas.example.org is set at the provider"), "{shown}");
+}
+
+#[tokio::test]
+async fn each_name_gets_its_own_true_result_of_an_accepted_ttl() {
+    let lab = world().await;
+    let records = [
+        ("a.example.org", "A", "203.0.113.7", 3600),
+        ("b.example.org", "A", "203.0.113.7", 3600),
+        ("c.example.org", "A", "203.0.113.7", 60),
+        // The machine has no IPv6 address.
+        ("c.example.org", "AAAA", "2001:db8::5", 3600),
+    ];
+    for (name, rtype, address, ttl) in records {
+        lab.cloudflare.add_record("example.org", FakeRecord::new(rtype, name, address).ttl(ttl));
+    }
+    lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::json(500, "{}"));
+
+    let given = ["a.example.org", "b.example.org", "c.example.org", "--provider", "cloudflare"];
+    let steps = [("(not shown): ", TOKEN), ("(ttl=60)? [y/N]: ", "y"), NOTIFICATION, PAGE, START];
+    let Some((shown, ..)) = conversation(&lab, &steps, &given).await else { return };
+
+    let mut records = lab.cloudflare.records("example.org");
+    records.retain(|record| record.name != "home.example.org");
+    records.sort_by_key(|record| (record.name.clone(), record.ttl));
+    let ttls: Vec<_> = records.iter().map(|record| record.ttl).collect();
+    assert_eq!(ttls, [3600, 60, 60, 3600], "{shown}");
+    for said in [
+        "could not confirm the shorter TTL of a.example.org",
+        "hint: run `dynflare set a.example.org ttl=60`\n",
+        "the shorter TTL of b.example.org is set at the provider",
+        "the shorter TTL of c.example.org is not set",
+    ] {
+        assert!(shown.contains(said), "{said:?} in {shown}");
+    }
 }
 
 #[tokio::test]
