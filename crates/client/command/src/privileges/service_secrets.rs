@@ -116,7 +116,7 @@ fn update_list(user: ServiceUser, earlier: ServiceUser) -> BTreeMap<PathBuf, Acc
 }
 
 /// The secrets that the configuration names, also missing ones, if root has just replaced it.
-/// Root's `sed -i` also makes the service's text look like its own, so these are only files
+/// A copy by root also makes the service's text look like root's own, so these are only files
 /// directly in the directory, and none of the server.
 fn secrets_of_replaced_config(user: ServiceUser) -> Vec<PathBuf> {
     let config = Path::new(SERVICE_CONFIG);
