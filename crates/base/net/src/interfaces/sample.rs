@@ -49,22 +49,4 @@ impl NetworkSnapshot {
         }
         self
     }
-
-    /// Adds a default route through another IPv6 router.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_second_router(mut self) -> Self {
-        let first = self.routes.iter().find(|route| route.family == Family::V6).copied();
-        self.routes
-            .extend(first.map(|route| DefaultRoute { gateway: "fe80::2".parse().ok(), ..route }));
-        self
-    }
-
-    /// Removes the default routes.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn stranded(mut self) -> Self {
-        self.routes.clear();
-        self
-    }
 }

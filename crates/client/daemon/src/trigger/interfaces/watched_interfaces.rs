@@ -210,7 +210,10 @@ mod tests {
     fn a_new_default_route_is_a_change() {
         let snapshot = NetworkSnapshot::sample(&[("192.0.2.5/24", 0, 60)]);
         let route = snapshot.routes[0];
-        let stranded = WatchedInterfaces::from_snapshot(&snapshot.clone().stranded());
+        let mut without_routes = snapshot.clone();
+        without_routes.routes.clear();
+
+        let stranded = WatchedInterfaces::from_snapshot(&without_routes);
         assert_ne!(stranded, WatchedInterfaces::from_snapshot(&snapshot));
         assert!(stranded.is_affected_by(&NetworkChange::Route(route)));
         assert!(

@@ -253,7 +253,8 @@ fn a_missing_or_disabled_interface_is_an_error() {
         Err(NoInterface::NotFound("wan7".to_owned(), existing))
     );
     assert_eq!(select(&with_name("off0"), &snapshot), Err(NoInterface::Down("off0".to_owned())));
-    let stranded = snapshot.stranded();
+    let mut stranded = snapshot;
+    stranded.routes.clear();
     assert_eq!(
         select(&AddressCriteria::default(), &stranded),
         Err(NoInterface::NoDefaultRoute(Family::V6))

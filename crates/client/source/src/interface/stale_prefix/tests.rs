@@ -29,7 +29,12 @@ fn stale(addresses: &[Sample]) -> Vec<String> {
 }
 
 fn stale_with_two_routers(addresses: &[Sample]) -> Vec<String> {
-    texts(stale_addresses(&snapshot(addresses).with_second_router()))
+    let mut snapshot = snapshot(addresses);
+    let mut second = *snapshot.routes.last().expect("the route for IPv6");
+    second.gateway = "fe80::2".parse().ok();
+    snapshot.routes.push(second);
+
+    texts(stale_addresses(&snapshot))
 }
 
 #[test]
