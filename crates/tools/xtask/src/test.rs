@@ -68,6 +68,7 @@ const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
 /// process, which should take about as long as the first.
 const HEAVY_TESTS: &[&str] = &[
     "cloudflare::schema::",
+    "doctor::",
     "install::",
     "kubernetes::",
     "page::",
@@ -76,6 +77,7 @@ const HEAVY_TESTS: &[&str] = &[
     "service::",
     "source::",
     "tasks::",
+    "update::",
 ];
 
 /// How many heavy tests run at once, and how many others.
