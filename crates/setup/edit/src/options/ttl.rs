@@ -105,7 +105,10 @@ fn with_ttl(mut records: Vec<Record>, ttl: u32, planned: &RecordEvent) -> Vec<Re
     let RecordOutcome::Pending(steps, _) = &planned.outcome else { return records };
 
     for record in &mut records {
-        let is_its_update = |change: &RecordChange| matches!(change, RecordChange::Update { record: old, .. } if old.id == record.id);
+        let is_its_update = |change: &RecordChange| match change {
+            RecordChange::Update { record: old, .. } => old.id == record.id,
+            _ => false,
+        };
         let is_own = steps.replace().is_some() || steps.changes().iter().any(is_its_update);
 
         // A proxied record has no TTL of its own.

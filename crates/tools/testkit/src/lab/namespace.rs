@@ -101,7 +101,7 @@ fn folder(name: &str) -> PathBuf {
     Path::new(ETC_NETNS).join(name)
 }
 
-/// Keeps one test from deleting [`ETC_NETNS`] while another one creates it, also in another process.
+/// Keeps the tests of all processes from deleting [`ETC_NETNS`] while one of them creates it.
 fn lock_etc() -> File {
     let shared = File::open(std::env::temp_dir()).expect("the temporary directory exists");
     shared.lock().expect("a directory can be locked");
