@@ -26,6 +26,7 @@ pub(crate) fn prepare_namespace(cluster: &TestCluster, namespace: &str) {
 
 /// A running replica.
 pub(crate) struct Replica {
+    pod: String,
     child: Child,
     lines: mpsc::UnboundedReceiver<String>,
     state: Folder,
@@ -59,26 +60,23 @@ impl Replica {
             .spawn()
             .expect("the program can be started");
         let (sender, lines) = mpsc::unbounded_channel();
-        follow(child.stdout.take().expect("a pipe"), sender.clone());
-        follow(child.stderr.take().expect("a pipe"), sender);
-        Self { child, lines, state }
+        follow(pod, child.stdout.take().expect("a pipe"), sender.clone());
+        follow(pod, child.stderr.take().expect("a pipe"), sender);
+        Self { pod: pod.to_owned(), child, lines, state }
     }
 
     /// Waits for a line that contains `wanted`, and returns it. The lines before it are skipped.
     pub(crate) async fn says(&mut self, wanted: &str) -> String {
-        let mut others = String::new();
         let matching = async {
             while let Some(line) = self.lines.recv().await {
                 if line.contains(wanted) {
                     return line;
                 }
-                others.push_str(&line);
-                others.push('\n');
             }
-            panic!("the program has ended without {wanted:?}:\n{others}")
+            panic!("{} has ended without {wanted:?}", self.pod)
         };
         let found = timeout(PATIENCE, matching).await;
-        found.unwrap_or_else(|_| panic!("no line contains {wanted:?}:\n{others}"))
+        found.unwrap_or_else(|_| panic!("no line of {} contains {wanted:?}", self.pod))
     }
 
     /// The lines since the last call.
@@ -114,11 +112,17 @@ impl Replica {
     }
 }
 
-/// Sends the lines of an output.
-fn follow(output: impl AsyncRead + Send + Unpin + 'static, sender: mpsc::UnboundedSender<String>) {
+/// Sends the lines of an output. A test that fails shows those of all its replicas.
+fn follow(
+    pod: &str,
+    output: impl AsyncRead + Send + Unpin + 'static,
+    sender: mpsc::UnboundedSender<String>,
+) {
+    let pod = pod.to_owned();
     tokio::spawn(async move {
         let mut lines = BufReader::new(output).lines();
         while let Ok(Some(line)) = lines.next_line().await {
+            println!("{pod}: {line}");
             if sender.send(line).is_err() {
                 return;
             }
