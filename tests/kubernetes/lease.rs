@@ -4,13 +4,13 @@
 use crate::kubernetes::replica::{Replica, prepare_namespace};
 use crate::support::lab::{Lab, TOKEN};
 use dynflare_testkit::api_server::TestCluster;
-use dynflare_testkit::cloudflare::{FakePermissions, FakeResponse, FakeZone};
-use dynflare_testkit::http_server::{TestHttpServer, handler};
+use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
+use rustix::fs::inotify::{self, CreateFlags, WatchFlags};
 use rustix::process::Signal;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
 use std::time::{Duration, Instant};
-use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 
 /// The token of the second replica, so that its requests can be distinguished.
@@ -110,56 +110,29 @@ async fn a_suspended_writer_does_not_publish_its_old_address() {
     let Some(cluster) = TestCluster::shared() else { return };
     prepare_namespace(&cluster, "suspended");
     let lab = world().await;
-    // Holds back the records that the first replica reads, so that it is suspended just before it
-    // writes.
-    let (is_held, reached, released) =
-        (Arc::new(AtomicBool::new(false)), Arc::new(Notify::new()), Arc::new(Notify::new()));
-    let api = {
-        let (fake, is_held, reached, released) = (
-            lab.cloudflare.clone(),
-            Arc::clone(&is_held),
-            Arc::clone(&reached),
-            Arc::clone(&released),
-        );
-        TestHttpServer::http(handler(move |request| {
-            let is_first = request.headers()["authorization"]
-                .to_str()
-                .is_ok_and(|value| value.contains(TOKEN));
-            let is_list =
-                request.method() == "GET" && request.uri().path().ends_with("/dns_records");
-            let (fake, reached, released) =
-                (fake.clone(), Arc::clone(&reached), Arc::clone(&released));
-            let holds = is_first && is_list && is_held.swap(false, Ordering::SeqCst);
-            async move {
-                let FakeResponse::Answer(response) = fake.reply(&request) else {
-                    unreachable!("no failure is scripted")
-                };
-                if holds {
-                    reached.notify_one();
-                    released.notified().await;
-                }
-                response
-            }
-        }))
-        .await
-    };
-    lab.folder.file("dynflare.toml", &lab.config_at(SETTINGS, api.base()));
     let mut first = Replica::start(&lab, &cluster, ("suspended", "pod-1"), TOKEN);
     first.says(IS_WRITER).await;
-    published(&lab, "203.0.113.7").await;
+    first.says("created 203.0.113.7").await;
     let mut second = Replica::start(&lab, &cluster, ("suspended", "pod-2"), OTHER_TOKEN);
     second.says("standby").await;
 
+    // The lock holds back a change that is already decided. Unlike a request, this wait does not
+    // run into a time limit while the replica is suspended.
+    let lock_path = first.state_file("config.lock");
+    let lock = File::open(&lock_path).expect("the first write has created it");
+    lock.lock().expect("the file can be locked");
+    let is_waiting = opened(&lock_path);
     say(&lab, "203.0.113.8");
-    is_held.store(true, Ordering::SeqCst);
     first.signal(Signal::USR1);
-    timeout(PATIENCE, reached.notified()).await.expect("the first replica reads the record");
+    is_waiting.await;
     first.signal(Signal::STOP);
+
     say(&lab, "203.0.113.9");
     second.says(IS_WRITER).await;
     published(&lab, "203.0.113.9").await;
+
     lab.cloudflare.clear_log();
-    released.notify_one();
+    drop(lock);
     first.signal(Signal::CONT);
     first.says("standby: `pod-2`").await;
     first.signal(Signal::USR1);
@@ -167,6 +140,20 @@ async fn a_suspended_writer_does_not_publish_its_old_address() {
     sleep_until_checked(&first).await;
     assert_eq!(lab.cloudflare.writes().len(), 0, "{:?}", lab.cloudflare.writes());
     published(&lab, "203.0.113.9").await;
+}
+
+/// Completes when a process has opened the file after this call.
+fn opened(path: &Path) -> impl Future<Output = ()> + use<> {
+    let events = inotify::init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).expect("inotify");
+    inotify::add_watch(&events, path, WatchFlags::OPEN).expect("the file exists");
+
+    let mut events = File::from(events);
+    let is_opened = async move {
+        while events.read(&mut [0; 64]).is_err() {
+            sleep(Duration::from_millis(20)).await;
+        }
+    };
+    async { timeout(PATIENCE, is_opened).await.expect("the file is opened") }
 }
 
 /// Waits until the replica has found the record to be up to date.

@@ -4,6 +4,7 @@ use crate::support::lab::Lab;
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::folder::Folder;
 use rustix::process::{Pid, Signal, kill_process};
+use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
@@ -77,6 +78,11 @@ impl Replica {
         };
         let found = timeout(PATIENCE, matching).await;
         found.unwrap_or_else(|_| panic!("no line of {} contains {wanted:?}", self.pod))
+    }
+
+    /// The path of a file in its state directory.
+    pub(crate) fn state_file(&self, name: &str) -> PathBuf {
+        self.state.path().join(name)
     }
 
     /// The lines since the last call.
