@@ -167,6 +167,38 @@ async fn sleep_until_checked(replica: &Replica) {
 }
 
 #[tokio::test]
+async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
+    let Some(cluster) = TestCluster::shared() else { return };
+    prepare_namespace(&cluster, "refused");
+    let lab = world().await;
+    let mut first = Replica::start(&lab, &cluster, ("refused", "pod-1"), TOKEN);
+    first.says("created 203.0.113.7").await;
+    let mut second = Replica::start(&lab, &cluster, ("refused", "pod-2"), OTHER_TOKEN);
+    second.says("standby: `pod-1`").await;
+
+    // The lease can still be read, as in a cluster whose database is full.
+    let allow = |verbs: &str| {
+        let patch = format!(r#"[{{"op": "replace", "path": "/rules/1/verbs", "value": {verbs}}}]"#);
+        let command = ["patch", "role/dynflare", "-n", "refused", "--type=json", "--patch", &patch];
+        cluster.kubectl(&command, "");
+    };
+    first.signal(Signal::KILL);
+    allow(r#"["get"]"#);
+
+    let line = second.says("this replica changes no records").await;
+    assert!(line.contains("HTTP 403") && line.contains("cannot patch"), "{line}");
+    say(&lab, "203.0.113.8");
+    second.signal(Signal::USR1);
+    second.says("this replica has no valid Kubernetes lease").await;
+    let (status, _) = second.ask(&["status"]).await;
+    assert!(status.contains("this replica cannot update the records"), "{status}");
+    assert!(!status.contains("standby"), "{status}");
+
+    allow(r#"["get", "patch"]"#);
+    published(&lab, "203.0.113.8").await;
+}
+
+#[tokio::test]
 async fn nothing_is_written_while_the_api_server_does_not_answer() {
     let Some(mut cluster) = TestCluster::start() else { return };
     prepare_namespace(&cluster, "outage");

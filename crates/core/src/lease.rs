@@ -60,7 +60,7 @@ pub enum LeaseRole {
     Writer,
     /// Another replica may write.
     Standby,
-    /// The lease could not be read or renewed in time, so another replica may have taken it over.
+    /// The lease could not be read, renewed or taken over in time, so no writer is known.
     Unknown,
 }
 
@@ -113,27 +113,25 @@ impl LeaseElection {
             // deleted.
             self.is_term_current &= self.write_until.is_some_and(|until| now < until);
             // If someone deletes the lease, its owner may write until it notices that.
-            let is_valid = self.known.as_ref().is_some_and(|(known, since)| {
-                known.holder != self.identity
-                    && !known.holder.is_empty()
-                    && now.since(*since) < known.duration
-            });
+            let is_valid = self.is_held_by_another(now, Duration::ZERO);
             return if is_valid { LeaseStep::Wait } else { LeaseStep::Create };
         };
+
+        let is_own = lease.holder == self.identity;
         if self.known().is_none_or(|known| *known != lease) {
             self.known = Some((lease, now));
         }
-        let (lease, since) = self.known.as_ref().expect("invariant: it was just set");
-        if lease.holder == self.identity {
+        if is_own {
             // If the answer to a successful takeover was lost, the new term begins with the
             // renewal.
             return LeaseStep::Renew;
         }
+
         (self.write_until, self.is_term_current) = (None, false);
-        if lease.holder.is_empty() || now.since(*since) >= lease.duration {
-            LeaseStep::TakeOver
-        } else {
+        if self.is_held_by_another(now, Duration::ZERO) {
             LeaseStep::Wait
+        } else {
+            LeaseStep::TakeOver
         }
     }
 
@@ -173,10 +171,18 @@ impl LeaseElection {
             return LeaseRole::Writer;
         }
         let is_current = self.checked.is_some_and(|checked| now.since(checked) < WRITE_LIMIT);
-        let is_other = self
-            .known()
-            .is_some_and(|lease| !lease.holder.is_empty() && lease.holder != self.identity);
+        // A takeover needs a moment. If it keeps failing, no replica writes the records.
+        let is_other = self.is_held_by_another(now, RENEW_INTERVAL);
         if is_current && is_other { LeaseRole::Standby } else { LeaseRole::Unknown }
+    }
+
+    /// Whether another replica has a lease that is valid, or has expired less than `grace` ago.
+    fn is_held_by_another(&self, now: MonotonicTime, grace: Duration) -> bool {
+        self.known.as_ref().is_some_and(|(lease, since)| {
+            lease.holder != self.identity
+                && !lease.holder.is_empty()
+                && now.since(*since).saturating_sub(grace) < lease.duration
+        })
     }
 }
 

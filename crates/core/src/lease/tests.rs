@@ -78,6 +78,22 @@ fn a_replica_without_news_does_not_know_the_writer() {
 }
 
 #[test]
+fn a_lease_that_cannot_be_taken_over_or_created_again_has_no_writer() {
+    for stored in [Some(lease(1, "a")), None] {
+        let mut other = LeaseElection::new("b".into());
+        other.note_read(Some(lease(1, "a")), at(0));
+
+        assert_ne!(other.note_read(stored.clone(), at(17)), LeaseStep::Wait);
+        assert_eq!(other.role(at(17)), LeaseRole::Standby, "a third replica may have been faster");
+        other.note_read(stored, at(18));
+        assert_eq!(other.role(at(18)), LeaseRole::Unknown);
+
+        other.note_read(Some(lease(2, "c")), at(19));
+        assert_eq!(other.role(at(19)), LeaseRole::Standby);
+    }
+}
+
+#[test]
 fn a_term_ends_only_if_another_replica_may_have_written() {
     let mut writer = LeaseElection::new("a".into());
     writer.note_written(lease(1, "a"), at(0));

@@ -148,14 +148,14 @@ impl LeaseKeeper {
             self.object = Some(object.clone());
             self.writer_state.send_replace(object.state.clone());
         }
-        let identity = self.election.identity().to_owned();
+        let identity = self.election.identity();
         let began = now();
         let written = match (step, &object) {
             (LeaseStep::Renew, _) => return self.renew().await,
-            (LeaseStep::TakeOver, Some(object)) => self.store.take_over(object, &identity).await,
+            (LeaseStep::TakeOver, Some(object)) => self.store.take_over(object, identity).await,
             (LeaseStep::Create, _) => {
                 let state = self.object.as_ref().and_then(|object| object.state.as_deref());
-                self.store.create(&identity, state).await
+                self.store.create(identity, state).await
             }
             (LeaseStep::Wait | LeaseStep::TakeOver, _) => return Ok(()),
         };
@@ -206,12 +206,8 @@ impl LeaseKeeper {
     /// Reports the current role, if it has changed.
     fn publish(&self, error: Option<ApiError>) {
         let (role, term) = (self.election.role(now()), self.election.term());
-        let holder = self
-            .election
-            .known()
-            .map(|lease| lease.holder.as_str())
-            .filter(|holder| !holder.is_empty());
-        let writer = holder.filter(|_| role != LeaseRole::Unknown).map(replica_name);
+        let lease = self.election.known().filter(|_| role != LeaseRole::Unknown);
+        let writer = lease.map(|lease| replica_name(&lease.holder));
         let cause = error.filter(|_| role == LeaseRole::Unknown).map(|error| error.to_string());
         self.updates.send_if_modified(|update| {
             let status = &mut update.status;
