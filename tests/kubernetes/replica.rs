@@ -119,6 +119,7 @@ impl Replica {
 }
 
 /// Sends the lines of an output. A test that fails shows those of all its replicas.
+#[expect(clippy::print_stdout, reason = "the harness keeps the lines for the report of a failure")]
 fn follow(
     pod: &str,
     output: impl AsyncRead + Send + Unpin + 'static,
