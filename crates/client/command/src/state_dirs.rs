@@ -6,7 +6,8 @@ use dynflare_config::{self as config, Diagnostic, Environment};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The list of the files that `dynflare service install` has created.
+/// The list of the files that `dynflare service install` has created. Only root can change it,
+/// because it decides what is deleted.
 pub const SERVICE_FILE_LIST: &str = "/etc/dynflare/service-files";
 
 /// An installed service has one of these. The list alone also stays after `service uninstall`.

@@ -18,9 +18,6 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The path of the list. Only root can change it, because it decides what is deleted.
-const LIST: &str = SERVICE_FILE_LIST;
-
 /// How long to wait for the lock. Every user can lock a directory, but must not block the
 /// installation.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(30);
@@ -75,7 +72,7 @@ pub(super) struct CreatedFiles {
 impl CreatedFiles {
     /// Reads the list. Without one, nothing was created.
     pub(super) fn load(init_system: &InitSystem) -> io::Result<Self> {
-        let text = match fs::read_to_string(LIST) {
+        let text = match fs::read_to_string(SERVICE_FILE_LIST) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             result => result?,
         };
@@ -147,7 +144,8 @@ impl CreatedFiles {
 
     /// Whether a directory contains files that are not in the list.
     fn has_unknown_files(&self, directory: &Path) -> bool {
-        paths_in(directory).any(|path| path != Path::new(LIST) && !self.contains(&path))
+        paths_in(directory)
+            .any(|path| path != Path::new(SERVICE_FILE_LIST) && !self.contains(&path))
     }
 
     fn save(&self) -> io::Result<()> {
@@ -156,8 +154,8 @@ impl CreatedFiles {
             "# Created by `dynflare service install`. `dynflare service uninstall` deletes these \
              files, and keeps configuration and state unless `--purge` is set.\n{lines}"
         );
-        make_directory(Path::new(LIST))?;
-        output_file::write(&[FileToWrite::installed(LIST, text, 0o644)])
+        make_directory(Path::new(SERVICE_FILE_LIST))?;
+        output_file::write(&[FileToWrite::installed(SERVICE_FILE_LIST, text, 0o644)])
             .map(drop)
             .map_err(|failure| failure.error)
     }
@@ -224,7 +222,7 @@ impl CreatedFiles {
             }
         }
 
-        self.shorten_list().map_err(|error| FileError { path: LIST.into(), error })?;
+        self.shorten_list().map_err(|error| FileError { path: SERVICE_FILE_LIST.into(), error })?;
         Ok(deleted)
     }
 
@@ -239,7 +237,7 @@ impl CreatedFiles {
             return self.save();
         }
 
-        match fs::remove_file(LIST) {
+        match fs::remove_file(SERVICE_FILE_LIST) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             Ok(()) | Err(_) => {}
         }
