@@ -3,36 +3,13 @@
 
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, TOKEN, program};
+use crate::support::receiver::{receiver, wait_for};
 use dynflare_testkit::cloudflare::FakeZone;
-use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 
 async fn lab() -> Lab {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
     lab
-}
-
-/// A server, and the path and body of each of its requests.
-async fn receiver() -> (TestHttpServer, UnboundedReceiver<String>) {
-    let (sender, requests) = unbounded_channel();
-    let server = TestHttpServer::http(handler(move |request| {
-        sender.send(format!("{} {}", request.uri(), String::from_utf8_lossy(request.body()))).ok();
-        async { reply(200, "OK") }
-    }));
-    (server.await, requests)
-}
-
-async fn wait_for(requests: &mut UnboundedReceiver<String>, text: &str) -> String {
-    let find = async {
-        loop {
-            let request = requests.recv().await.expect("the server runs");
-            if request.contains(text) {
-                return request;
-            }
-        }
-    };
-    tokio::time::timeout(std::time::Duration::from_secs(90), find).await.expect(text)
 }
 
 #[tokio::test]

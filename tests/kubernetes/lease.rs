@@ -3,6 +3,7 @@
 
 use crate::kubernetes::replica::{Replica, prepare_namespace};
 use crate::support::lab::{Lab, TOKEN};
+use crate::support::receiver::{receiver, wait_for};
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
 use rustix::fs::inotify::{self, CreateFlags, WatchFlags};
@@ -173,8 +174,7 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
     let lab = world().await;
     let mut first = Replica::start(&lab, &cluster, ("refused", "pod-1"), TOKEN);
     first.says("created 203.0.113.7").await;
-    let mut second = Replica::start(&lab, &cluster, ("refused", "pod-2"), OTHER_TOKEN);
-    second.says("standby: `pod-1`").await;
+    first.signal(Signal::KILL);
 
     // The lease can still be read, as in a cluster whose database is full.
     let allow = |verbs: &str| {
@@ -182,8 +182,15 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
         let command = ["patch", "role/dynflare", "-n", "refused", "--type=json", "--patch", &patch];
         cluster.kubectl(&command, "");
     };
-    first.signal(Signal::KILL);
     allow(r#"["get"]"#);
+
+    let (server, mut pings) = receiver().await;
+    let monitor = format!("[notify.healthchecks]\nping_url = \"{}/ping\"\n", server.base());
+    lab.folder.file("dynflare.toml", &(lab.config(SETTINGS) + &monitor));
+    let mut second = Replica::start(&lab, &cluster, ("refused", "pod-2"), OTHER_TOKEN);
+    second.says("standby: `pod-1`").await;
+    sleep_until_checked(&second).await;
+    while pings.try_recv().is_ok() {}
 
     let line = second.says("this replica changes no records").await;
     assert!(line.contains("HTTP 403") && line.contains("cannot patch"), "{line}");
@@ -193,9 +200,11 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
     let (status, _) = second.ask(&["status"]).await;
     assert!(status.contains("this replica cannot update the records"), "{status}");
     assert!(!status.contains("standby"), "{status}");
+    assert_eq!(pings.try_recv().ok(), None, "a success would hide that the writer is gone");
 
     allow(r#"["get", "patch"]"#);
     published(&lab, "203.0.113.8").await;
+    wait_for(&mut pings, "/ping OK").await;
 }
 
 #[tokio::test]

@@ -6,4 +6,6 @@ pub(crate) mod daemon;
 pub(crate) mod lab;
 pub(crate) mod network;
 mod network_lab;
+#[cfg(unix)]
+pub(crate) mod receiver;
 pub(crate) mod state;

@@ -82,8 +82,8 @@ fn lease_fault(cause: &str) -> Fault {
         format!("this replica has no valid Kubernetes lease: {cause}"),
     )
     .with_hint(
-        "check the connection to the Kubernetes API server, unless another replica writes the \
-         record",
+        "check the connection to the Kubernetes API server and the Role for the lease, unless \
+         another replica writes the record",
     )
 }
 

@@ -109,6 +109,9 @@ pub(super) struct Daemon {
     state: StateHandle,
     /// Stores the state for other replicas during the current term.
     lease: Option<LeaseStateWriter>,
+    /// Whether the last writer that this replica has seen is another one. The pings are then left
+    /// to it, even while the lease cannot be used: a success would hide its failure or its silence.
+    was_standby: bool,
     lift_suspensions: bool,
     reload: ReloadState,
     service_reports: ServiceReports,
@@ -170,6 +173,7 @@ impl Daemon {
             recorder,
             state,
             lease: None,
+            was_standby: false,
             lift_suspensions: false,
             reload: ReloadState::default(),
             service_reports: ServiceReports::default(),
@@ -559,7 +563,7 @@ impl Daemon {
 
     /// Forwards the start or the end of a round, unless another replica does.
     fn notify_round(&mut self, event: &RoundEvent) {
-        if !self.is_standby() {
+        if !self.was_standby {
             self.dependencies.host.borrow_mut().notify_round(event);
         }
     }

@@ -37,6 +37,7 @@ impl Daemon {
     pub(super) fn note_replica_change(&mut self) -> Option<DaemonEvent> {
         if let Some(change) = self.dependencies.replica.as_mut()?.adopt_update() {
             self.log_lifecycle(change.text);
+            self.was_standby |= self.is_standby();
             if let Some(lease) = change.new_term {
                 self.begin_term(lease);
             }
@@ -58,6 +59,7 @@ impl Daemon {
             self.state.lock().adopt_shared_part(inherited);
         }
         self.lease = Some(lease);
+        self.was_standby = false;
         // If there was none, the other replicas need the state of this one.
         self.save_with_lease();
         self.repeat_service_reports(&self.settings.clone());

@@ -23,7 +23,7 @@ impl Daemon {
     pub(super) fn next_report(&self) -> Option<Instant> {
         let at = self.dependencies.host.borrow().next_report()?;
         let is_on_its_way = self.round_report_due || self.running.is_some();
-        if is_on_its_way || self.is_standby() || !self.recorder.is_complete() {
+        if is_on_its_way || self.was_standby || !self.recorder.is_complete() {
             return None;
         }
 
