@@ -63,10 +63,10 @@ impl LabBind {
         process
     }
 
-    /// The sorted data of the records with this name and type, queried with `kdig` from a host.
+    /// The sorted data of the records with this name and type, queried with `dig` from a host.
     pub fn read(&self, lab: &Lab, host: LabHost, (name, rtype): (&str, &str)) -> Vec<String> {
-        let kdig = lab.command_in(host, "kdig");
-        client::read_by(kdig, address(), name, rtype).into_iter().map(|(_, data)| data).collect()
+        let dig = lab.command_in(host, "dig");
+        client::read_by(dig, address(), name, rtype).into_iter().map(|(_, data)| data).collect()
     }
 
     /// Changes the zone like another client. `commands` are lines for `nsupdate` without `server`

@@ -1,29 +1,30 @@
-//! Runs `dig`, `kdig` and `nsupdate` to read and change zones independently of Dynflare.
+//! Runs `dig` and `nsupdate` to read and change zones independently of Dynflare.
 
 use crate::nameserver::TestTsigKey;
 use std::io::Write;
 use std::net::SocketAddr;
 use std::process::{Command, Stdio};
 
-/// Whether these programs are installed. Otherwise the test is reported as skipped (see `skip`).
+/// Whether `dig` and `nsupdate` are installed. Otherwise the test is reported as skipped (see
+/// `skip`).
 pub fn installed() -> bool {
-    crate::requirements::installed(&["dig", "kdig", "nsupdate"])
+    crate::requirements::installed(&["dig", "nsupdate"])
 }
 
-/// Queries `server` over TCP. Returns TTL and data of each record with that type, sorted by data.
-/// Tests do this very often, and `kdig` starts three times as fast as `dig`.
+/// Queries `server` with `dig` over TCP. Returns TTL and data of each record with that type, sorted
+/// by data.
 pub fn read(server: SocketAddr, name: &str, rtype: &str) -> Vec<(u32, String)> {
-    read_by(Command::new("kdig"), server, name, rtype)
+    read_by(Command::new("dig"), server, name, rtype)
 }
 
-/// Like [`read`] with this `kdig` command, which may run in another network namespace.
+/// Like [`read`] with this `dig` command, which may run in another network namespace.
 pub(crate) fn read_by(
-    kdig: Command,
+    dig: Command,
     server: SocketAddr,
     name: &str,
     rtype: &str,
 ) -> Vec<(u32, String)> {
-    let text = dig_by(kdig, server, &["+tcp", "+noall", "+answer", name, rtype]);
+    let text = dig_by(dig, server, &["+tcp", "+noall", "+answer", name, rtype]);
     let mut records: Vec<(u32, String)> = text
         .lines()
         .filter_map(|line| {
@@ -43,7 +44,7 @@ pub fn dig(server: SocketAddr, arguments: &[&str]) -> String {
     dig_by(Command::new("dig"), server, arguments)
 }
 
-/// Like [`dig`] with this command, which may run in another network namespace.
+/// Like [`dig`] with this `dig` command, which may run in another network namespace.
 pub(crate) fn dig_by(mut dig: Command, server: SocketAddr, arguments: &[&str]) -> String {
     let output = dig
         .args([
@@ -51,7 +52,7 @@ pub(crate) fn dig_by(mut dig: Command, server: SocketAddr, arguments: &[&str]) -
             "-p",
             &server.port().to_string(),
             "+norecurse",
-            "+retry=2",
+            "+tries=3",
         ])
         .args(arguments)
         .output()
