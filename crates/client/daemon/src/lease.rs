@@ -33,7 +33,7 @@ use parking_lot::Mutex;
 pub(super) use shared::LeaseStateWriter;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -108,7 +108,7 @@ pub struct Replica {
     /// The state of the writer, as stored.
     writer_state: watch::Receiver<Option<String>>,
     tenure: SharedTenure,
-    _keeper: JoinSet<()>,
+    keeper: JoinSet<()>,
 }
 
 /// A change that affects the loop.
@@ -218,12 +218,10 @@ impl Replica {
 
     /// Ends the work of this replica after its last state was stored. `releases` means that another
     /// replica can take over the lease at once, because all writes have ended.
-    pub(super) async fn leave(self, releases: bool) {
-        let (done, receiver) = oneshot::channel();
-        if self.requests.send(LeaseRequest::Leave { releases, done }).is_ok() {
-            // Otherwise, the lease expires.
-            let _in_time = timeout(LEAVE_TIMEOUT, receiver).await;
-        }
+    pub(super) async fn leave(mut self, releases: bool) {
+        self.requests.send(LeaseRequest::Leave { releases }).ok();
+        // If this takes longer, the lease expires.
+        timeout(LEAVE_TIMEOUT, self.keeper.join_next()).await.ok();
     }
 }
 
@@ -248,7 +246,7 @@ mod tests {
             adopted_term: 0,
             writer_state: watch::channel(None).1,
             tenure: SharedTenure::default(),
-            _keeper: JoinSet::new(),
+            keeper: JoinSet::new(),
         };
         for (role, term, expected) in [
             (LeaseRole::Writer, 1, true),

@@ -8,7 +8,7 @@ use dynflare_core::pacing::MonotonicTime;
 use dynflare_report::status::LeaseStatus;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
@@ -19,10 +19,11 @@ const REFUSED_INTERVAL: Duration = Duration::from_secs(5);
 
 /// What the daemon's loop requests.
 pub(super) enum LeaseRequest {
-    /// Store this state for the next writer. Ignored if the term has ended.
-    Save { term: u64, state: String, done: oneshot::Sender<()> },
+    /// Store this state for the next writer. Ignored if the term has ended. `done` is dropped once
+    /// the state is stored or this replica may no longer write.
+    Save { term: u64, state: String, done: watch::Sender<()> },
     /// End the task, and give up the lease if `releases`.
-    Leave { releases: bool, done: oneshot::Sender<()> },
+    Leave { releases: bool },
 }
 
 /// The state of the task.
@@ -33,7 +34,7 @@ pub(super) struct LeaseKeeper {
     object: Option<LeaseObject>,
     /// The state to store with the next renewal, and the requests that wait for it.
     unsaved: Option<String>,
-    waiting: Vec<oneshot::Sender<()>>,
+    waiting: Vec<watch::Sender<()>>,
     /// The state at the beginning of the term.
     inherited: Option<String>,
     tenure: SharedTenure,
@@ -71,7 +72,7 @@ impl LeaseKeeper {
             adopted_term: 0,
             writer_state: keeper.writer_state.subscribe(),
             tenure: Arc::clone(&keeper.tenure),
-            _keeper: JoinSet::from_iter([keeper.run()]),
+            keeper: JoinSet::from_iter([keeper.run()]),
         }
     }
 
@@ -87,8 +88,8 @@ impl LeaseKeeper {
                     let result = self.step().await;
                     due = began + self.interval(&result);
                     self.publish(result.err());
-                    for done in self.waiting.drain(..) {
-                        let _ended = done.send(());
+                    if self.unsaved.is_none() || !self.is_writer() {
+                        self.waiting.clear();
                     }
                     continue;
                 }
@@ -103,14 +104,8 @@ impl LeaseKeeper {
                         due = Instant::now();
                     }
                 }
-                Some(LeaseRequest::Leave { releases, done }) => {
-                    if releases {
-                        self.release().await;
-                    }
-                    let _ended = done.send(());
-                    return;
-                }
-                None => return,
+                Some(LeaseRequest::Leave { releases: true }) => return self.release().await,
+                Some(LeaseRequest::Leave { releases: false }) | None => return,
             }
         }
     }
@@ -125,6 +120,10 @@ impl LeaseKeeper {
 
     fn is_holder(&self) -> bool {
         self.election.known().is_some_and(|lease| lease.holder == self.election.identity())
+    }
+
+    fn is_writer(&self) -> bool {
+        self.election.role(now()) == LeaseRole::Writer
     }
 
     /// Renews the lease, or reads it and takes it over if possible.
@@ -194,7 +193,7 @@ impl LeaseKeeper {
     }
 
     async fn release(&mut self) {
-        let is_valid = self.election.role(now()) == LeaseRole::Writer;
+        let is_valid = self.is_writer();
         self.election.note_release();
         self.note_tenure();
         if let Some(object) = self.object.as_ref().filter(|_| is_valid) {

@@ -9,15 +9,11 @@ use dynflare_engine::state::StateStore;
 use dynflare_net::BoxFuture;
 use parking_lot::Mutex;
 use std::sync::Arc;
-use std::time::Duration;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, watch};
 
 /// The maximum size of the state in bytes. Kubernetes allows 256 KiB for all annotations of an
 /// object. That is enough for about 10,000 names.
 pub(super) const MAX_SIZE: usize = 250_000;
-
-/// How long a write waits until the state is stored.
-const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Stores the state in one term, and only permits writes during it.
 #[derive(Clone)]
@@ -38,6 +34,8 @@ struct StoredState {
     warning: Option<String>,
     /// Whether the last state was too large.
     is_too_large: bool,
+    /// Closes when the API server has accepted the last state, or the permit has ended.
+    saving: Option<watch::Receiver<()>>,
 }
 
 impl LeaseStateWriter {
@@ -66,14 +64,14 @@ impl LeaseStateWriter {
         self.stored.lock().state.clone()
     }
 
-    /// Stores the shared part of a state, unless it is already stored. The receiver completes when
-    /// the API server has accepted it, or has failed to.
-    pub(crate) fn start_saving(&self, saved_state: &SavedState) -> Option<oneshot::Receiver<()>> {
+    /// Starts to store the shared part of a state, unless it is the same as the last one.
+    pub(crate) fn start_saving(&self, saved_state: &SavedState) {
         let shared = saved_state.shared_part();
         let mut stored = self.stored.lock();
         if stored.is_newer || stored.state.as_ref() == Some(&shared) {
-            return None;
+            return;
         }
+
         let mut text = state_text::encode(&shared);
         let is_too_large = text.len() > MAX_SIZE;
         if is_too_large {
@@ -90,12 +88,11 @@ impl LeaseStateWriter {
         }
         stored.is_too_large = is_too_large;
         stored.state = Some(shared);
-        let (done, receiver) = oneshot::channel();
+
+        let (done, saving) = watch::channel(());
+        stored.saving = Some(saving);
         // Sent while the lock is held, so that an older state never replaces a newer one.
-        self.requests
-            .send(LeaseRequest::Save { term: self.permit.term, state: text, done })
-            .ok()?;
-        Some(receiver)
+        self.requests.send(LeaseRequest::Save { term: self.permit.term, state: text, done }).ok();
     }
 
     /// The last problem, if it was not reported yet.
@@ -105,13 +102,14 @@ impl LeaseStateWriter {
 }
 
 impl StateStore for LeaseStateWriter {
+    /// Waits until the state is stored or no write is permitted any more. The next writer would not
+    /// know of an update that is sent earlier, and would take the old address for published.
     fn save(&self, state: SavedState) -> BoxFuture<'_, ()> {
-        let stored = self.start_saving(&state);
+        self.start_saving(&state);
+        let saving = self.stored.lock().saving.clone();
         Box::pin(async move {
-            if let Some(stored) = stored {
-                // Without it, the next writer knows less and changes less. The lease may soon
-                // expire, so a write must not wait long.
-                let _in_time = tokio::time::timeout(TIMEOUT, stored).await;
+            if let Some(mut saving) = saving {
+                saving.changed().await.ok();
             }
         })
     }

@@ -76,7 +76,9 @@ impl Daemon {
 
     /// Starts to store the current state for other replicas.
     pub(super) fn save_with_lease(&self) {
-        let _later = self.lease.as_ref().and_then(|lease| lease.start_saving(&self.state.lock()));
+        if let Some(lease) = &self.lease {
+            lease.start_saving(&self.state.lock());
+        }
     }
 
     /// Reports that another lease in a new configuration has no effect yet.
