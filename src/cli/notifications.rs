@@ -92,7 +92,7 @@ impl Notifications {
     /// Reports a status of the daemon. Its pings fail with `dynflare status --check`, and if an
     /// address is overdue.
     pub(super) fn round_ended(&mut self, status: &DaemonStatus) {
-        (self.reported_at, self.failure_ping_at) = (status.at, status.failure_ping_at);
+        self.failure_ping_at = status.failure_ping_at;
 
         let health_error = status.health(status.at).err();
         let is_overdue = status.failure_ping_at.is_some_and(|at| at <= status.at);
@@ -104,10 +104,16 @@ impl Notifications {
             self.ping(status, None);
         }
 
+        self.repeat_alarms(status);
+        self.report_records(status);
+    }
+
+    /// Sends the daemon's alarms again that have not arrived, if they are due.
+    pub(super) fn repeat_alarms(&mut self, status: &DaemonStatus) {
+        self.reported_at = status.at;
         for (target, events) in self.take_due_alarms(status) {
             self.notifier.notify_target(&target, &events);
         }
-        self.report_records(status);
     }
 
     /// When [`Self::round_ended`] has something to do, in seconds since 1970-01-01 UTC.

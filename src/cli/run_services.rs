@@ -106,6 +106,7 @@ impl DaemonHost for RunServices {
         match event {
             RoundEvent::Began => self.notifications.round_began(),
             RoundEvent::Ended(status) => self.notifications.round_ended(status),
+            RoundEvent::EndedOnStandby(status) => self.notifications.repeat_alarms(status),
         }
     }
 

@@ -23,6 +23,9 @@ pub enum RoundEvent {
     Began,
     /// A round has ended, or it is time for [`DaemonHost::next_report`]. Contains the new status.
     Ended(Arc<DaemonStatus>),
+    /// The same, if the last known writer is another replica. That one sends the pings and the
+    /// status: a success from here would hide its failure or its silence.
+    EndedOnStandby(Arc<DaemonStatus>),
 }
 
 /// The other parts of the process in which the daemon runs: log, history, notifications, triggers

@@ -109,8 +109,8 @@ pub(super) struct Daemon {
     state: StateHandle,
     /// Stores the state for other replicas during the current term.
     lease: Option<LeaseStateWriter>,
-    /// Whether the last writer that this replica has seen is another one. The pings are then left
-    /// to it, even while the lease cannot be used: a success would hide its failure or its silence.
+    /// Whether the last writer that this replica has seen is another one. That stays true while the
+    /// lease cannot be used.
     was_standby: bool,
     lift_suspensions: bool,
     reload: ReloadState,
@@ -405,7 +405,9 @@ impl Daemon {
             dns.name_servers = Arc::new(self.name_servers.clone());
         }
 
-        self.notify_round(&RoundEvent::Began);
+        if !self.was_standby {
+            self.dependencies.host.borrow_mut().notify_round(&RoundEvent::Began);
+        }
         let interrupt = round.interrupt.clone();
         let task =
             tokio::spawn(self.dependencies.actions.round(round, cause, self.late_sender.clone()));
@@ -559,13 +561,6 @@ impl Daemon {
             self.recorder.note_confirmation(&record_key, confirmation);
         }
         self.publish_status();
-    }
-
-    /// Forwards the start or the end of a round, unless another replica does.
-    fn notify_round(&mut self, event: &RoundEvent) {
-        if !self.was_standby {
-            self.dependencies.host.borrow_mut().notify_round(event);
-        }
     }
 
     /// Logs the notifications of the scheduler and forwards them together, because they may have

@@ -15,7 +15,9 @@ impl Daemon {
             && self.recorder.is_complete()
         {
             let status = self.snapshot.borrow().clone();
-            self.notify_round(&RoundEvent::Ended(status));
+            let ended =
+                if self.was_standby { RoundEvent::EndedOnStandby } else { RoundEvent::Ended };
+            self.dependencies.host.borrow_mut().notify_round(&ended(status));
         }
     }
 
@@ -23,7 +25,7 @@ impl Daemon {
     pub(super) fn next_report(&self) -> Option<Instant> {
         let at = self.dependencies.host.borrow().next_report()?;
         let is_on_its_way = self.round_report_due || self.running.is_some();
-        if is_on_its_way || self.was_standby || !self.recorder.is_complete() {
+        if is_on_its_way || !self.recorder.is_complete() {
             return None;
         }
 
