@@ -247,8 +247,8 @@ fn exit_code(
     if is_incomplete || is_wrong_in_dns { Exit::TemporaryFailure } else { exit }
 }
 
-/// Evaluates an update, and writes the history and the state. Adds a note for each file that cannot
-/// be written.
+/// Evaluates an update, and writes the history and the state. Adds a note if later runs or other
+/// replicas will not know the result.
 fn save(
     outcome: &mut CommandOutcome,
     settings: &Settings,
@@ -292,6 +292,14 @@ fn save(
         outcome.notes.push(note(
             "without a saved state, each run sends a failed update again, and providers ban \
              clients for that; make `state_dir` writable",
+        ));
+    }
+
+    let is_updated = |record: &RecordEvent| record.outcome.severity() == OutcomeSeverity::Updated;
+    if settings.general.lease.value.is_some() && records.iter().any(is_updated) {
+        outcome.notes.push(note(
+            "`update` does not use the lease, so replicas in other pods do not learn of this \
+             change; run it only in the pod that `dynflare status` names as the writer",
         ));
     }
     evaluation

@@ -6,9 +6,11 @@ use crate::support::lab::{Lab, TOKEN};
 use crate::support::receiver::{receiver, wait_for};
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
+use dynflare_testkit::dyndns2::FakeDyndns2;
 use rustix::fs::inotify::{self, CreateFlags, WatchFlags};
 use rustix::process::Signal;
-use std::fs::File;
+use serde_json::json;
+use std::fs::{self, File};
 use std::io::Read;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -44,8 +46,13 @@ fn say(lab: &Lab, address: &str) {
 
 /// Waits until the record has this address.
 async fn published(lab: &Lab, address: &str) {
+    let values = || lab.cloudflare.contents("example.org", "home.example.org", "A");
+    wait_for_address(address, || values().join(" ")).await;
+}
+
+async fn wait_for_address(address: &str, current: impl Fn() -> String) {
     let is_published = async {
-        while lab.cloudflare.contents("example.org", "home.example.org", "A") != [address] {
+        while current() != address {
             sleep(Duration::from_millis(20)).await;
         }
     };
@@ -185,8 +192,12 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
     allow(r#"["get"]"#);
 
     let (server, mut pings) = receiver().await;
-    let monitor = format!("[notify.healthchecks]\nping_url = \"{}/ping\"\n", server.base());
-    lab.folder.file("dynflare.toml", &(lab.config(SETTINGS) + &monitor));
+    let base = server.base();
+    let targets = format!(
+        "[notify.healthchecks]\nping_url = \"{base}/ping\"\n\
+         [notify.webhook]\nwebhook_url = \"{base}/phone\"\n"
+    );
+    lab.folder.file("dynflare.toml", &(lab.config(SETTINGS) + &targets));
     let mut second = Replica::start(&lab, &cluster, ("refused", "pod-2"), OTHER_TOKEN);
     second.says("standby: `pod-1`").await;
     sleep_until_checked(&second).await;
@@ -202,6 +213,16 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
     assert!(!status.contains("standby"), "{status}");
     assert_eq!(pings.try_recv().ok(), None, "a success would hide that the writer is gone");
 
+    // No other replica can repeat an alarm of this one that has not arrived.
+    let record = json!({ "account": "cloudflare", "name": "home.example.org", "type": "A" });
+    let event = json!({ "at": 1, "record": record, "kind": "failing", "times": 3, "since": 1, "cause": "" });
+    let alarms =
+        json!({ "version": 1, "alarms": [{ "target": "webhook", "due": 1, "event": event }] });
+    fs::write(second.state_file("notifications.json"), alarms.to_string()).expect("writable");
+    second.signal(Signal::USR1);
+    let alarm = wait_for(&mut pings, "/phone").await;
+    assert!(alarm.contains("no valid Kubernetes lease"), "{alarm}");
+
     allow(r#"["get", "patch"]"#);
     published(&lab, "203.0.113.8").await;
     wait_for(&mut pings, "/ping OK").await;
@@ -211,20 +232,34 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
 async fn nothing_is_written_while_the_api_server_does_not_answer() {
     let Some(mut cluster) = TestCluster::start() else { return };
     prepare_namespace(&cluster, "outage");
-    let lab = world().await;
+    let lab = Lab::new().await;
+    let provider = FakeDyndns2::start("Basic dXNlcjpzZWNyZXQ=", &["home.example.org"]).await;
+    let account = format!(
+        "[providers.home]\n\
+         type = \"dyndns2\"\n\
+         server = \"dyn.example.org\"\n\
+         base_url = \"{}\"\n\
+         username = \"user\"\n\
+         password = \"secret\"\n",
+        provider.base()
+    );
+    let settings = SETTINGS.replace("cloudflare:", "home:");
+    lab.folder.file("dynflare.toml", &(lab.config(&settings) + &account));
+    let address = || provider.address("home.example.org");
     let mut replica = Replica::start(&lab, &cluster, ("outage", "pod-1"), TOKEN);
-    replica.says(IS_WRITER).await;
-    published(&lab, "203.0.113.7").await;
+    replica.says("203.0.113.7").await;
 
+    // The lease is still valid, but the next writer would not know of this update.
     cluster.suspend();
-    let line = replica.says("this replica changes no records").await;
-    assert!(line.contains("within 3 s"), "{line}");
     say(&lab, "203.0.113.8");
     replica.signal(Signal::USR1);
+    let line = replica.says("this replica changes no records").await;
+    assert!(line.contains("within 3 s"), "{line}");
+    assert_eq!(address(), "203.0.113.7");
     replica.says("this replica has no valid Kubernetes lease").await;
-    assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
+    assert_eq!(address(), "203.0.113.7");
     cluster.resume();
-    published(&lab, "203.0.113.8").await;
+    wait_for_address("203.0.113.8", address).await;
 
     // A restart of the server that is shorter than the lease has no effect.
     replica.new_lines();
@@ -232,5 +267,21 @@ async fn nothing_is_written_while_the_api_server_does_not_answer() {
     cluster.restart();
     say(&lab, "203.0.113.9");
     replica.signal(Signal::USR1);
-    published(&lab, "203.0.113.9").await;
+    wait_for_address("203.0.113.9", address).await;
+}
+
+#[tokio::test]
+async fn an_update_by_hand_says_that_other_replicas_do_not_learn_of_its_change() {
+    let lab = world().await;
+    let settings = format!("lease = \"dynflare-writer\"\n{SETTINGS}");
+    let note = "note: `update` does not use the lease";
+
+    let ran = lab.run(&settings, &["update"]).await.exits(0);
+    assert!(ran.stderr.contains(note), "{ran:?}");
+    let ran = lab.run(&settings, &["update"]).await.exits(0);
+    assert!(!ran.stderr.contains(note), "nothing has changed: {ran:?}");
+
+    say(&lab, "203.0.113.8");
+    let ran = lab.run(SETTINGS, &["update"]).await.exits(0);
+    assert!(!ran.stderr.contains(note), "there is no lease: {ran:?}");
 }
