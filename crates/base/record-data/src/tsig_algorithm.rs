@@ -17,10 +17,9 @@ pub enum TsigAlgorithm {
     Sha1,
 }
 
-/// The name of an algorithm that is not supported.
-#[derive(Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the algorithm {0:?} is not supported: use hmac-sha256, hmac-sha384 or hmac-sha512")]
-pub struct UnsupportedTsigAlgorithm(String);
+/// A text names no supported algorithm.
+#[derive(Debug, PartialEq, Eq)]
+pub struct UnsupportedTsigAlgorithm;
 
 impl TsigAlgorithm {
     /// Its name in wire form.
@@ -47,7 +46,7 @@ impl FromStr for TsigAlgorithm {
             "sha384" => Ok(Self::Sha384),
             "sha512" => Ok(Self::Sha512),
             "sha1" => Ok(Self::Sha1),
-            _ => Err(UnsupportedTsigAlgorithm(text.to_owned())),
+            _ => Err(UnsupportedTsigAlgorithm),
         }
     }
 }
@@ -57,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_error_for_an_unknown_algorithm_lists_the_supported_ones() {
+    fn only_the_supported_algorithms_are_read() {
         for (given, expected) in [
             ("hmac-sha256", TsigAlgorithm::Sha256),
             ("HMAC-SHA384.", TsigAlgorithm::Sha384),
@@ -67,14 +66,7 @@ mod tests {
             assert_eq!(given.parse(), Ok(expected));
         }
         for wrong in ["hmac-md5", "hmac-md5.sig-alg.reg.int", "gss-tsig"] {
-            let error = wrong.parse::<TsigAlgorithm>().expect_err("not supported");
-            assert_eq!(
-                error.to_string(),
-                format!(
-                    "the algorithm {wrong:?} is not supported: use hmac-sha256, hmac-sha384 or \
-                     hmac-sha512"
-                )
-            );
+            assert_eq!(wrong.parse::<TsigAlgorithm>(), Err(UnsupportedTsigAlgorithm));
         }
     }
 }

@@ -18,7 +18,8 @@ use serde_json::{Value, json};
 use std::fmt;
 
 /// One error or note about the configuration.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{}", self.render(ColourMode::Never))]
 pub struct Diagnostic {
     /// The message and its hint. An error stops the program.
     pub problem: Problem,
@@ -168,12 +169,6 @@ impl Diagnostic {
             "label": null,
             "hint": self.hint(),
         })
-    }
-}
-
-impl fmt::Display for Diagnostic {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.render(ColourMode::Never))
     }
 }
 

@@ -99,7 +99,7 @@ pub use file::belongs_to_other_client;
 pub use file::{
     MAX_SIZE as MAX_CONFIG_SIZE, default_config_paths, read_config_bytes, read_config_text,
 };
-pub use general::{AddressDisclosure, GeneralSettings, KEYS};
+pub use general::{AddressDisclosure, KEYS};
 pub use inherited::{InheritedSocket, inherited};
 pub use installation::{Installation, InstallationKind, is_root};
 pub use key::ConfigKey;
@@ -108,14 +108,13 @@ pub use load::{
     service_notice, state_dir,
 };
 pub use numbered_names::unused_name;
-pub use options::{AUTOMATIC_TTL, OPTIONS, RecordOption};
+pub use options::{AUTOMATIC_TTL, OPTIONS};
 pub use origin::{Origin, Setting};
 pub use provider_support::supports_option;
-pub use proxies::ProxySettings;
 pub use record::RecordSettings;
 pub use secret::{
-    credential_name, is_readable_by_all, protect_command, secret_from_argument,
-    secret_from_prompt_answer, secret_from_variables,
+    credential_name, is_readable_by_all, secret_from_argument, secret_from_prompt_answer,
+    secret_from_variables,
 };
 pub use secret_files::{secret_files, server_files};
 pub use selector::RecordSelector;

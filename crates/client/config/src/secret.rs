@@ -592,7 +592,7 @@ pub(super) fn passed_credential(path: &Path, environment: &Environment) -> Optio
 }
 
 /// The command that hides a file from other users, but not from the service, in backquotes.
-pub fn protect_command(path: &Path) -> String {
+pub(super) fn protect_command(path: &Path) -> String {
     if let Some(container) = Installation::current().container() {
         return container.protect_commands();
     }

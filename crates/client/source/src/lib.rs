@@ -47,7 +47,6 @@ pub use filters::AddressFilters;
 pub use interface::InterfaceSpecError;
 pub use pattern::LinePattern;
 pub use settings::SourceSettings;
-pub use spec::SpecError;
 pub use table::{BuiltInSource, SOURCES, SharedRiskGroup, SourceKind};
 use text::{excerpt, not_an_address, one_address};
 

@@ -45,7 +45,6 @@ mod update;
 mod zone;
 
 pub use change::{ChangeError, ZoneRrSetChange};
-pub use commit::PreparedDnsUpdate;
 pub use dynflare_record_data::TsigAlgorithm;
 pub use server::{DnsRequestOutcome, DnsTransport, NameServer, ServedZoneInfo};
 pub use settings::{

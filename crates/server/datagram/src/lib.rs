@@ -19,4 +19,4 @@ mod stop;
 pub use bind::{bind, distinct_addresses};
 pub use joined_thread::JoinedThread;
 pub use rate::{AllowedRate, KeyedRateLimiter, client_subnet};
-pub use server::{DatagramServer, IncomingDatagram, ReplyHandle};
+pub use server::{DatagramServer, IncomingDatagram};

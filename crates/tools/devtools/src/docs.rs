@@ -72,7 +72,7 @@ fn metrics() -> String {
     );
     let rows = status_server::metrics::METRICS.iter().map(|metric| {
         let labels: Vec<String> = metric.labels.iter().map(|label| format!("`{label}`")).collect();
-        let name = format!("`{}`", metric.full_name());
+        let name = format!("`{}`", metric.kind.full_name(metric.name));
         vec![name, metric.kind.as_str().to_owned(), labels.join(", "), metric.help.to_owned()]
     });
     add_table(&mut page, &["metric", "type", "labels", "description"], rows);

@@ -9,7 +9,6 @@ use dynflare_core::address::Family;
 impl NetworkSnapshot {
     /// The interface `lan0` with default routes and these addresses. Each has a text, the kernel's
     /// flags and the preferred lifetime in seconds.
-    #[doc(hidden)]
     pub fn sample(addresses: &[(&str, u32, u32)]) -> Self {
         let interface_address = |(text, flags, preferred): &(&str, u32, u32)| {
             let (address, length) = text.split_once('/').expect("an address and a length");
@@ -40,7 +39,6 @@ impl NetworkSnapshot {
     }
 
     /// Sets when each address was created and renewed, in seconds since the start of the system.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_times(mut self, times: &[(u32, u32)]) -> Self {
         let time = |seconds: u32| KernelTime(seconds.wrapping_mul(100));

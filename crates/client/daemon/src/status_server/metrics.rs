@@ -67,11 +67,6 @@ impl Metric {
         Self { name, kind, help, labels, samples }
     }
 
-    /// The complete name, as used in queries.
-    pub fn full_name(&self) -> String {
-        self.kind.full_name(self.name)
-    }
-
     fn family(&self, status: &DaemonStatus, now: u64) -> MetricFamily {
         let Self { name, kind, help, labels, samples } = *self;
         let with_label = |label: &String, value: u64| (vec![label.clone()], to_sample_value(value));
