@@ -215,7 +215,9 @@ async fn a_replica_that_cannot_take_over_an_expired_lease_says_why() {
 
     // No other replica can repeat an alarm of this one that has not arrived.
     let record = json!({ "account": "cloudflare", "name": "home.example.org", "type": "A" });
-    let event = json!({ "at": 1, "record": record, "kind": "failing", "times": 3, "since": 1, "cause": "" });
+    let event = json!({
+        "at": 1, "record": record, "kind": "failing", "times": 3, "since": 1, "cause": "unknown",
+    });
     let alarms =
         json!({ "version": 1, "alarms": [{ "target": "webhook", "due": 1, "event": event }] });
     fs::write(second.state_file("notifications.json"), alarms.to_string()).expect("writable");
