@@ -26,6 +26,6 @@ pub use token_bucket::TokenBucket;
 use core::time::Duration;
 
 /// Converts a duration to whole milliseconds, limited to `u64::MAX`.
-fn millis(span: Duration) -> u64 {
+pub fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }

@@ -1,6 +1,6 @@
 //! The clock of the daemon. The scheduler receives the time from here and reads no clock itself.
 
-use dynflare_core::pacing::MonotonicTime;
+use dynflare_core::pacing::{MonotonicTime, millis};
 use dynflare_core::scheduler::CurrentTime;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -19,8 +19,8 @@ impl DaemonClock {
     }
 
     pub(super) fn now(&self) -> CurrentTime {
-        let millis = u64::try_from(self.start.elapsed().as_millis()).unwrap_or(u64::MAX);
-        CurrentTime { at: MonotonicTime::from_millis(millis), wall: (self.wall)() }
+        let at = MonotonicTime::from_millis(millis(self.start.elapsed()));
+        CurrentTime { at, wall: (self.wall)() }
     }
 
     /// Converts a moment of the scheduler to a timer. Distant moments are limited to some decades.

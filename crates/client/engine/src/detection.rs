@@ -4,6 +4,7 @@ use dynflare_core::address::{DetectedAddress, Family, Prefix};
 use dynflare_core::desired::AgreedAddresses;
 use dynflare_core::detour::{Detour, DetourDecision, PublishedMatch};
 use dynflare_core::fault::Fault;
+use dynflare_core::pacing::millis;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, Verdict};
 use dynflare_core::uplink::DetectionPath;
 use dynflare_source::{AnswerDetails, Detection, Source, SourceAnswer};
@@ -278,7 +279,7 @@ impl DetectionReport {
                 Ok(opinion) => SourceOutcome::Answered(*opinion),
                 Err(failure) => SourceOutcome::Failed(&failure.fault),
             };
-            let took_ms = u64::try_from(answer.duration.as_millis()).ok();
+            let took_ms = Some(millis(answer.duration));
             SourceReport { source: self.source(answer.source), outcome, took_ms }
         });
         let has_no_answer =

@@ -1,6 +1,7 @@
 //! Decides whether and when a failed message is sent again. The target's task does the waiting.
 
 use dynflare_core::fault::{Fault, FaultClass, RetryCondition};
+use dynflare_core::pacing::millis;
 use std::time::Duration;
 
 /// The maximum number of attempts.
@@ -33,7 +34,7 @@ pub(super) fn retry_delay(
         return None;
     }
     let delay = FIRST_DELAY * 4_u32.pow(attempt.saturating_sub(1));
-    let half = u64::try_from(delay.as_millis() / 2).unwrap_or(u64::MAX).max(1);
+    let half = millis(delay / 2).max(1);
     let delay = delay.saturating_sub(Duration::from_millis(random % half));
     let delay = delay.max(fault.retry_after.unwrap_or_default());
     (delay <= MAX_DELAY).then_some(delay)

@@ -10,6 +10,7 @@ use crate::style::Style;
 use crate::{time_format, words};
 use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::dns_state::DnsState;
+use dynflare_core::pacing::millis;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
@@ -352,7 +353,7 @@ impl AddressStatus {
             self.quorum = to_u32(verdict.quorum);
         }
 
-        let took_ms = u64::try_from(report.detection.duration.as_millis()).unwrap_or(u64::MAX);
+        let took_ms = millis(report.detection.duration);
         self.recent.push(DetectionSummary { at: now, took_ms, agreed });
         self.recent.drain(..self.recent.len().saturating_sub(Self::RECENT));
         if agreed && !report.is_held() {

@@ -3,6 +3,7 @@
 use crate::confirm::ask::ConfirmationAnswer;
 use crate::confirm::servers::ServerSearchOutcome;
 use crate::confirm::{Confirmation, ConfirmationState};
+use dynflare_core::pacing::millis;
 use std::net::SocketAddr;
 use tokio::time::Instant;
 
@@ -108,9 +109,8 @@ impl ServerConfirmations {
             .filter_map(|server| server.confirmed_at)
             .max()
             .unwrap_or(self.start);
-        let duration = u64::try_from((last - self.start).as_millis()).unwrap_or(u64::MAX);
         Confirmation {
-            took_ms: Some(duration),
+            took_ms: Some(millis(last - self.start)),
             ..self.confirmation(ConfirmationState::Confirmed, None)
         }
     }

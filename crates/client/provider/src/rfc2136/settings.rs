@@ -136,7 +136,7 @@ impl TsigKey {
 }
 
 /// The address of a server.
-#[derive(Debug, PartialEq, Eq, derive_more::Deref, derive_more::Display)]
+#[derive(Debug, PartialEq, Eq, derive_more::Deref)]
 pub struct Rfc2136Server(pub Endpoint);
 
 impl Rfc2136Settings {
