@@ -112,8 +112,19 @@ pub(super) async fn run(
 
     // Only an update saves its outcome and sends notifications.
     if let Some(notifications) = &mut notifications {
-        let has_news_for_daemon =
-            outcome.round.records.iter().any(|record| changes_verdict(record, &state.lock()));
+        let records = &outcome.round.records;
+        // Only the daemon can pass a change to the other replicas.
+        let has_news_for_replicas = settings.general.lease.value.is_some()
+            && records.iter().any(|record| record.outcome.severity() == OutcomeSeverity::Updated);
+        let has_news_for_daemon = has_news_for_replicas
+            || records.iter().any(|record| changes_verdict(record, &state.lock()));
+        if has_news_for_replicas {
+            outcome.notes.push(note(
+                "`update` does not use the lease; the other replicas only learn of this change if \
+                 it ran in the pod that `dynflare status` names as the writer",
+            ));
+        }
+
         let evaluation = save(&mut outcome, &settings, &setup, &state, output);
         let events = evaluation.events.iter().chain(&evaluation.dns_events);
         outcome.recovered = events.filter(|event| event.details.is_recovered()).cloned().collect();
@@ -247,8 +258,8 @@ fn exit_code(
     if is_incomplete || is_wrong_in_dns { Exit::TemporaryFailure } else { exit }
 }
 
-/// Evaluates an update, and writes the history and the state. Adds a note if later runs or other
-/// replicas will not know the result.
+/// Evaluates an update, and writes the history and the state. Adds a note for each file that cannot
+/// be written.
 fn save(
     outcome: &mut CommandOutcome,
     settings: &Settings,
@@ -292,14 +303,6 @@ fn save(
         outcome.notes.push(note(
             "without a saved state, each run sends a failed update again, and providers ban \
              clients for that; make `state_dir` writable",
-        ));
-    }
-
-    let is_updated = |record: &RecordEvent| record.outcome.severity() == OutcomeSeverity::Updated;
-    if settings.general.lease.value.is_some() && records.iter().any(is_updated) {
-        outcome.notes.push(note(
-            "`update` does not use the lease, so replicas in other pods do not learn of this \
-             change; run it only in the pod that `dynflare status` names as the writer",
         ));
     }
     evaluation

@@ -44,19 +44,36 @@ fn say(lab: &Lab, address: &str) {
     (0..5).for_each(|source| lab.say(source, address));
 }
 
-/// Waits until the record has this address.
-async fn published(lab: &Lab, address: &str) {
-    let values = || lab.cloudflare.contents("example.org", "home.example.org", "A");
-    wait_for_address(address, || values().join(" ")).await;
+/// Starts a dyndns2 server, and writes a configuration whose record is there.
+async fn write_only_provider(lab: &Lab, settings: &str) -> FakeDyndns2 {
+    let provider = FakeDyndns2::start("Basic dXNlcjpzZWNyZXQ=", &["home.example.org"]).await;
+    let account = format!(
+        "[providers.home]\n\
+         type = \"dyndns2\"\n\
+         server = \"dyn.example.org\"\n\
+         base_url = \"{}\"\n\
+         username = \"user\"\n\
+         password = \"secret\"\n",
+        provider.base()
+    );
+    let settings = settings.replace("cloudflare:", "home:");
+    lab.folder.file("dynflare.toml", &(lab.config(&settings) + &account));
+    provider
 }
 
-async fn wait_for_address(address: &str, current: impl Fn() -> String) {
-    let is_published = async {
-        while current() != address {
+/// Waits until the record at Cloudflare has this address.
+async fn published(lab: &Lab, address: &str) {
+    let values = || lab.cloudflare.contents("example.org", "home.example.org", "A");
+    wait_until(&format!("{address} is published"), || values() == [address]).await;
+}
+
+async fn wait_until(what: &str, is_true: impl Fn() -> bool) {
+    let wait = async {
+        while !is_true() {
             sleep(Duration::from_millis(20)).await;
         }
     };
-    timeout(PATIENCE, is_published).await.unwrap_or_else(|_| panic!("{address} is not published"));
+    timeout(PATIENCE, wait).await.expect(what);
 }
 
 #[tokio::test]
@@ -235,18 +252,7 @@ async fn nothing_is_written_while_the_api_server_does_not_answer() {
     let Some(mut cluster) = TestCluster::start() else { return };
     prepare_namespace(&cluster, "outage");
     let lab = Lab::new().await;
-    let provider = FakeDyndns2::start("Basic dXNlcjpzZWNyZXQ=", &["home.example.org"]).await;
-    let account = format!(
-        "[providers.home]\n\
-         type = \"dyndns2\"\n\
-         server = \"dyn.example.org\"\n\
-         base_url = \"{}\"\n\
-         username = \"user\"\n\
-         password = \"secret\"\n",
-        provider.base()
-    );
-    let settings = SETTINGS.replace("cloudflare:", "home:");
-    lab.folder.file("dynflare.toml", &(lab.config(&settings) + &account));
+    let provider = write_only_provider(&lab, SETTINGS).await;
     let address = || provider.address("home.example.org");
     let mut replica = Replica::start(&lab, &cluster, ("outage", "pod-1"), TOKEN);
     replica.says("203.0.113.7").await;
@@ -261,7 +267,7 @@ async fn nothing_is_written_while_the_api_server_does_not_answer() {
     replica.says("this replica has no valid Kubernetes lease").await;
     assert_eq!(address(), "203.0.113.7");
     cluster.resume();
-    wait_for_address("203.0.113.8", address).await;
+    wait_until("the new address is sent", || address() == "203.0.113.8").await;
 
     // A restart of the server that is shorter than the lease has no effect.
     replica.new_lines();
@@ -269,21 +275,30 @@ async fn nothing_is_written_while_the_api_server_does_not_answer() {
     cluster.restart();
     say(&lab, "203.0.113.9");
     replica.signal(Signal::USR1);
-    wait_for_address("203.0.113.9", address).await;
+    wait_until("the new address is sent", || address() == "203.0.113.9").await;
 }
 
 #[tokio::test]
-async fn an_update_by_hand_says_that_other_replicas_do_not_learn_of_its_change() {
-    let lab = world().await;
-    let settings = format!("lease = \"dynflare-writer\"\n{SETTINGS}");
-    let note = "note: `update` does not use the lease";
-
-    let ran = lab.run(&settings, &["update"]).await.exits(0);
-    assert!(ran.stderr.contains(note), "{ran:?}");
-    let ran = lab.run(&settings, &["update"]).await.exits(0);
-    assert!(!ran.stderr.contains(note), "nothing has changed: {ran:?}");
+async fn an_update_by_hand_in_the_pod_of_the_writer_reaches_the_lease() {
+    let Some(cluster) = TestCluster::shared() else { return };
+    prepare_namespace(&cluster, "by-hand");
+    let lab = Lab::new().await;
+    // The daemon does not notice the new address by itself.
+    let settings = SETTINGS.replace("\"10s\"", "\"off\"") + "\nlease = \"dynflare-writer\"";
+    let provider = write_only_provider(&lab, &settings).await;
+    let mut replica = Replica::start(&lab, &cluster, ("by-hand", "pod-1"), TOKEN);
+    replica.says("203.0.113.7").await;
 
     say(&lab, "203.0.113.8");
-    let ran = lab.run(SETTINGS, &["update"]).await.exits(0);
-    assert!(!ran.stderr.contains(note), "there is no lease: {ran:?}");
+    let config = lab.folder.path().join("dynflare.toml").display().to_string();
+    let note = "note: `update` does not use the lease";
+    let (output, code) = replica.ask(&["update", "--config", &config]).await;
+    assert!(code == 0 && output.contains(note), "{output}");
+    assert_eq!(provider.address("home.example.org"), "203.0.113.8");
+
+    let lease = || cluster.kubectl(&["get", "lease", "-n", "by-hand", "--output=json"], "");
+    wait_until("the lease has the address", || lease().contains("203.0.113.8")).await;
+
+    let (output, code) = replica.ask(&["update", "--config", &config]).await;
+    assert!(code == 0 && !output.contains(note), "nothing has changed: {output}");
 }
