@@ -171,7 +171,7 @@ impl Replica {
                 format!("standby: `{writer}` writes the records (lease `{name}`)")
             }
             LeaseRole::Unknown => {
-                let cause = status.cause.as_deref().unwrap_or("no answer from the API server");
+                let cause = status.cause.as_deref().unwrap_or("it is changing its owner");
                 format!(
                     "this replica changes no records, because it cannot use the lease `{name}`: \
                      {cause}"
@@ -184,20 +184,14 @@ impl Replica {
         Some(ReplicaChange { text, needs_round: is_new_term || previous.role != *role, new_term })
     }
 
-    /// Whether this replica may write.
-    pub(super) fn is_writer(&self) -> bool {
-        self.current.role == LeaseRole::Writer
+    /// What this replica may do.
+    pub(super) fn role(&self) -> LeaseRole {
+        self.current.role
     }
 
-    /// Whether another replica writes the records and sends the notifications.
-    pub(super) fn is_standby(&self) -> bool {
-        self.current.role == LeaseRole::Standby
-    }
-
-    /// The state of the replica that writes, if it is another one.
+    /// The state of the replica that writes, as last read.
     pub(super) fn writer_state(&self) -> Option<SavedState> {
-        let state = self.writer_state.borrow().clone().filter(|_| self.is_standby())?;
-        state_text::decode(&state).ok()
+        state_text::decode(self.writer_state.borrow().as_ref()?).ok()
     }
 
     /// The fault of a record that needs an update while the writer is unknown.
@@ -229,25 +223,35 @@ impl Replica {
 mod tests {
     use super::*;
 
+    impl Replica {
+        /// A replica without an API server, and a function that sets its role and term. The other
+        /// replica has an empty state.
+        pub(crate) fn scripted() -> (Self, impl Fn(LeaseRole, u64)) {
+            let state = || Some(state_text::encode(&SavedState::default()));
+            let update = move |role, term| LeaseUpdate {
+                role,
+                term,
+                status: LeaseStatus::default(),
+                inherited: state(),
+            };
+            let first = update(LeaseRole::Unknown, 0);
+            let (sender, updates) = watch::channel(first.clone());
+            let replica = Self {
+                requests: mpsc::unbounded_channel().0,
+                updates,
+                current: first,
+                adopted_term: 0,
+                writer_state: watch::channel(state()).1,
+                tenure: SharedTenure::default(),
+                keeper: JoinSet::new(),
+            };
+            (replica, move |role, term| drop(sender.send_replace(update(role, term))))
+        }
+    }
+
     #[test]
     fn each_term_adopts_the_state_of_the_previous_writer_once() {
-        let update = |role, term| LeaseUpdate {
-            role,
-            term,
-            status: LeaseStatus::default(),
-            inherited: None,
-        };
-        let first = update(LeaseRole::Unknown, 0);
-        let (sender, updates) = watch::channel(first.clone());
-        let mut replica = Replica {
-            requests: mpsc::unbounded_channel().0,
-            updates,
-            current: first,
-            adopted_term: 0,
-            writer_state: watch::channel(None).1,
-            tenure: SharedTenure::default(),
-            keeper: JoinSet::new(),
-        };
+        let (mut replica, set_role) = Replica::scripted();
         for (role, term, expected) in [
             (LeaseRole::Writer, 1, true),
             (LeaseRole::Unknown, 1, false),
@@ -257,7 +261,7 @@ mod tests {
             (LeaseRole::Writer, 2, true),
             (LeaseRole::Writer, 3, true),
         ] {
-            sender.send_replace(update(role, term));
+            set_role(role, term);
             let change = replica.adopt_update();
             let adopts = change.is_some_and(|change| change.new_term.is_some());
             assert_eq!(adopts, expected, "{role:?} in term {term}");

@@ -12,6 +12,8 @@ mod replica;
 mod round_reports;
 mod services;
 mod shutdown;
+#[cfg(test)]
+mod tests;
 mod triggers;
 
 use crate::actions::ConfigLoadResult;
@@ -25,6 +27,8 @@ use crate::recorder::{RecordNews, Recorder};
 use crate::translate;
 use crate::trigger::{self, Sentinel, Trigger};
 use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::lease::LeaseRole;
+use dynflare_core::pacing::millis;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{
     AttemptOutcome, DaemonEvent, DetectionPath, ReadPolicy, RoundCause, RoundReport, RoundTrigger,
@@ -90,6 +94,8 @@ struct ReloadState {
     is_requested: bool,
     /// Whether the configuration has to be read. Otherwise, only the services have changed.
     is_config_changed: bool,
+    /// Whether the next round retries the stopped updates, because the user has requested a reload.
+    lifts_suspensions: bool,
     /// The versions of the files when loading began.
     files: FileVersions,
 }
@@ -112,7 +118,9 @@ pub(super) struct Daemon {
     /// Whether the last writer that this replica has seen is another one. That stays true while the
     /// lease cannot be used.
     was_standby: bool,
-    lift_suspensions: bool,
+    /// Whether an incident lasts that this replica has reported while no writer was known. No other
+    /// replica has learned of that alarm, so this one must report its end.
+    has_own_alarm: bool,
     reload: ReloadState,
     service_reports: ServiceReports,
     /// The problems with services that have been reported.
@@ -174,7 +182,7 @@ impl Daemon {
             state,
             lease: None,
             was_standby: false,
-            lift_suspensions: false,
+            has_own_alarm: false,
             reload: ReloadState::default(),
             service_reports: ServiceReports::default(),
             service_problems: BTreeSet::new(),
@@ -388,7 +396,7 @@ impl Daemon {
         let managed = managed.collect();
         let records: Vec<usize> = records.into_iter().map(|(record, _)| record).collect();
 
-        if std::mem::take(&mut self.lift_suspensions) {
+        if std::mem::take(&mut self.reload.lifts_suspensions) {
             self.state.lock().lift_suspensions();
         }
         self.adopt_writer_state();
@@ -423,9 +431,9 @@ impl Daemon {
         let Some(running) = self.running.take() else { return RoundReport::default() };
         let now = self.clock.now().wall;
         self.round_report_due = true;
-        // A round that panicked reports nothing, which the scheduler handles.
-        let Ok(round) = result else { return RoundReport::default() };
         let mut report = RoundReport::default();
+        // A round that panicked reports nothing, which the scheduler handles.
+        let Ok(round) = result else { return report };
         for detection in &round.detections {
             self.recorder.note_detection(detection, now, &self.cleaner);
             report.agreed.extend(translate::agreed_opinion(detection));
@@ -449,7 +457,7 @@ impl Daemon {
             self.round_report_due = false;
             return report;
         }
-        let took_ms = u64::try_from(running.started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let took_ms = millis(running.started.elapsed());
         let status = &mut self.recorder.daemon;
         let cause = running.cause.as_str().to_owned();
         status.counters.rounds += 1;
@@ -572,7 +580,12 @@ impl Daemon {
         let log_events: Vec<LogEvent> =
             events.iter().map(|event| LogEvent::Incident(Box::new(event.clone()))).collect();
         self.log_events(&log_events);
-        self.publish_events(events);
+
+        self.has_own_alarm |= self.role() == LeaseRole::Unknown;
+        if self.has_own_alarm || !self.is_standby() {
+            self.dependencies.host.borrow_mut().publish_events(events, &self.cleaner);
+        }
+        self.has_own_alarm &= self.state.lock().troubles.all().next().is_some();
     }
 
     fn log_events(&self, events: &[LogEvent]) {
@@ -630,7 +643,7 @@ impl Daemon {
         if let Some(warning) = self.lease.as_ref().and_then(LeaseStateWriter::take_warning) {
             self.log_notice(warning);
         }
-        self.recorder.daemon.lease = self.dependencies.replica.as_ref().map(Replica::status);
+        self.recorder.daemon.lease = self.replica().map(Replica::status);
         let status = self.recorder.status(self.clock.now());
         self.dependencies.service.update(&status);
         self.snapshot.send_replace(status);

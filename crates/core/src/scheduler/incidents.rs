@@ -36,12 +36,10 @@ impl Scheduler {
 
     /// Continues the work of another replica, with its incidents. All records are read again.
     pub fn take_over(&mut self, incidents: &Incidents, now: CurrentTime) {
-        for (scheduled, job) in self.settings.records.iter().zip(&mut self.jobs) {
+        for job in &mut self.jobs {
             *job = core::mem::take(job).reset().without_incident();
-            if let Some(incident) = incidents.of(&scheduled.place) {
-                job.resume_incident(incident.incident, now);
-            }
         }
+        self.sync_incidents(incidents, now);
     }
 
     /// Whether a record is suspended for a permanent reason. A concurrent process may notice first

@@ -4,27 +4,38 @@
 use crate::lease::{LeaseStateWriter, Replica};
 use crate::run::Daemon;
 use dynflare_config::Settings;
+use dynflare_core::lease::LeaseRole;
 use dynflare_core::scheduler::{DaemonEvent, RoundTrigger};
 use dynflare_engine::round::RoundMode;
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use std::sync::Arc;
 
 impl Daemon {
+    /// This process as a replica. `None` without a lease.
+    pub(super) fn replica(&self) -> Option<&Replica> {
+        self.dependencies.replica.as_ref()
+    }
+
+    /// What this process may do. Without a lease, it is the only writer.
+    pub(super) fn role(&self) -> LeaseRole {
+        self.replica().map_or(LeaseRole::Writer, Replica::role)
+    }
+
     /// Whether another replica writes the records and sends the notifications.
     pub(super) fn is_standby(&self) -> bool {
-        self.dependencies.replica.as_ref().is_some_and(Replica::is_standby)
+        self.role() == LeaseRole::Standby
     }
 
     /// What a round does with the required changes.
     pub(super) fn round_mode(&self) -> RoundMode {
-        let is_writer = self.dependencies.replica.as_ref().is_none_or(Replica::is_writer);
-        if is_writer { RoundMode::Apply } else { RoundMode::Plan }
+        if self.role() == LeaseRole::Writer { RoundMode::Apply } else { RoundMode::Plan }
     }
 
     /// While another replica writes, its state shows what it has sent to providers that do not
     /// return their records.
     pub(super) fn adopt_writer_state(&self) {
-        if let Some(mut shared) = self.dependencies.replica.as_ref().and_then(Replica::writer_state)
+        if self.is_standby()
+            && let Some(mut shared) = self.replica().and_then(Replica::writer_state)
         {
             let mut state = self.state.lock();
             // This replica observes the services itself.
@@ -56,6 +67,9 @@ impl Daemon {
         if let Some(mut inherited) = lease.inherited() {
             // This replica has observed the services differently, or not yet.
             inherited.services.note_interruption(self.settings.service_grace());
+            if self.has_own_alarm {
+                inherited.troubles = self.state.lock().troubles.clone();
+            }
             self.state.lock().adopt_shared_part(inherited);
         }
         self.lease = Some(lease);
@@ -83,7 +97,7 @@ impl Daemon {
 
     /// Reports that another lease in a new configuration has no effect yet.
     pub(super) fn check_lease_setting(&self, settings: &Settings) {
-        let current = self.dependencies.replica.as_ref().map(|replica| replica.status().name);
+        let current = self.replica().map(|replica| replica.status().name);
         if settings.general.lease.value != current {
             self.log_notice("restart the daemon to apply the changed setting `lease`".to_owned());
         }
@@ -91,9 +105,10 @@ impl Daemon {
 
     /// If a record needs an update and no replica is known to make it, this is a failure.
     pub(super) fn check_writer(&self, event: &mut RecordEvent) {
-        let replica = self.dependencies.replica.as_ref();
-        let unknown = replica.filter(|replica| !replica.is_writer() && !replica.is_standby());
-        if let (RecordOutcome::Pending(..), Some(replica)) = (&event.outcome, unknown) {
+        if let RecordOutcome::Pending(..) = event.outcome
+            && let Some(replica) = self.replica()
+            && replica.role() == LeaseRole::Unknown
+        {
             event.outcome =
                 RecordOutcome::Failed(replica.unknown_writer_fault(), ApplyProgress::Nothing);
         }

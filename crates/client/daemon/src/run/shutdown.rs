@@ -13,9 +13,6 @@ use dynflare_report::history;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use futures_util::future::OptionFuture;
 
-#[cfg(test)]
-mod tests;
-
 impl Daemon {
     /// Cancels the running round. The provider may still apply its changes.
     pub(super) fn drop_round(&mut self) {
@@ -100,12 +97,13 @@ impl Daemon {
         }
         for managed in unconfirmed {
             if managed.policy.on_stop == CleanupPolicy::Delete {
-                let cause = "could not confirm the last update: the provider did not answer in \
-                             time, and the record may still exist";
+                let cause = "could not confirm the last update: it was not sent yet, or the \
+                             provider did not answer in time; the record may still exist";
                 self.report_possible_leftover(managed, cause);
             } else {
                 let record = RecordIdentity::from(&managed.account_rrset_key());
-                let text = "could not confirm the last update: the provider did not answer";
+                let text = "could not confirm the last update: it was not sent yet, or the \
+                            provider did not answer";
                 self.note_incident(&managed, text);
                 self.log_notice(format!("{record}: {text}"));
             }

@@ -21,7 +21,7 @@ impl Daemon {
             Trigger::Kick => DaemonEvent::Noticed(RoundTrigger::Kick),
             Trigger::Reload(reason) => {
                 // A changed file is no request by the user.
-                self.lift_suspensions |= reason == ReloadCause::Requested;
+                self.reload.lifts_suspensions |= reason == ReloadCause::Requested;
                 self.reload.is_requested |= reason == ReloadCause::Requested;
                 self.reload.is_config_changed = true;
                 DaemonEvent::ConfigChanged

@@ -1,13 +1,14 @@
-//! Tests what the daemon saves when it stops, while other processes use the same state directory.
+//! Tests the loop next to other processes: those with the same state directory, and other replicas.
 
 use crate::service::ServiceManager;
 use crate::trigger::{Sentinel, Trigger};
 use crate::{
     self as daemon, ConfigLoadResult, ConfigLoader, DaemonActions, DaemonDependencies, DaemonHost,
-    RoundEvent,
+    Replica, RoundEvent,
 };
 use dynflare_config::{self as config, ConfigArguments, Environment, SecretsToRead, Settings};
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::lease::LeaseRole;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::scheduler::{DetectionPath, RoundCause};
@@ -26,22 +27,28 @@ use std::net::IpAddr;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::{Notify, mpsc, watch};
 
-/// All updates fail, and the round at the end waits for a signal.
+/// All records fail unless `is_up_to_date`, and the round at the end waits for a signal.
 #[derive(Clone, Default)]
 struct Actions {
+    is_up_to_date: Arc<AtomicBool>,
     has_failed: Arc<Notify>,
     is_deleting: Arc<Notify>,
     may_end: Arc<Notify>,
 }
 
-fn outcome(round: &Round) -> RoundOutcome {
-    let fault = Fault::new(FaultClass::Denied, "the token is wrong");
+fn outcome(round: &Round, is_up_to_date: bool) -> RoundOutcome {
+    let outcome = if is_up_to_date {
+        RecordOutcome::Unchanged(vec!["203.0.113.7".to_owned()])
+    } else {
+        let fault = Fault::new(FaultClass::Denied, "the token is wrong");
+        RecordOutcome::Failed(fault, ApplyProgress::Nothing)
+    };
     let event = |record: &dynflare_engine::round::ManagedRecord| {
-        let outcome = RecordOutcome::Failed(fault.clone(), ApplyProgress::Nothing);
-        RecordEvent::new(record.account.clone(), record.template.key().clone(), outcome)
+        RecordEvent::new(record.account.clone(), record.template.key().clone(), outcome.clone())
     };
     RoundOutcome {
         records: round.records.iter().map(event).collect(),
@@ -65,7 +72,7 @@ impl DaemonActions for Actions {
         _: crate::LateResultSender,
     ) -> BoxFuture<'static, RoundOutcome> {
         self.has_failed.notify_one();
-        Box::pin(std::future::ready(outcome(&round)))
+        Box::pin(std::future::ready(outcome(&round, self.is_up_to_date.load(Ordering::SeqCst))))
     }
 
     fn withdraw(&self, round: Round) -> BoxFuture<'static, RoundOutcome> {
@@ -73,7 +80,7 @@ impl DaemonActions for Actions {
         Box::pin(async move {
             actions.is_deleting.notify_one();
             actions.may_end.notified().await;
-            outcome(&round)
+            outcome(&round, false)
         })
     }
 
@@ -86,12 +93,16 @@ impl DaemonActions for Actions {
     }
 }
 
-struct SilentHost;
+/// Keeps the events for the notifications.
+#[derive(Default)]
+struct Host(Vec<HistoryEvent>);
 
-impl DaemonHost for SilentHost {
+impl DaemonHost for Host {
     fn log_events(&self, _: &[LogEvent], _: &Cleaner) {}
 
-    fn publish_events(&mut self, _: &[HistoryEvent], _: &Cleaner) {}
+    fn publish_events(&mut self, events: &[HistoryEvent], _: &Cleaner) {
+        self.0.extend_from_slice(events);
+    }
 
     fn reconfigure(&mut self, _: &Settings) {}
 
@@ -108,7 +119,7 @@ fn dependencies(
     DaemonDependencies {
         actions: Box::new(actions.clone()),
         load_config: Arc::new(|| panic!("the configuration does not change")),
-        host: Rc::new(RefCell::new(SilentHost)),
+        host: Rc::new(RefCell::new(Host::default())),
         triggers,
         watcher_states: watch::channel(BTreeMap::new()).1,
         confirmation_settings: ConfirmationSettings::default(),
@@ -118,6 +129,16 @@ fn dependencies(
         wall_clock: || 1_800_000_000,
         seed: 1,
     }
+}
+
+fn settings(on_stop: &str) -> Settings {
+    let environment = Environment::from([
+        ("RECORDS", "cloudflare:example.org:A:home"),
+        ("CLOUDFLARE_API_TOKEN", "tok-en_1"),
+        ("DYNFLARE_ON_STOP", on_stop),
+    ]);
+    let settings = config::load(&environment, &ConfigArguments::default(), SecretsToRead::All);
+    settings.expect("the configuration is valid").0
 }
 
 fn key(name: &str) -> AccountRrSetKey {
@@ -138,13 +159,7 @@ fn publish(directory: &Path, name: &str) {
 #[tokio::test(start_paused = true)]
 async fn the_last_round_keeps_changes_of_other_processes() {
     let directory = tempfile::tempdir().expect("a temporary folder");
-    let environment = Environment::from([
-        ("RECORDS", "cloudflare:example.org:A:home"),
-        ("CLOUDFLARE_API_TOKEN", "tok-en_1"),
-        ("DYNFLARE_ON_STOP", "delete"),
-    ]);
-    let settings = config::load(&environment, &ConfigArguments::default(), SecretsToRead::All);
-    let (settings, _) = settings.expect("the configuration is valid");
+    let settings = settings("delete");
     publish(directory.path(), "home.example.org");
     let (actions, (sender, triggers)) = (Actions::default(), mpsc::channel(4));
     let (daemon, _status) =
@@ -166,4 +181,43 @@ async fn the_last_round_keeps_changes_of_other_processes() {
     for name in ["home.example.org", "other.example.org"] {
         assert_eq!(saved_state.managed_values(&key(name)), ["203.0.113.7"], "{name}");
     }
+}
+
+/// Runs a replica that has each of these roles for an hour, in which its record is up to date or
+/// fails. Returns for each of its notifications whether it is a recovery.
+async fn notifications(hours: &[(LeaseRole, bool)]) -> Vec<bool> {
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let (actions, (sender, triggers)) = (Actions::default(), mpsc::channel(4));
+    let (replica, set_role) = Replica::scripted();
+    let host = Rc::new(RefCell::new(Host::default()));
+    let dependencies = DaemonDependencies {
+        replica: Some(replica),
+        host: host.clone(),
+        ..dependencies(&actions, triggers, StateFile::open(directory.path()))
+    };
+    let (daemon, _status) = daemon::run(settings("keep"), dependencies);
+
+    let script = async {
+        for (role, is_up_to_date) in hours {
+            actions.is_up_to_date.store(*is_up_to_date, Ordering::SeqCst);
+            set_role(*role, u64::from(*role == LeaseRole::Writer));
+            tokio::time::sleep(Duration::from_secs(3_600)).await;
+        }
+        sender.send(Trigger::Stop).await.expect("the daemon runs");
+    };
+    tokio::join!(biased; script, daemon);
+    host.take().0.iter().map(|event| event.details.is_recovered()).collect()
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replica_reports_the_end_of_an_alarm_that_it_has_sent_without_the_lease() {
+    use LeaseRole::{Standby, Unknown, Writer};
+
+    for next_role in [Standby, Writer] {
+        let hours = [(Standby, true), (Unknown, false), (next_role, true)];
+        assert_eq!(notifications(&hours).await, [false, true], "{next_role:?}");
+    }
+
+    let hours = [(Unknown, false), (Standby, true), (Standby, false), (Standby, true)];
+    assert_eq!(notifications(&hours).await, [false, true], "the writer reports the second failure");
 }
