@@ -10,7 +10,9 @@ use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_policy::RecordPolicy;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
+use dynflare_engine::state::StateStore;
 use dynflare_messages::clean::Cleaner;
+use dynflare_net::BoxFuture;
 use dynflare_provider::push::{
     PushAdapter, PushFamilyScope, PushLimits, PushOutcome, PushUpdate, PushUpdateError,
     RefusalKind, ReplyScope, ShortDigest,
@@ -107,6 +109,7 @@ struct Home {
     refresh_after: Option<u64>,
     /// What DNS returns for `home`. `None` if it is not asked.
     in_dns: Option<&'static [&'static str]>,
+    store: Option<Arc<dyn StateStore>>,
     last: Option<FinishedRound>,
 }
 
@@ -122,6 +125,7 @@ impl Home {
             ipv6: "2001:db8::7",
             refresh_after: None,
             in_dns: None,
+            store: None,
             last: None,
         };
         assert_eq!(home.run(&["home A"]).await, ["home A"]);
@@ -135,6 +139,7 @@ impl Home {
         let mut play = Play {
             memory: self.state.clone(),
             now: self.now,
+            keeper: self.store.clone(),
             v4: Says::Address(self.address),
             v6: Says::Address(self.ipv6),
             conditions: RecordPolicy { refresh_after: self.refresh_after, ..Default::default() },
@@ -353,6 +358,32 @@ async fn an_unclear_update_is_not_repeated_once_dns_has_its_address() {
             assert_eq!(home.outcomes(), [outcome]);
         }
     }
+}
+
+/// The store of a replica that is not the writer.
+struct ExpiredLease;
+
+impl StateStore for ExpiredLease {
+    fn save(&self, _: SavedState) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
+
+    fn write_refusal(&self) -> Option<Fault> {
+        Some(Fault::new(FaultClass::Unavailable, "the lease has expired"))
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_former_writer_does_not_take_the_update_of_its_successor_for_its_own() {
+    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    home.provider.refusal = Some(("", SERVER_ERROR));
+    home.address = "203.0.113.8";
+    assert_eq!(home.run(&["home A"]).await, ["home A"]);
+
+    home.store = Some(Arc::new(ExpiredLease));
+    home.in_dns = Some(&["203.0.113.8"]);
+    assert_eq!(home.run(&["home A"]).await, [""; 0]);
+    assert_eq!(home.outcomes(), ["failed"]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -149,7 +149,7 @@ impl Replica {
     pub(super) fn adopt_update(&mut self) -> Option<ReplicaChange> {
         let update = self.updates.borrow_and_update().clone();
         let previous = std::mem::replace(&mut self.current, update);
-        let LeaseUpdate { role, status, term, inherited } = &self.current;
+        let LeaseUpdate { role, status, term, .. } = &self.current;
         // A term can begin with another role, if the lease has expired before the loop learns about
         // it.
         let is_new_term = self.adopted_term != *term && *role == LeaseRole::Writer;
@@ -178,10 +178,14 @@ impl Replica {
                 )
             }
         };
-        let permit = LeasePermit { tenure: Arc::clone(&self.tenure), term: *term };
-        let new_term = is_new_term
-            .then(|| LeaseStateWriter::new(self.requests.clone(), permit, inherited.as_deref()));
+        let new_term = is_new_term.then(|| self.state_writer());
         Some(ReplicaChange { text, needs_round: is_new_term || previous.role != *role, new_term })
+    }
+
+    /// The store of the current term. Before the first one, it permits no writes.
+    pub(super) fn state_writer(&self) -> LeaseStateWriter {
+        let permit = LeasePermit { tenure: Arc::clone(&self.tenure), term: self.current.term };
+        LeaseStateWriter::new(self.requests.clone(), permit, self.current.inherited.as_deref())
     }
 
     /// What this replica may do.

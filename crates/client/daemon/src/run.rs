@@ -155,8 +155,12 @@ impl Daemon {
         mut settings: Settings,
         dependencies: DaemonDependencies,
     ) -> (Self, watch::Receiver<Arc<DaemonStatus>>) {
-        let state = dependencies.state.clone();
+        let mut state = dependencies.state.clone();
+        if let Some(replica) = &dependencies.replica {
+            state = state.with_store(Arc::new(replica.state_writer()));
+        }
         services::restore(&mut settings, &mut state.lock());
+
         let budgets = RequestBudgets::new();
         let setup = RoundSetup::new(&settings, &budgets);
         let sentinel = Arc::new(sentinel(&settings, &setup));
@@ -613,7 +617,7 @@ impl Daemon {
         self.log_events(&[LogEvent::Notice(text)]);
     }
 
-    fn publish_events(&mut self, events: &[HistoryEvent]) {
+    fn publish_events(&self, events: &[HistoryEvent]) {
         if !self.is_standby() {
             self.dependencies.host.borrow_mut().publish_events(events, &self.cleaner);
         }

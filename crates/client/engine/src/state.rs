@@ -116,7 +116,7 @@ impl StateHandle {
     }
 
     /// Why no record may be written now. `None` if writing is permitted.
-    pub(crate) fn write_refusal(&self) -> Option<Fault> {
+    pub fn write_refusal(&self) -> Option<Fault> {
         self.store.as_ref()?.write_refusal()
     }
 

@@ -35,6 +35,7 @@ use tokio::sync::{Notify, mpsc, watch};
 #[derive(Clone, Default)]
 struct Actions {
     is_up_to_date: Arc<AtomicBool>,
+    was_permitted_to_write: Arc<AtomicBool>,
     has_failed: Arc<Notify>,
     is_deleting: Arc<Notify>,
     may_end: Arc<Notify>,
@@ -72,6 +73,8 @@ impl DaemonActions for Actions {
         _: crate::LateResultSender,
     ) -> BoxFuture<'static, RoundOutcome> {
         self.has_failed.notify_one();
+        let may_write = round.state.write_refusal().is_none();
+        self.was_permitted_to_write.fetch_or(may_write, Ordering::SeqCst);
         Box::pin(std::future::ready(outcome(&round, self.is_up_to_date.load(Ordering::SeqCst))))
     }
 
@@ -206,6 +209,9 @@ async fn notifications(hours: &[(LeaseRole, bool)]) -> Vec<bool> {
         sender.send(Trigger::Stop).await.expect("the daemon runs");
     };
     tokio::join!(biased; script, daemon);
+
+    let was_permitted = actions.was_permitted_to_write.load(Ordering::SeqCst);
+    assert!(!was_permitted, "no script has a valid lease, also before the first term");
     host.take().0.iter().map(|event| event.details.is_recovered()).collect()
 }
 

@@ -49,8 +49,12 @@ pub(super) async fn find<'a>(
 /// Whether the last update had these values and an unclear result, and DNS can show that it was
 /// applied.
 pub(super) fn can_settle_in_dns(PushTarget { account, record, key, values }: &PushTarget) -> bool {
-    let state = account.state();
+    // Another replica may have sent the address, and then it reports that.
+    if account.round().state.write_refusal().is_some() {
+        return false;
+    }
 
+    let state = account.state();
     let failure = state.failed_update(key).filter(|failure| !failure.is_known_refusal());
     let attempt = failure.and_then(|failure| failure.attempt.as_ref());
     let has_same_values = attempt.is_some_and(|attempt| attempt.values == *values);
