@@ -186,6 +186,23 @@ async fn refused_credentials_suspend_the_account_until_they_change() {
 }
 
 #[tokio::test]
+async fn one_unknown_reply_causes_no_alarm_in_the_runs_that_wait_after_it() {
+    let world = World::new().await;
+    world.run(HOME).await.exits(0);
+    world.targets();
+    world.says("203.0.113.8");
+    world.server.set_behaviour(Dyndns2Behaviour::Reply(200, "<html>Back soon</html>".to_owned()));
+
+    for _ in 0..4 {
+        world.run(HOME).await.exits(75);
+    }
+    assert_eq!(world.targets().len(), 1);
+    let history = world.run_as(HOME, PASSWORD, &["history", "--json"]).await.exits(0);
+    assert!(history.stdout.contains("203.0.113.7"), "{history:?}");
+    assert!(!history.stdout.contains("failing"), "{history:?}");
+}
+
+#[tokio::test]
 async fn force_in_a_crontab_repeats_a_final_refusal_at_most_hourly() {
     for reply in ["badauth", "abuse"] {
         let world = World::new().await;

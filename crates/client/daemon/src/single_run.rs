@@ -6,7 +6,7 @@ use crate::recorder::Recorder;
 use dynflare_config::Settings;
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::saved_state::SavedState;
-use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport};
+use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport, WaitOutcome};
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
@@ -46,6 +46,9 @@ pub fn evaluate_single_run(
     let mut events = Vec::new();
     let mut dns_events = Vec::new();
     for (record, event) in records.iter().enumerate() {
+        if let Some(wait) = event.wait.filter(|_| event.was_held) {
+            recorder.scheduler.note_wait(record, WaitOutcome::Held(wait));
+        }
         report.endings.push((record, recorder.records[record].note_attempt(event)));
         let news = recorder.note_result(record, event, state, now.wall, cleaner);
         events.extend(news.changes.into_iter().chain(news.warnings));

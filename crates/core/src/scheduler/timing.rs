@@ -88,6 +88,10 @@ pub(super) const IGNORED_BACKOFF: Backoff =
 /// seconds is not worth a notification.
 pub(super) const INCIDENT_DELAY: Duration = Duration::from_secs(60);
 
+/// The same after a check that has sent nothing because of a wait. The first waits are shorter, so
+/// the provider gets another request before the alarm.
+pub(super) const WAIT_DELAY: Duration = Duration::from_secs(300);
+
 /// How long a temporary safety refusal must have lasted before the user is notified. It ends within
 /// an hour, unless the address keeps changing.
 pub(super) const REFUSAL_DELAY: Duration = Duration::from_secs(3_600);

@@ -209,6 +209,7 @@ impl TrackedRecord {
 
         if let Some(wait) = self.wait.take() {
             self.follow_wait(wait, now, random);
+            let threshold = if is_held { (threshold.0, timing::WAIT_DELAY) } else { threshold };
             return match outcome {
                 AttemptOutcome::Failed(class, _) => self.notify_fault(class, now, threshold),
                 _ => self.notify_refused(),

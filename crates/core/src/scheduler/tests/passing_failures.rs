@@ -2,11 +2,12 @@
 
 use super::super::{
     AttemptOutcome, DaemonEvent, IncidentNotification, ReadPolicy, RoundCause, RoundReport,
-    RoundTrigger, Scheduler, SchedulerAction,
+    RoundTrigger, Scheduler, SchedulerAction, WaitOutcome,
 };
-use super::{now, report, settled};
+use super::{new_scheduler, now, report, settled};
 use crate::fault::FaultClass;
 use crate::incident::Incidents;
+use crate::waits::{Wait, WaitReason};
 use alloc::vec;
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -115,4 +116,26 @@ fn a_temporary_safety_refusal_is_reported_after_an_hour() {
     let for_ever =
         kicked(&mut scheduler, 6_000, &[AttemptOutcome::Guarded(None), AttemptOutcome::Right]);
     assert_eq!(for_ever, [SchedulerAction::Tell(IncidentNotification::Refused { record: 0 })]);
+}
+
+#[test]
+fn single_runs_that_only_wait_cause_an_alarm_after_five_minutes() {
+    let wait = Wait::Timed { until: 1_001_800, seconds: 1_800, reason: WaitReason::Requested };
+    let failed = [AttemptOutcome::Failed(FaultClass::Unavailable, None), AttemptOutcome::Right];
+    let mut incidents = Incidents::default();
+
+    let has_alarm = [0, 60, 120, 299, 300].map(|seconds| {
+        let at = now(seconds);
+        let mut scheduler = new_scheduler().with_incidents(&incidents, at).for_single_run();
+        scheduler.handle_event(at, DaemonEvent::Tick);
+        if seconds > 0 {
+            scheduler.note_wait(0, WaitOutcome::Held(wait));
+        }
+        let actions = scheduler.handle_event(at, report(&failed, "203.0.113.7"));
+
+        let incident = scheduler.incident(0).expect("the record fails");
+        incidents.note(&scheduler.settings().records[0].place, incident, "", at.wall);
+        actions.iter().any(|action| matches!(action, SchedulerAction::Tell(_)))
+    });
+    assert_eq!(has_alarm, [false, false, false, false, true]);
 }
