@@ -12,6 +12,7 @@ use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::saved_state::SavedState;
 use dynflare_daemon::discovery::{self, ServiceProblems};
 use dynflare_daemon::{self as daemon, SingleRunOutcome};
+use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::round::{Round, RoundMode, RoundOutcome};
 use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
@@ -82,6 +83,13 @@ pub(super) async fn run(
     notices: &[ConfigNotice],
     output: &Output,
 ) -> Exit {
+    // An update of the daemon can wait for the API server for seconds. It would then replace a
+    // newer one of this run.
+    let has_lease = settings.general.lease.value.is_some();
+    if has_lease && command == RoundCommand::Update {
+        ConfigLock::if_used(settings.state_dir.value.as_deref()).await.ok();
+    }
+
     let LoadedState { file, mut saved_state, warning } = load_state(settings, command, arguments);
     let mut notes = announce_notices(notices, command, &mut saved_state, output);
     if let Some(warning) = warning {
@@ -114,7 +122,7 @@ pub(super) async fn run(
     if let Some(notifications) = &mut notifications {
         let records = &outcome.round.records;
         // Only the daemon can pass a change to the other replicas.
-        let has_news_for_replicas = settings.general.lease.value.is_some()
+        let has_news_for_replicas = has_lease
             && records.iter().any(|record| record.outcome.severity() == OutcomeSeverity::Updated);
         let has_news_for_daemon = has_news_for_replicas
             || records.iter().any(|record| changes_verdict(record, &state.lock()));

@@ -279,7 +279,7 @@ async fn nothing_is_written_while_the_api_server_does_not_answer() {
 }
 
 #[tokio::test]
-async fn an_update_by_hand_in_the_pod_of_the_writer_reaches_the_lease() {
+async fn an_update_by_hand_waits_for_a_write_of_the_daemon_and_reaches_the_lease() {
     let Some(cluster) = TestCluster::shared() else { return };
     prepare_namespace(&cluster, "by-hand");
     let lab = Lab::new().await;
@@ -289,16 +289,27 @@ async fn an_update_by_hand_in_the_pod_of_the_writer_reaches_the_lease() {
     let mut replica = Replica::start(&lab, &cluster, ("by-hand", "pod-1"), TOKEN);
     replica.says("203.0.113.7").await;
 
-    say(&lab, "203.0.113.8");
+    // The daemon holds this lock while its update waits for the API server.
+    let lock_path = replica.state_file("config.lock");
+    let lock = File::open(&lock_path).expect("the first write has created it");
+    lock.lock_shared().expect("the file can be locked");
+    let is_waiting = opened(&lock_path);
+    let end_of_write = async {
+        is_waiting.await;
+        say(&lab, "203.0.113.8");
+        drop(lock);
+    };
+
     let config = lab.folder.path().join("dynflare.toml").display().to_string();
+    let update = ["update", "--config", &config];
     let note = "note: `update` does not use the lease";
-    let (output, code) = replica.ask(&["update", "--config", &config]).await;
+    let ((output, code), ()) = tokio::join!(replica.ask(&update), end_of_write);
     assert!(code == 0 && output.contains(note), "{output}");
     assert_eq!(provider.address("home.example.org"), "203.0.113.8");
 
     let lease = || cluster.kubectl(&["get", "lease", "-n", "by-hand", "--output=json"], "");
     wait_until("the lease has the address", || lease().contains("203.0.113.8")).await;
 
-    let (output, code) = replica.ask(&["update", "--config", &config]).await;
+    let (output, code) = replica.ask(&update).await;
     assert!(code == 0 && !output.contains(note), "nothing has changed: {output}");
 }
