@@ -90,8 +90,7 @@ pub(super) async fn test(names: &[String], settings: &Settings, output: &Output)
     let results = progress::show_while("sending", output, sending).await;
     notification_targets::note_tests(settings, &results).await;
 
-    let exit =
-        if results.iter().all(|(_, result)| result.is_ok()) { Exit::Success } else { Exit::Failed };
+    let exit = Exit::success_if(results.iter().all(|(_, result)| result.is_ok()));
     match output.format {
         OutputFormat::Json => {
             let rows = results

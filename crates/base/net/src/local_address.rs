@@ -62,11 +62,15 @@ pub fn is_in_local_network(address: IpAddr) -> bool {
 /// Whether `from` can be used for connections to `to`: both have the same family, and neither is
 /// limited to this machine or link. Responses from there could otherwise take a different route.
 pub(crate) fn is_usable_source(from: IpAddr, to: IpAddr) -> bool {
-    let is_local = |address| match address {
+    Family::of(from) == Family::of(to) && !is_limited_to_link(from) && !is_limited_to_link(to)
+}
+
+/// Whether an address is only valid on this machine or its link.
+pub fn is_limited_to_link(address: IpAddr) -> bool {
+    match address {
         IpAddr::V4(address) => address.is_loopback() || address.is_link_local(),
         IpAddr::V6(address) => address.is_loopback() || address.is_unicast_link_local(),
-    };
-    Family::of(from) == Family::of(to) && !is_local(from) && !is_local(to)
+    }
 }
 
 #[cfg(test)]

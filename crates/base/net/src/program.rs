@@ -6,6 +6,7 @@
 
 use crate::error::os_error_text;
 use crate::process_limits::{UNIT_INPUT_VARIABLE, check_may_start_program};
+use dynflare_core::fault::{Fault, FaultClass};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
@@ -61,6 +62,12 @@ pub enum ProgramCommandError {
 }
 
 impl ProgramOutput {
+    /// The fault of the program `name`, which has ended without success.
+    pub fn to_fault(&self, name: &str, class: FaultClass) -> Fault {
+        let fault = Fault::new(class, format!("{name} failed"));
+        Fault { said: self.last_error_line(), ..fault.with_status(self.status.to_string()) }
+    }
+
     /// The last line of its error output, shortened if necessary.
     pub fn last_error_line(&self) -> Option<String> {
         let last = self.stderr.lines().rfind(|line| !line.trim().is_empty())?;
@@ -69,6 +76,16 @@ impl ProgramOutput {
 }
 
 impl ProgramCommandError {
+    /// The fault of this program. What a timeout means depends on whether the program has effects.
+    pub fn to_fault(&self, command: &ProgramCommand<'_>, timeout_class: FaultClass) -> Fault {
+        let class = match self {
+            Self::Start(_) => FaultClass::Invalid,
+            Self::TimedOut => timeout_class,
+            Self::OutputTooLarge(_) | Self::WaitFailed(_) => FaultClass::Unexpected,
+        };
+        Fault::new(class, self.sentence(command))
+    }
+
     /// The error message for this program.
     pub fn sentence(&self, command: &ProgramCommand<'_>) -> String {
         let name = command.name();

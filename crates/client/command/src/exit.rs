@@ -50,6 +50,11 @@ pub const MEANINGS: &[(Exit, &str)] = &[
 ];
 
 impl Exit {
+    /// Success if the condition holds, and otherwise a failure.
+    pub fn success_if(condition: bool) -> Self {
+        if condition { Self::Success } else { Self::Failed }
+    }
+
     /// The meaning of the exit code of another process of Dynflare.
     pub fn from_code(code: i32) -> Option<Self> {
         MEANINGS.iter().map(|(exit, _)| *exit).find(|exit| i32::from(exit.code()) == code)

@@ -262,7 +262,7 @@ fn first_step(configured: Option<&ConfiguredRecords>) -> &'static str {
 }
 
 fn report_alive(result: Result<(), &str>, output: &Output) -> Exit {
-    let exit = if result.is_ok() { Exit::Success } else { Exit::Failed };
+    let exit = Exit::success_if(result.is_ok());
     match (output.format, result) {
         (OutputFormat::Json, result) => {
             output.json(

@@ -4,7 +4,7 @@
 use crate::channel::{NotificationChannel, NotificationJob};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
-use dynflare_net::program::{ProgramCommand, ProgramCommandError};
+use dynflare_net::program::ProgramCommand;
 use dynflare_targets::settings::{ChannelFieldValue, NotificationSettings};
 use std::time::Duration;
 
@@ -52,27 +52,15 @@ impl NotificationChannel for ProgramChannel {
                 _ => TIMEOUT,
             },
         };
-        let output = command.run().await.map_err(|error| {
-            let class = match error {
-                ProgramCommandError::Start(_) => FaultClass::Invalid,
-                ProgramCommandError::TimedOut => FaultClass::Unconfirmed,
-                ProgramCommandError::OutputTooLarge(_) | ProgramCommandError::WaitFailed(_) => {
-                    FaultClass::Unexpected
-                }
-            };
-            Fault::new(class, error.sentence(&command))
-        })?;
+        let output = command.run().await;
+        let output = output.map_err(|error| error.to_fault(&command, FaultClass::Unconfirmed))?;
+
         let class = match output.status.code() {
             Some(0) => return Ok(()),
             Some(TEMPORARY_FAILURE) => FaultClass::Unavailable,
             _ => FaultClass::Invalid,
         };
-        let fault = Fault::new(class, format!("{} failed", command.name()))
-            .with_status(output.status.to_string());
-        Err(match output.last_error_line() {
-            Some(message) => fault.with_reply(message),
-            None => fault,
-        })
+        Err(output.to_fault(command.name(), class))
     }
 
     /// A program that has started has received the message.

@@ -27,7 +27,7 @@ mod single_flight;
 mod token_verification;
 mod zones;
 
-pub use settings::{CloudflareCredential, CloudflareSettings, DEFAULT_BASE};
+pub use settings::{CloudflareCredential, CloudflareSettings, DEFAULT_BASE, is_global_key};
 
 use crate::info::{
     ALL_TYPES, AccountField, AdapterKind, AttributeKind, ProviderInfo, ProviderTestEvidence,

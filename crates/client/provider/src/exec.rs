@@ -189,11 +189,7 @@ fn exit_fault(name: &str, output: &ProgramOutput, effect: RequestEffect) -> Faul
         _ => effect.unclear_class(),
     };
 
-    let fault = Fault::new(class, format!("{name} failed")).with_status(output.status.to_string());
-    match output.last_error_line() {
-        Some(line) => fault.with_reply(line),
-        None => fault,
-    }
+    output.to_fault(name, class)
 }
 
 fn reported_fault(name: &str, error: &Value, effect: RequestEffect) -> Fault {

@@ -3,13 +3,12 @@
 //! The program is started without a shell and without input. It is killed when the question is
 //! dropped or times out.
 
-use crate::failure::unavailable;
 use crate::{Engine, LIMIT, SourceError, SourceQuestion, one_address};
 use async_trait::async_trait;
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::FaultClass;
 use dynflare_core::quorum::Opinion;
-use dynflare_net::program::{self, ProgramCommandError};
+use dynflare_net::program::ProgramCommand;
 use dynflare_net::resource::Resource;
 use std::sync::Arc;
 
@@ -42,7 +41,7 @@ impl Engine for CommandEngine {
         let digit = if question.family == Family::V4 { "4" } else { "6" };
         let arguments = self.arguments.iter().map(|argument| argument.replace("{family}", digit));
         let argv: Vec<String> = std::iter::once(self.program.clone()).chain(arguments).collect();
-        let command = program::ProgramCommand {
+        let command = ProgramCommand {
             argv: &argv,
             excluded_variables: &self.hidden_variables,
             extra_variables: Vec::new(),
@@ -50,20 +49,11 @@ impl Engine for CommandEngine {
             limit: Some(LIMIT),
             timeout: question.timeout,
         };
-        let output = command.run().await.map_err(|error| {
-            let class = match error {
-                ProgramCommandError::Start(_) => FaultClass::Invalid,
-                ProgramCommandError::TimedOut => FaultClass::Unavailable,
-                ProgramCommandError::OutputTooLarge(_) | ProgramCommandError::WaitFailed(_) => {
-                    FaultClass::Unexpected
-                }
-            };
-            Fault::new(class, error.sentence(&command))
-        })?;
+        let output = command.run().await;
+        let output = output.map_err(|error| error.to_fault(&command, FaultClass::Unavailable))?;
+
         if !output.status.success() {
-            let fault = unavailable(format!("{} failed", self.program));
-            let fault = fault.with_status(output.status.to_string());
-            return Err(Fault { said: output.last_error_line(), ..fault }.into());
+            return Err(output.to_fault(&self.program, FaultClass::Unavailable).into());
         }
         Ok(Opinion::Address(one_address(&output.stdout, question.family)?))
     }

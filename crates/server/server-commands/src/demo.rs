@@ -294,7 +294,7 @@ fn print_records(outcome: RoundOutcome, output: &Output) {
 }
 
 fn exit(demo: &DemoEnvironment, published: &[String]) -> Exit {
-    if published == [demo.real_address.0.lock().to_string()] { Exit::Success } else { Exit::Failed }
+    Exit::success_if(published == [demo.real_address.0.lock().to_string()])
 }
 
 /// Processes the address changes that the user enters, until the input or the program ends.

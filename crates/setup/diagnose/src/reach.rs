@@ -41,7 +41,7 @@ pub async fn run(target: &ServiceTarget, settings: &Settings, output: &Output) -
         progress::show_while("following the way of a visitor", output, follow(target, settings))
             .await;
     let broken = paths.iter().filter(|path| path.first_broken().is_some()).collect_vec();
-    let exit = if broken.is_empty() { Exit::Success } else { Exit::Failed };
+    let exit = Exit::success_if(broken.is_empty());
 
     match output.format {
         OutputFormat::Json => output.json(&json!({

@@ -7,8 +7,7 @@ use crate::file_edit::FileEdit;
 use crate::prepared::PreparedEdit;
 use dynflare_command::output_file::unused_name;
 use dynflare_config::secret_from_variables;
-use dynflare_provider::registry::FieldLines;
-use dynflare_provider::registry::ProviderInfo;
+use dynflare_provider::registry::{FieldLines, ProviderInfo};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The credentials that the user has entered for a provider.

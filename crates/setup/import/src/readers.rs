@@ -190,7 +190,7 @@ fn set_common_settings(draft: &mut ImportDraft, of_containers: &[Vec<DraftSettin
     let text = |setting: &DraftSetting| assignment(setting.key, &setting.value);
     let counts = of_containers.iter().flatten().counts_by(text);
 
-    for setting @ DraftSetting { key, value, label, .. } in of_containers.iter().flatten() {
+    for setting @ DraftSetting { key, value, label } in of_containers.iter().flatten() {
         if counts[&text(setting)] < of_containers.len() {
             let remark = if matches!(*key, "owner" | "proxy") {
                 ImportRemark::Lost

@@ -26,7 +26,9 @@ use crate::value::LocatedValue;
 use dynflare_net::BaseUrl;
 use dynflare_net::secret::Secret;
 use dynflare_provider::AccountSettings;
-use dynflare_provider::cloudflare::{CloudflareCredential, CloudflareSettings, INFO};
+use dynflare_provider::cloudflare::{
+    CloudflareCredential, CloudflareSettings, INFO, is_global_key,
+};
 use std::fmt::Display;
 
 declare_keys! {
@@ -333,13 +335,10 @@ fn choose_credential(
     }
 }
 
-/// Returns the token, unless it is certainly a global API key, which the API does not accept as a
-/// token (<https://developers.cloudflare.com/fundamentals/api/get-started/token-formats/>).
+/// Returns the token, unless it is a global API key, which the API does not accept as a token.
 fn check_token(token: Part, account: &mut AccountReader<'_, '_>) -> Result<Secret, Diagnostic> {
     let text = token.secret.expose();
-    let is_key = text.starts_with("cfk_")
-        || (text.len() == 37 && text.bytes().all(|b| b.is_ascii_hexdigit()));
-    if is_key {
+    if is_global_key(text) {
         let message = "this is the global API key, not an API token";
         return Err(token.error(message).with_hint(
             "create a token with Zone.DNS:Edit (https://dash.cloudflare.com/profile/api-tokens), \

@@ -127,7 +127,9 @@ impl CloudflareCredential {
     }
 }
 
-fn is_global_key(text: &str) -> bool {
+/// Whether a credential is certainly a global API key
+/// (<https://developers.cloudflare.com/fundamentals/api/get-started/token-formats/>).
+pub fn is_global_key(text: &str) -> bool {
     text.starts_with("cfk_") || (text.len() == 37 && text.bytes().all(|b| b.is_ascii_hexdigit()))
 }
 

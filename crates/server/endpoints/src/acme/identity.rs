@@ -11,8 +11,7 @@ use rustls::crypto::ring::sign::any_ecdsa_type;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 use rustls::server::{ClientHello, ResolvesServerCertUsingSni};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use std::sync::Arc;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 /// The ALPN protocol of TLS-ALPN-01 (RFC 8737 §6.2).
 const CHALLENGE_PROTOCOL: &[u8] = b"acme-tls/1";

@@ -4,8 +4,7 @@
 //! It gets the units, and a copy that refers to secrets in its own directory.
 
 use crate::import::secrets_folder;
-use dynflare_command::output_file::FileMode;
-use dynflare_command::output_file::FileToWrite;
+use dynflare_command::output_file::{FileMode, FileToWrite};
 use dynflare_config::SERVICE_CONFIG_DIR;
 use dynflare_import::{ImportedConfig, SecretPlacement};
 use dynflare_install::generate::{self, DeploymentKind};

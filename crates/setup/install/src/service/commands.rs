@@ -4,8 +4,9 @@ use crate::generate::absolute_path;
 use crate::service::configuration::{self, with_service_rights};
 use crate::service::init_system::{InitSystem, succeeds, wait_until};
 use crate::service::install::{self, InstallReport, StartPolicy};
-use crate::service::{ConfigChange, ConfigChanger, ServiceCommand};
-use crate::service::{files, systemd, uninstall, upgrade};
+use crate::service::{
+    ConfigChange, ConfigChanger, ServiceCommand, files, systemd, uninstall, upgrade,
+};
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
@@ -201,7 +202,7 @@ fn show_records(init_system: &InitSystem, output: &Output) {
 fn show_status(init_system: &InitSystem, output: &Output) -> Exit {
     let is_running = succeeds(init_system.is_running);
     let is_enabled = init_system.is_enabled.map(succeeds);
-    let exit = if is_running { Exit::Success } else { Exit::Failed };
+    let exit = Exit::success_if(is_running);
     if output.format == OutputFormat::Json {
         output.json(&json!({
             "running": is_running, "starts_with_system": is_enabled, "exit": exit.code()

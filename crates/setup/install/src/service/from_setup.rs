@@ -204,7 +204,7 @@ pub fn add_names(names: &[String], output: &Output) -> Exit {
     let RootCommand { mut command, line } =
         as_root(&["add"].into_iter().chain(names.iter().map(String::as_str)).collect_vec());
     output.error(&format!("Running: {line}"));
-    if command.status().is_ok_and(|status| status.success()) { Exit::Success } else { Exit::Failed }
+    Exit::success_if(command.status().is_ok_and(|status| status.success()))
 }
 
 /// Whether this machine could have the service, and nothing else updates the names. `command_names`
@@ -219,5 +219,5 @@ pub fn is_missing(command_names: &[String]) -> bool {
 pub fn install_again(output: &Output) -> Exit {
     let RootCommand { mut command, line } = as_root(&["service", "install"]);
     output.line(&format!("\nInstalling the service: {line}"));
-    if command.status().is_ok_and(|status| status.success()) { Exit::Success } else { Exit::Failed }
+    Exit::success_if(command.status().is_ok_and(|status| status.success()))
 }

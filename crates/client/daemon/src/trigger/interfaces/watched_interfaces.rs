@@ -2,8 +2,8 @@
 
 use dynflare_core::address::Family;
 #[cfg(any(target_os = "linux", test))]
-use dynflare_net::interfaces::NetworkChange;
-use dynflare_net::interfaces::{InterfaceAddress, NetworkLink, NetworkSnapshot};
+use dynflare_net::interfaces::{InterfaceAddress, NetworkChange, NetworkLink, NetworkSnapshot};
+use dynflare_net::local_address::is_limited_to_link;
 use dynflare_source::interface::stale_prefix::stale_addresses;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -78,12 +78,9 @@ fn state(link: &NetworkLink) -> (u32, (String, bool)) {
 
 /// Converts an address if it is usable beyond its link.
 fn address(entry: &InterfaceAddress) -> Option<Address> {
-    let is_local = match entry.address {
-        IpAddr::V4(address) => address.is_loopback() || address.is_link_local(),
-        IpAddr::V6(address) => address.is_loopback() || address.is_unicast_link_local(),
-    };
     let flags = entry.flags;
-    let ready = !is_local && !flags.is_tentative() && !flags.is_duplicate();
+    let ready =
+        !is_limited_to_link(entry.address) && !flags.is_tentative() && !flags.is_duplicate();
     ready.then_some((
         entry.index,
         entry.address,
