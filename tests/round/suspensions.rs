@@ -474,7 +474,7 @@ async fn a_refusal_of_the_account_holds_all_its_names_until_there_is_a_new_addre
 
 #[tokio::test(start_paused = true)]
 async fn dns_does_not_settle_a_returning_address_before_it_can_show_the_one_in_between() {
-    for reply_in_between in [None, Some(("", TIMEOUT))] {
+    for (reply_in_between, outcome) in [(None, "changed"), (Some(("", TIMEOUT)), "unchanged")] {
         let mut home = Home::new(PushFamilyScope::OneFamily).await;
         home.in_dns = Some(&[NEW]);
         home.provider.refusal = reply_in_between;
@@ -491,6 +491,6 @@ async fn dns_does_not_settle_a_returning_address_before_it_can_show_the_one_in_b
 
         home.now += HOUR;
         assert_eq!(home.run(&["home A"]).await, [""; 0], "{reply_in_between:?}");
-        assert_eq!(home.outcomes(), ["changed"]);
+        assert_eq!(home.outcomes(), [outcome]);
     }
 }

@@ -107,5 +107,10 @@ fn applied_event(push: PendingPush) -> RecordEvent {
     }
 
     responses::note_accepted(&push);
+
+    // The record has the same values as before, and this round has not sent them again.
+    if push.step.is_refresh() {
+        return push.target.unchanged_event();
+    }
     responses::accepted_event(push, PushOutcome::Updated)
 }
