@@ -171,14 +171,16 @@ impl Scheduler {
             .collect()
     }
 
-    /// When a record is retried before the next regular round, but not before the end of a pause
-    /// that its provider asked for. `None` if it is processed with the others, or while its
-    /// provider has not answered.
+    /// When a record is retried, which is not before the end of a pause that its provider asked
+    /// for. `None` if it is just processed with the others, or while its provider has not answered.
     pub fn next_try(&self, record: usize) -> Option<MonotonicTime> {
-        let at = match self.jobs.get(record)?.schedule {
+        let job = self.jobs.get(record)?;
+        let at = match job.schedule {
             RecordSchedule::Usual | RecordSchedule::Never | RecordSchedule::Unanswered { .. } => {
                 return None;
             }
+            // After an outage, each regular round is another attempt.
+            RecordSchedule::Soon(at) if job.fault().is_some() => at.min(self.regular.unwrap_or(at)),
             RecordSchedule::Soon(at) | RecordSchedule::Late(at) => at,
             RecordSchedule::Waiting(end) => end?,
         };

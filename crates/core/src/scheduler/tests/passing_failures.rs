@@ -1,10 +1,10 @@
 //! Tests of failures that end by themselves or through another process, and of their notifications.
 
 use super::super::{
-    AttemptOutcome, DaemonEvent, IncidentNotification, ReadPolicy, RoundCause, RoundReport,
-    RoundTrigger, Scheduler, SchedulerAction, WaitOutcome,
+    AttemptOutcome, DaemonEvent, IncidentNotification, ReadPolicy, RegularSchedule, RoundCause,
+    RoundReport, RoundTrigger, Scheduler, SchedulerAction, SchedulerTiming, WaitOutcome,
 };
-use super::{new_scheduler, now, report, settled};
+use super::{new_scheduler, now, report, settled, timing, wants};
 use crate::fault::FaultClass;
 use crate::incident::Incidents;
 use crate::waits::{Wait, WaitReason};
@@ -138,4 +138,23 @@ fn single_runs_that_only_wait_cause_an_alarm_after_five_minutes() {
         actions.iter().any(|action| matches!(action, SchedulerAction::Tell(_)))
     });
     assert_eq!(has_alarm, [false, false, false, false, true]);
+}
+
+#[test]
+fn a_regular_round_is_the_next_attempt_after_an_outage_but_not_after_a_safety_refusal() {
+    let outage = AttemptOutcome::Failed(FaultClass::Unavailable, None);
+    let guarded = AttemptOutcome::Guarded(Some(Duration::from_secs(200)));
+
+    for (outcome, is_regular) in [(outage, true), (guarded, false)] {
+        let regular = RegularSchedule::Every(Duration::from_secs(10));
+        let mut scheduler =
+            Scheduler::new(wants(SchedulerTiming { regular, ..timing() }), now(0), 1);
+        for seconds in 0..20 {
+            kicked(&mut scheduler, seconds * 2, &[outcome, AttemptOutcome::Right]);
+        }
+
+        let (next_round, cause) = scheduler.next_round().expect("a round is planned");
+        assert_eq!(cause, RoundCause::Schedule);
+        assert_eq!(scheduler.next_try(0) == Some(next_round), is_regular, "{outcome:?}");
+    }
 }
