@@ -170,7 +170,12 @@ fn parse_output(name: &str, output: &ProgramOutput, effect: RequestEffect) -> Re
         return Err(reported_fault(name, error, effect));
     }
     if !output.status.success() {
-        return Err(exit_fault(name, output, effect));
+        let is_temporary = output.status.code() == Some(TEMPORARY_FAILURE);
+        let class = match effect {
+            RequestEffect::Read if is_temporary => FaultClass::Unavailable,
+            _ => effect.unclear_class(),
+        };
+        return Err(output.to_fault(name, class));
     }
 
     response.ok_or_else(|| {
@@ -179,17 +184,6 @@ fn parse_output(name: &str, output: &ProgramOutput, effect: RequestEffect) -> Re
         let description = format!("{name} did not return a JSON object");
         Fault::new(effect.unclear_class(), description).with_reply(reply)
     })
-}
-
-/// The fault if the exit status reports a failure.
-fn exit_fault(name: &str, output: &ProgramOutput, effect: RequestEffect) -> Fault {
-    let is_temporary = output.status.code() == Some(TEMPORARY_FAILURE);
-    let class = match effect {
-        RequestEffect::Read if is_temporary => FaultClass::Unavailable,
-        _ => effect.unclear_class(),
-    };
-
-    output.to_fault(name, class)
 }
 
 fn reported_fault(name: &str, error: &Value, effect: RequestEffect) -> Fault {

@@ -34,7 +34,6 @@ mod records;
 mod schema;
 
 pub use connection::DatabaseError;
-use dynflare_server_settings::database_url::InvalidDatabaseUrl;
 pub use records::{
     FinishedRecord, MAX_LEASE, OpenRecord, RecordAnswer, RequestedUpdate, StoreOutcome, ZoneClaim,
     ZoneClaimState,
@@ -47,7 +46,7 @@ use connection::ConnectionState;
 use dynflare_core::name::DomainName;
 use dynflare_net::Network;
 use dynflare_net::secret::Secret;
-use dynflare_server_settings::database_url::DatabaseUrl;
+use dynflare_server_settings::database_url::{DatabaseUrl, InvalidDatabaseUrl};
 use std::sync::Arc;
 
 /// A shared database. The connection is opened with the first statement.
