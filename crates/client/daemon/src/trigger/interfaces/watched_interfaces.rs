@@ -2,7 +2,8 @@
 
 use dynflare_core::address::Family;
 #[cfg(any(target_os = "linux", test))]
-use dynflare_net::interfaces::{InterfaceAddress, NetworkChange, NetworkLink, NetworkSnapshot};
+use dynflare_net::interfaces::NetworkChange;
+use dynflare_net::interfaces::{InterfaceAddress, NetworkLink, NetworkSnapshot};
 use dynflare_net::local_address::is_limited_to_link;
 use dynflare_source::interface::stale_prefix::stale_addresses;
 use std::collections::{BTreeMap, BTreeSet};
