@@ -216,10 +216,8 @@ impl RoundSetup {
 
     /// Whether a single request to the provider sets both addresses of a record's name.
     pub fn sets_whole_names(&self, record: &ManagedRecord) -> bool {
-        match self.adapter(record) {
-            Some(Adapter::Push(push)) => push.limits().per_call != PushFamilyScope::OneFamily,
-            Some(Adapter::Records(_) | Adapter::RrSets(_)) | None => false,
-        }
+        let Some(Adapter::Push(push)) = self.adapter(record) else { return false };
+        push.limits().per_call != PushFamilyScope::OneFamily
     }
 
     /// Whether DNS can show the name of a record. Some names only select a group of hosts at the
