@@ -297,7 +297,7 @@ fn services(cloudflare: FakeCloudflare, state: Arc<Mutex<State>>) -> Handler {
         let mut state = state.lock().expect("the mutex is not poisoned");
         let mut response = reply(200, "OK");
         match request.uri().path() {
-            "/api/update" => {
+            "/api/update" if !state.is_down => {
                 response =
                     update(request.uri().query().unwrap_or_default(), &cloudflare, &mut state);
             }

@@ -74,6 +74,28 @@ async fn a_lost_record_is_sent_at_once_and_then_at_intervals_that_grow_from_an_h
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_name_server_does_not_prove_that_an_unclear_update_was_applied() {
+    let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
+    let [_outdated, current] = ScriptedServer::start_name_servers(&home);
+    home.add_name();
+    let first_address = home.lab.wan();
+
+    // The first server never gets the second address.
+    home.reconnect(2);
+    home.expect_run(INTERVAL, 0);
+    current.always(Reaction::OtherAddress);
+
+    home.provider.go_down();
+    home.reconnect(1);
+    home.expect_run(INTERVAL, 75);
+    home.expect_run(HOUR, 75);
+
+    home.provider.come_back();
+    home.expect_run(INTERVAL, 0);
+    assert_eq!(home.provider.updates_with(first_address), 2, "{}", home.log());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_name_that_another_client_overwrites_from_the_start_is_still_sent_again() {
     let Some(mut home) = Home::new(OnlyIpv4, WriteOnly, Cron) else { return };
     home.add_name();

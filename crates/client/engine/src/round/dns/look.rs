@@ -10,7 +10,7 @@ use dynflare_core::dns_rule::{DnsFacts, DnsProvider};
 use dynflare_core::dns_state::DnsState;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{RecordType, RrSet, RrSetKey};
+use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_provider::Adapter;
 use futures_util::future::join_all;
@@ -167,18 +167,6 @@ pub(crate) async fn look_once_at<'a>(
         lookups.push((record, async move { Some(record.look_once(None, facts, deadline).await) }));
     }
     run_lookups(lookups, deadline).await
-}
-
-/// The answers of name servers that contain these values of the records.
-pub(crate) async fn find_in_dns<'a>(
-    records: &[(RoundRecord<'a>, &[String])],
-) -> BTreeMap<RoundRecord<'a>, RrSet> {
-    let mut looks = look_once_at(records).await;
-    let with_values = |&(record, values): &(_, &[String])| {
-        let answers = looks.remove(&record)?.ok()?;
-        Some((record, answers.into_iter().find(|answer| answer.contains_all(values))?))
-    };
-    records.iter().filter_map(with_values).collect()
 }
 
 /// Runs lookups at the name servers, and returns their answers. None starts after the deadline.

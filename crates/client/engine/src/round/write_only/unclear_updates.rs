@@ -4,7 +4,7 @@
 //! The first pass of a round holds such an update back, so that no new address waits for the look.
 
 use crate::round::desired::target::RecordTarget;
-use crate::round::dns::look::find_in_dns;
+use crate::round::dns::look::look_once_at;
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::pass::{PassInput, PushTarget};
@@ -13,7 +13,7 @@ use dynflare_core::record::RrSet;
 use std::collections::BTreeSet;
 
 /// Looks up the unclear updates that the first pass has held back. The second one takes those for
-/// accepted that DNS shows, and sends the others if they are due.
+/// accepted that all answers show, and sends the others if they are due.
 pub(super) async fn find<'a>(
     account: WriteOnlyAccount<'a>,
     events: &RecordEvents<'a>,
@@ -32,9 +32,19 @@ pub(super) async fn find<'a>(
         return PassInput::default();
     }
 
-    let mut in_dns = account.context.wait_for_dns(find_in_dns(&unclear)).await;
-    in_dns.retain(|record, answer| !may_be_stale(*record, answer));
-    if account.round().interrupt.is_set() && in_dns.is_empty() {
+    // One server that is out of date can still have an address that has returned.
+    let looks = account.context.wait_for_dns(look_once_at(&unclear)).await;
+    let mut applied = BTreeSet::new();
+    for &(record, values) in &unclear {
+        let is_proof =
+            |answer: &RrSet| answer.contains_all(values) && !may_be_stale(record, answer);
+        if let Some(Ok(answers)) = looks.get(&record)
+            && answers.iter().all(is_proof)
+        {
+            applied.insert(record);
+        }
+    }
+    if account.round().interrupt.is_set() && applied.is_empty() {
         // Another round follows, and looks again.
         return PassInput::default();
     }
@@ -42,7 +52,6 @@ pub(super) async fn find<'a>(
     // One request can contain both families of a name.
     let names: BTreeSet<_> = unclear.iter().map(|(record, _)| record.name()).collect();
     held.retain(|target| names.contains(target.record.name()));
-    let applied = in_dns.into_keys().collect();
     PassInput { targets: held, has_looked_up_unclear: true, applied, ..PassInput::default() }
 }
 

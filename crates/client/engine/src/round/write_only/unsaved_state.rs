@@ -2,7 +2,7 @@
 //! same again, and providers ban users for that.
 
 use crate::event::RepeatObstacle;
-use crate::round::dns::look::find_in_dns;
+use crate::round::dns::look::look_once_at;
 use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
 
 /// Finishes the updates whose values were accepted before, or are in DNS. Another address in DNS is
@@ -18,10 +18,11 @@ pub(super) async fn drop_repeats(pass: &mut PushPass<'_, '_>) {
             to_look_up.push((target.record, step.values.as_slice()));
         }
     }
-    let found = find_in_dns(&to_look_up).await;
+    let looks = look_once_at(&to_look_up).await;
 
     for push in std::mem::take(&mut pass.due) {
-        let is_in_dns = found.contains_key(&push.target.record);
+        let mut answers = looks.get(&push.target.record).into_iter().flatten().flatten();
+        let is_in_dns = answers.any(|answer| answer.contains_all(&push.step.values));
         let is_needless = push.step.reason.can_wait() || is_in_dns;
         let has_other_address = pass
             .input
