@@ -4,7 +4,7 @@
 //! determines their content, and handles errors.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -44,6 +44,13 @@ pub(crate) fn lock_file(file: &File) -> bool {
 pub fn open_regular(path: &Path) -> io::Result<File> {
     require_regular(path)?;
     without_foreign_links(path, OpenOptions::new().read(true)).open(path)
+}
+
+/// Reads the beginning of a file, so that a huge one cannot fill the memory.
+pub fn read_at_most(file: impl Read, limit: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    file.take(limit).read_to_end(&mut bytes)?;
+    Ok(bytes)
 }
 
 /// Keeps root from following a link in the directory of another user, who could have put it in

@@ -9,8 +9,8 @@ use crate::installation::{Installation, is_root};
 use crate::service_control::{ServiceControl, has_managed_dir, leads_through};
 use crate::service_user::ServiceUser;
 use dynflare_core::encoding::decode_text;
+use dynflare_net::atomic_file::read_at_most;
 use std::fs::{self, File, Metadata};
-use std::io::Read;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
@@ -101,8 +101,7 @@ fn is_managed_dir_used() -> bool {
 }
 
 fn service_config_text() -> Option<String> {
-    let mut bytes = Vec::new();
-    File::open(SERVICE_CONFIG).ok()?.take(MAX_TEXT).read_to_end(&mut bytes).ok()?;
+    let bytes = read_at_most(File::open(SERVICE_CONFIG).ok()?, MAX_TEXT).ok()?;
     Some(decode_text(&bytes))
 }
 

@@ -12,8 +12,9 @@ use dynflare_core::encoding::decode_text;
 use dynflare_messages::container;
 #[cfg(unix)]
 use dynflare_messages::shell::quote_path;
+use dynflare_net::atomic_file::read_at_most;
 use dynflare_net::error::os_error_text;
-use std::io::{ErrorKind, Read};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 mod brackets;
@@ -175,8 +176,7 @@ fn load_bytes(path: &Path) -> Result<(Vec<u8>, bool), String> {
     let file = std::fs::File::open(path).map_err(|error| os_error_text(&error))?;
     let is_public = is_readable_by_all(&file);
 
-    let mut bytes = Vec::new();
-    file.take(MAX_SIZE + 1).read_to_end(&mut bytes).map_err(|error| os_error_text(&error))?;
+    let bytes = read_at_most(file, MAX_SIZE + 1).map_err(|error| os_error_text(&error))?;
     if bytes.len() as u64 > MAX_SIZE {
         return Err("the file is larger than 4 MiB".to_owned());
     }

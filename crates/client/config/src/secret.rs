@@ -16,6 +16,7 @@ use crate::value::{ConfigValue, LocatedValue};
 use dynflare_core::encoding::{UNREADABLE, decode_text};
 use dynflare_messages::container;
 use dynflare_messages::shell::{chmod_command, quote_path};
+use dynflare_net::atomic_file::read_at_most;
 use dynflare_net::error::os_error_text;
 use dynflare_net::process_limits::{UNIT_INPUT_VARIABLE, check_may_start_program};
 use dynflare_net::secret::Secret;
@@ -405,8 +406,7 @@ impl SecretReference {
             notes.push(notice.with_hint(format!("run {}", protect_command(path))));
         }
 
-        let mut bytes = Vec::new();
-        file.take(MAX_SIZE + 1).read_to_end(&mut bytes).map_err(to_error)?;
+        let bytes = read_at_most(file, MAX_SIZE + 1).map_err(to_error)?;
         if bytes.len() as u64 > MAX_SIZE {
             return Err(self.error(&format!("`{path_text}` is larger than 64 KiB")));
         }

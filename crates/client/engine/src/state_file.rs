@@ -13,7 +13,7 @@ use dynflare_net::error::os_error_text;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
@@ -371,9 +371,7 @@ fn read(path: &Path) -> io::Result<Vec<u8>> {
     if file.metadata()?.len() > MAX_SIZE {
         return Err(ErrorKind::FileTooLarge.into());
     }
-    let mut bytes = Vec::new();
-    file.take(MAX_SIZE).read_to_end(&mut bytes)?;
-    Ok(bytes)
+    atomic_file::read_at_most(file, MAX_SIZE)
 }
 
 fn hash(bytes: &[u8]) -> u64 {

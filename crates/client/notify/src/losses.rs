@@ -17,7 +17,6 @@ use dynflare_report::status::{DaemonProblem, DaemonStatus};
 use dynflare_targets::kinds::{ChannelKind, ChannelPurpose, ChannelTransport};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Read;
 use std::path::{Path, PathBuf};
 
 mod alarms;
@@ -260,8 +259,7 @@ impl MessageLosses {
 }
 
 fn load(path: &Path) -> Content {
-    let mut bytes = Vec::new();
-    let read = atomic_file::open_regular(path)
-        .and_then(|file| file.take(MAX_SIZE).read_to_end(&mut bytes));
-    read.ok().and_then(|_| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
+    let read =
+        atomic_file::open_regular(path).and_then(|file| atomic_file::read_at_most(file, MAX_SIZE));
+    read.ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
 }

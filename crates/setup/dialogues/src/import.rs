@@ -23,9 +23,10 @@ use dynflare_import::{
 };
 use dynflare_install::argument_settings::arguments_for;
 use dynflare_messages::shell::quote_path;
+use dynflare_net::atomic_file::read_at_most;
 use dynflare_net::error::os_error_text;
 use std::fs;
-use std::io::{self, Read};
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// The directory of the configuration if no output file is named.
@@ -164,17 +165,15 @@ fn read(path: &Path) -> Result<ImportFile, Error> {
 /// Reads at most one byte more than the limit, so that the import can reject a longer file.
 fn read_bytes(path: &Path) -> io::Result<Vec<u8>> {
     let limit = LIMIT as u64 + 1;
-    let mut bytes = Vec::new();
     if path == Path::new("-") {
-        io::stdin().take(limit).read_to_end(&mut bytes)?;
-    } else {
-        let file = fs::File::open(path)?;
-        if path.is_dir() {
-            return Err(io::Error::other("it is a directory"));
-        }
-        file.take(limit).read_to_end(&mut bytes)?;
+        return read_at_most(io::stdin(), limit);
     }
-    Ok(bytes)
+
+    let file = fs::File::open(path)?;
+    if path.is_dir() {
+        return Err(io::Error::other("it is a directory"));
+    }
+    read_at_most(file, limit)
 }
 
 fn read_error(path: &Path, cause: &io::Error) -> Diagnostic {

@@ -3,7 +3,7 @@
 use crate::history::{FILE_NAME, MAX_READ_SIZE, ROTATED_FILES};
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_core::quantity::format_size;
-use dynflare_net::atomic_file::open_regular;
+use dynflare_net::atomic_file::{open_regular, read_at_most};
 use dynflare_net::rotating_file::rotated_path;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +30,7 @@ pub fn ends_with_invalid_config(folder: &Path) -> bool {
         kind: String,
     }
     for file in open_files(folder).unwrap_or_default() {
-        let Ok(text) = read_file(file) else { return false };
+        let Ok(text) = read_at_most(file, MAX_READ_SIZE) else { return false };
         let lines = text.rsplit(|byte| *byte == b'\n');
         let mut kinds = lines
             .filter_map(|line| serde_json::from_slice::<Line>(line).ok())
@@ -93,11 +93,6 @@ impl SeenChanges {
         self.last_written.insert(record, values);
         false
     }
-}
-
-fn read_file(file: File) -> io::Result<Vec<u8>> {
-    let mut text = Vec::new();
-    file.take(MAX_READ_SIZE).read_to_end(&mut text).map(|_| text)
 }
 
 /// Opens the files of the history, the newest first.

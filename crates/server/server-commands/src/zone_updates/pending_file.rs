@@ -12,10 +12,10 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_endpoints::database::RequestedUpdate;
 use dynflare_endpoints::update::handler::UpdateAccountIdentity;
-use dynflare_net::atomic_file::{open_regular, replace};
+use dynflare_net::atomic_file::{open_regular, read_at_most, replace};
 use dynflare_net::error::os_error_text;
 use serde::{Deserialize, Serialize};
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, ErrorKind};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -137,17 +137,16 @@ impl From<String> for PendingFileError {
 }
 
 fn read(path: &Path) -> Result<Vec<OpenUpdate>, PendingFileError> {
-    let mut bytes = Vec::new();
-    match open_regular(path).and_then(|file| file.take(MAX_SIZE + 1).read_to_end(&mut bytes)) {
-        Ok(length) if length as u64 > MAX_SIZE => {
+    let bytes = match open_regular(path).and_then(|file| read_at_most(file, MAX_SIZE + 1)) {
+        Ok(bytes) if bytes.len() as u64 > MAX_SIZE => {
             return Err(format!("larger than {MAX_SIZE} bytes").into());
         }
-        Ok(_) => {}
+        Ok(bytes) => bytes,
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             return Ok(Vec::new());
         }
         Err(error) => return Err(PendingFileError::Unreadable(error)),
-    }
+    };
 
     let StoredVersion { version } =
         serde_json::from_slice(&bytes).map_err(|error| error.to_string())?;
