@@ -7,6 +7,7 @@ use crate::support::receiver::{receiver, wait_for};
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeZone};
 use dynflare_testkit::dyndns2::FakeDyndns2;
+use dynflare_testkit::http_server::{TestHttpServer, loopback};
 use rustix::fs::inotify::{self, CreateFlags, WatchFlags};
 use rustix::process::Signal;
 use serde_json::json;
@@ -14,6 +15,8 @@ use std::fs::{self, File};
 use std::io::Read;
 use std::path::Path;
 use std::time::{Duration, Instant};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
 /// The token of the second replica, so that its requests can be distinguished.
@@ -276,6 +279,47 @@ async fn nothing_is_written_while_the_api_server_does_not_answer() {
     say(&lab, "203.0.113.9");
     replica.signal(Signal::USR1);
     wait_until("the new address is sent", || address() == "203.0.113.9").await;
+}
+
+#[tokio::test]
+async fn an_update_gets_through_with_a_slow_api_server() {
+    let Some(cluster) = TestCluster::shared() else { return };
+    prepare_namespace(&cluster, "slow");
+    let lab = Lab::new().await;
+    let provider = write_only_provider(&lab, SETTINGS).await;
+
+    // The TLS handshake and the first request together need more than 3 seconds.
+    let line = slow_line(cluster.port(), Duration::from_millis(1600)).await;
+    let port = line.address().port();
+    let mut replica = Replica::start_with_port(&lab, &cluster, ("slow", "pod-1"), TOKEN, port);
+
+    replica.says("within 3 s").await;
+    replica.says(IS_WRITER).await;
+    wait_until("the address is sent", || provider.address("home.example.org") == "203.0.113.7")
+        .await;
+}
+
+/// Forwards connections to a port, and delays what comes back.
+async fn slow_line(port: u16, delay: Duration) -> TestHttpServer {
+    TestHttpServer::with_connection_handler("tls", loopback().await, move |client| async move {
+        let server = TcpStream::connect(("127.0.0.1", port)).await.expect("the server listens");
+        let (mut from_client, mut to_client) = tokio::io::split(client);
+        let (mut from_server, mut to_server) = server.into_split();
+
+        let delay_answers = async {
+            let mut buffer = vec![0; 64 * 1024];
+            while let Ok(1..) = from_server.peek(&mut buffer).await {
+                sleep(delay).await;
+                let length = from_server.read(&mut buffer).await?;
+                to_client.write_all(&buffer[..length]).await?;
+            }
+            std::io::Result::Ok(())
+        };
+        tokio::select! {
+            _ = tokio::io::copy(&mut from_client, &mut to_server) => {}
+            _ = delay_answers => {}
+        }
+    })
 }
 
 #[tokio::test]

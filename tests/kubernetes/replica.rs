@@ -36,11 +36,17 @@ pub(crate) struct Replica {
 impl Replica {
     /// Starts a replica in a pod with this name. It uses the configuration `dynflare.toml` of the
     /// lab.
-    pub(crate) fn start(
+    pub(crate) fn start(lab: &Lab, cluster: &TestCluster, pod: (&str, &str), token: &str) -> Self {
+        Self::start_with_port(lab, cluster, pod, token, cluster.port())
+    }
+
+    /// Starts a replica that reaches the API server at this port.
+    pub(crate) fn start_with_port(
         lab: &Lab,
         cluster: &TestCluster,
         (namespace, pod): (&str, &str),
         token: &str,
+        port: u16,
     ) -> Self {
         let state = Folder::new();
         let command = cluster.pod_command(namespace, "dynflare");
@@ -54,6 +60,7 @@ impl Replica {
             .env("STATE_DIRECTORY", state.path())
             .env("DYNFLARE_LEASE", "dynflare-writer")
             .envs(cluster.pod_variables(pod))
+            .env("KUBERNETES_SERVICE_PORT", port.to_string())
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())

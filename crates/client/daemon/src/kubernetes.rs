@@ -25,7 +25,7 @@ pub(crate) struct ApiServer {
     client: Client,
     token_file: PathBuf,
     /// The time limit of a request.
-    timeout: Duration,
+    pub(crate) timeout: Duration,
 }
 
 /// Why a request to the API server failed.
@@ -151,9 +151,11 @@ impl ApiServer {
         let server = ServerAddress::Url(self.client.base().clone());
         let headers = [(header::AUTHORIZATION, self.authorization()?)];
         let request = streamed_response::get(&self.network, &server, path, &headers);
-        let phase = RequestPhase::Exchange;
-        let after = self.timeout;
-        let timed_out = |_| NetError::TimedOut { to: self.client.base().authority(), phase, after };
+        let timed_out = |_| NetError::TimedOut {
+            to: self.client.base().authority(),
+            phase: RequestPhase::Exchange,
+            after: self.timeout,
+        };
         let response = tokio::time::timeout(self.timeout, request).await.map_err(timed_out)??;
         let status = response.status;
         if status == 200 {

@@ -129,7 +129,7 @@ impl Replica {
         cluster: &ClusterSettings,
         network: &Network,
     ) -> Result<Self, String> {
-        let server = ApiServer::new(cluster, network, object::TIMEOUT)?;
+        let server = ApiServer::new(cluster, network, keeper::TIMEOUT)?;
         let store = LeaseStore::new(server, &cluster.namespace, name);
         let random = getrandom::u32().unwrap_or_else(|_| std::process::id());
         let mut replica = LeaseKeeper::start(store, format!("{}_{random:08x}", cluster.pod));

@@ -170,6 +170,11 @@ impl TestCluster {
         if output.status.success() { Ok(text(&output.stdout)) } else { Err(text(&output.stderr)) }
     }
 
+    /// The port of the server on loopback.
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
     /// The environment variables of a pod with this name.
     pub fn pod_variables(&self, name: &str) -> Vec<(&'static str, String)> {
         vec![

@@ -3,7 +3,9 @@
 use crate::kubernetes::ApiError;
 use crate::lease::object::{LeaseObject, LeaseStore};
 use crate::lease::{LeaseUpdate, Replica, SharedTenure, Tenure, now};
-use dynflare_core::lease::{LeaseElection, LeaseRole, LeaseStep, RENEW_INTERVAL, RETRY_INTERVAL};
+use dynflare_core::lease::{
+    LeaseElection, LeaseRole, LeaseStep, RENEW_INTERVAL, RETRY_INTERVAL, WRITE_LIMIT,
+};
 use dynflare_core::pacing::MonotonicTime;
 use dynflare_report::status::LeaseStatus;
 use std::sync::Arc;
@@ -11,6 +13,10 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
+
+/// The time limit of a request to a fast server. A renewal can be repeated several times before the
+/// lease expires.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The time between attempts if the server refuses them, for example because a permission is
 /// missing. It is longer, because this rarely changes soon. An overloaded server (status 429 or 500
@@ -87,8 +93,14 @@ impl LeaseKeeper {
                     let began = Instant::now();
                     let result = self.step().await;
                     due = began + self.interval(&result);
-                    self.publish(result.err());
-                    if self.unsaved.is_none() || !self.is_writer() {
+
+                    let role = self.election.role(now());
+                    if shows_speed_of_server(&result, role) {
+                        self.store.server.timeout = timeout_after(began.elapsed());
+                    }
+
+                    self.publish(role, result.err());
+                    if self.unsaved.is_none() || role != LeaseRole::Writer {
                         self.waiting.clear();
                     }
                     continue;
@@ -120,10 +132,6 @@ impl LeaseKeeper {
 
     fn is_holder(&self) -> bool {
         self.election.known().is_some_and(|lease| lease.holder == self.election.identity())
-    }
-
-    fn is_writer(&self) -> bool {
-        self.election.role(now()) == LeaseRole::Writer
     }
 
     /// Renews the lease, or reads it and takes it over if possible.
@@ -193,7 +201,7 @@ impl LeaseKeeper {
     }
 
     async fn release(&mut self) {
-        let is_valid = self.is_writer();
+        let is_valid = self.election.role(now()) == LeaseRole::Writer;
         self.election.note_release();
         self.note_tenure();
         if let Some(object) = self.object.as_ref().filter(|_| is_valid) {
@@ -203,8 +211,8 @@ impl LeaseKeeper {
     }
 
     /// Reports the current role, if it has changed.
-    fn publish(&self, error: Option<ApiError>) {
-        let (role, term) = (self.election.role(now()), self.election.term());
+    fn publish(&self, role: LeaseRole, error: Option<ApiError>) {
+        let term = self.election.term();
         let lease = self.election.known().filter(|_| role != LeaseRole::Unknown);
         let writer = lease.map(|lease| replica_name(&lease.holder));
         let cause = error.filter(|_| role == LeaseRole::Unknown).map(|error| error.to_string());
@@ -227,6 +235,21 @@ impl LeaseKeeper {
     }
 }
 
+/// Whether the duration of a step shows how slow the server is. A request without an answer can
+/// also mean a dead connection, so it only counts when the quick attempts have not helped.
+fn shows_speed_of_server(result: &Result<(), ApiError>, role: LeaseRole) -> bool {
+    match result {
+        Err(ApiError::Net(error)) => error.may_have_been_sent() && role == LeaseRole::Unknown,
+        other => other.is_ok(),
+    }
+}
+
+/// The time limit after a step that took this long. With a fixed limit, a slow server would stay
+/// out of reach after one late answer, because a new connection needs even more time.
+fn timeout_after(step: Duration) -> Duration {
+    WRITE_LIMIT.min(TIMEOUT + Duration::from_secs(step.as_secs()))
+}
+
 /// Whether the lease is no longer the one that was read.
 fn is_outdated(error: &ApiError) -> bool {
     matches!(error.status(), Some(404 | 409))
@@ -235,4 +258,34 @@ fn is_outdated(error: &ApiError) -> bool {
 /// The name of a replica without the part that distinguishes its processes.
 fn replica_name(identity: &str) -> String {
     identity.rsplit_once('_').map_or(identity, |(name, _)| name).to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_net::{NetError, RequestPhase};
+
+    #[test]
+    fn a_slow_server_gets_three_seconds_more_than_it_needed_and_at_most_ten() {
+        let limits = [20, 2_400, 3_001, 9_001].map(Duration::from_millis).map(timeout_after);
+        assert_eq!(limits, [3, 5, 6, 10].map(Duration::from_secs));
+    }
+
+    #[test]
+    fn a_dead_connection_is_not_taken_for_a_slow_server() {
+        let timed_out = |phase| {
+            let to = "192.0.2.1:443".to_owned();
+            Err(ApiError::Net(NetError::TimedOut { to, phase, after: TIMEOUT }))
+        };
+        for (result, role, expected) in [
+            (Ok(()), LeaseRole::Writer, true),
+            (timed_out(RequestPhase::Exchange), LeaseRole::Writer, false),
+            (timed_out(RequestPhase::Exchange), LeaseRole::Standby, false),
+            (timed_out(RequestPhase::Exchange), LeaseRole::Unknown, true),
+            (timed_out(RequestPhase::Connect), LeaseRole::Unknown, false),
+            (timed_out(RequestPhase::TlsHandshake), LeaseRole::Unknown, false),
+        ] {
+            assert_eq!(shows_speed_of_server(&result, role), expected, "{result:?} as {role:?}");
+        }
+    }
 }

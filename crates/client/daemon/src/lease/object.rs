@@ -12,9 +12,6 @@ use std::time::Duration;
 /// The annotation with the state that the next writer needs.
 const STATE: &str = "dynflare/state";
 
-/// The time limit of a request. A renewal can be repeated several times before the lease expires.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(3);
-
 /// A lease with the state that belongs to it.
 #[derive(Clone, Debug)]
 pub(super) struct LeaseObject {
@@ -26,7 +23,7 @@ pub(super) struct LeaseObject {
 
 /// Reads and changes one lease.
 pub(super) struct LeaseStore {
-    server: ApiServer,
+    pub(super) server: ApiServer,
     /// The path of all leases in the namespace.
     list: String,
     pub(super) name: String,
