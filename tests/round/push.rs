@@ -462,16 +462,30 @@ async fn an_outage_directly_after_an_update_is_no_failure() {
 
 /// A name server of example.org that returns these addresses for each name, or nothing.
 pub(super) async fn name_server(addresses: Option<&'static [&'static str]>) -> Confirmer {
+    name_servers(1, addresses).await
+}
+
+/// The same with several servers.
+pub(super) async fn name_servers(
+    count: usize,
+    addresses: Option<&'static [&'static str]>,
+) -> Confirmer {
     let mut place = Place::anywhere();
-    place
-        .play(move |message, _| {
-            let records =
-                |addresses: &[&str]| addresses.iter().map(|address| a(address)).collect::<Vec<_>>();
-            let is_known = asked(message) == ("home.example.org".to_owned(), 1);
-            let addresses = addresses.filter(|_| is_known);
-            addresses.map(|addresses| answer(message, &records(addresses))).into_iter().collect()
-        })
-        .await;
+    for _ in 0..count {
+        place
+            .play(move |message, _| {
+                let records = |addresses: &[&str]| {
+                    addresses.iter().map(|address| a(address)).collect::<Vec<_>>()
+                };
+                let is_known = asked(message) == ("home.example.org".to_owned(), 1);
+                let addresses = addresses.filter(|_| is_known);
+                addresses
+                    .map(|addresses| answer(message, &records(addresses)))
+                    .into_iter()
+                    .collect()
+            })
+            .await;
+    }
     place.confirming().await
 }
 

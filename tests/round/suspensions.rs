@@ -1,7 +1,7 @@
 //! Which records a refusal of a write-only provider suspends, and for how long.
 
 use super::fixture::{Account, FinishedRound, Play, Says, key, outcomes};
-use super::push::name_server;
+use super::push::name_servers;
 use crate::confirm::simulated::NEW;
 use async_trait::async_trait;
 use dynflare::report::cause;
@@ -21,6 +21,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 const HOUR: u64 = 60 * 60;
+
+/// An address that follows [`NEW`].
+const NEXT: &str = "203.0.113.8";
 
 /// A reply that refuses a request.
 type Reply = (FaultClass, ReplyScope);
@@ -109,6 +112,7 @@ struct Home {
     refresh_after: Option<u64>,
     /// What DNS returns for `home`. `None` if it is not asked.
     in_dns: Option<&'static [&'static str]>,
+    answering_servers: usize,
     store: Option<Arc<dyn StateStore>>,
     last: Option<FinishedRound>,
 }
@@ -125,6 +129,7 @@ impl Home {
             ipv6: "2001:db8::7",
             refresh_after: None,
             in_dns: None,
+            answering_servers: 2,
             store: None,
             last: None,
         };
@@ -146,13 +151,21 @@ impl Home {
             ..Play::new(&Account::default())
         };
         if self.in_dns.is_some() {
-            play.name_servers = Some(name_server(self.in_dns).await);
+            play.name_servers = Some(name_servers(self.answering_servers, self.in_dns).await);
         }
 
         let finished = play.pushes(&keys, self.provider.clone()).await;
         self.state = finished.saved_state.clone();
         self.last = Some(finished);
         std::mem::take(&mut self.provider.requests.lock().expect("no panic"))
+    }
+
+    /// Runs a round for `home` a minute after the last one, and returns the number of requests.
+    async fn run_soon(&mut self, address: &'static str, reply: Option<Reply>) -> usize {
+        self.now -= 540;
+        self.address = address;
+        self.provider.refusal = reply.map(|reply| ("", reply));
+        self.run(&["home A"]).await.len()
     }
 
     fn outcomes(&self) -> Vec<&'static str> {
@@ -493,4 +506,72 @@ async fn dns_does_not_settle_a_returning_address_before_it_can_show_the_one_in_b
         assert_eq!(home.run(&["home A"]).await, [""; 0], "{reply_in_between:?}");
         assert_eq!(home.outcomes(), [outcome]);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn dns_does_not_settle_an_address_that_it_may_have_from_an_earlier_unclear_update() {
+    for reply_in_between in [None, Some(TIMEOUT)] {
+        let mut home = Home::new(PushFamilyScope::OneFamily).await;
+        home.now += HOUR;
+        home.run_soon(NEXT, Some(TIMEOUT)).await;
+        home.run_soon(NEW, reply_in_between).await;
+
+        home.in_dns = Some(&[NEXT]);
+        for _ in 0..2 {
+            assert_eq!(home.run_soon(NEXT, Some(SERVER_ERROR)).await, 1, "{reply_in_between:?}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn dns_does_not_settle_an_update_soon_after_one_whose_values_were_not_saved() {
+    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    home.now += HOUR;
+    home.state.note_push(&Play::place(&record_key("home A")), home.now);
+
+    home.in_dns = Some(&[NEW]);
+    for _ in 0..2 {
+        assert_eq!(home.run_soon(NEW, Some(SERVER_ERROR)).await, 1);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn dns_settles_a_new_address_at_once_after_any_other_update() {
+    for earlier_reply in [None, Some(TIMEOUT)] {
+        let mut home = Home::new(PushFamilyScope::OneFamily).await;
+        home.run_soon("203.0.113.9", earlier_reply).await;
+        home.run_soon(NEXT, Some(TIMEOUT)).await;
+
+        home.in_dns = Some(&[NEXT]);
+        assert_eq!(home.run_soon(NEXT, Some(TIMEOUT)).await, 0, "{earlier_reply:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_only_server_that_answers_settles_a_new_address_but_not_a_returning_one() {
+    for reply_in_between in [None, Some(TIMEOUT)] {
+        for (address, requests) in [(&[NEW], 1), (&["203.0.113.9"], 0)] {
+            let mut home = Home::new(PushFamilyScope::OneFamily).await;
+            home.run_soon(NEXT, reply_in_between).await;
+            home.run_soon(address[0], Some(SERVER_ERROR)).await;
+
+            home.now += HOUR;
+            (home.in_dns, home.answering_servers) = (Some(address.as_slice()), 1);
+            let sent = home.run(&["home A"]).await.len();
+            assert_eq!(sent, requests, "{address:?} after {reply_in_between:?}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_returning_address_that_slow_dns_has_settled_is_corrected_at_once() {
+    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    home.in_dns = Some(&[NEW]);
+    home.run_soon(NEXT, Some(TIMEOUT)).await;
+    home.run_soon(NEW, Some(SERVER_ERROR)).await;
+    assert_eq!(home.run(&["home A"]).await, [""; 0]);
+
+    home.provider.refusal = None;
+    home.in_dns = Some(&[NEXT]);
+    assert_eq!(home.run(&["home A"]).await, ["home A"]);
 }

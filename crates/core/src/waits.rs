@@ -9,6 +9,7 @@
 
 use crate::fault::FaultClass;
 use crate::pacing::Backoff;
+use crate::saved_state::KEPT;
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
 use alloc::string::String;
@@ -127,6 +128,9 @@ pub struct FailedAttempt {
     /// wait, but shows that the provider may have got those values in between.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub other_values_at: Option<u64>,
+    /// The values of such requests, newest first.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    pub other_values: Vec<String>,
     /// Whether its wait was ended early. If the next request fails, the waits continue to grow.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     pub is_released: bool,
@@ -135,15 +139,30 @@ pub struct FailedAttempt {
 impl FailedAttempt {
     /// A request that has failed now. `earlier` is the one before it, if that has failed, too.
     pub fn new(kind: FailureKind, values: &[String], earlier: Option<&Self>, now: u64) -> Self {
-        let (refused_for, other_values_at) = match earlier {
-            None => (0, None),
+        let (refused_for, other_values_at, mut other_values) = match earlier {
+            None => (0, None, Vec::new()),
             // New values start with the shortest wait.
-            Some(earlier) if earlier.values != values => (0, Some(earlier.at)),
-            Some(earlier) => (earlier.total_refusal_time(now), earlier.other_values_at),
+            Some(earlier) if earlier.values != values => {
+                (0, Some(earlier.at), [earlier.values.as_slice(), &earlier.other_values].concat())
+            }
+            Some(earlier) => (
+                earlier.total_refusal_time(now),
+                earlier.other_values_at,
+                earlier.other_values.clone(),
+            ),
         };
+        other_values.truncate(KEPT);
 
         let values = values.to_vec();
-        Self { kind, values, at: now, refused_for, other_values_at, is_released: false }
+        Self {
+            kind,
+            values,
+            at: now,
+            refused_for,
+            other_values_at,
+            other_values,
+            is_released: false,
+        }
     }
 
     /// For how many seconds the provider has refused the values, if the next request fails `now`.

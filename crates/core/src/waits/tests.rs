@@ -99,6 +99,26 @@ fn a_new_address_ends_a_wait_and_starts_with_the_shortest_one() {
 }
 
 #[test]
+fn an_attempt_knows_the_last_32_other_addresses_that_have_failed() {
+    let after = |numbers: &[u8]| {
+        let fail = |earlier: Option<FailedAttempt>, number: &u8| {
+            Some(FailedAttempt::new(
+                FailureKind::Outage,
+                &address(*number),
+                earlier.as_ref(),
+                START,
+            ))
+        };
+        numbers.iter().fold(None, fail).expect("an attempt").other_values
+    };
+    assert_eq!(after(&[1, 1]), [""; 0]);
+    assert_eq!(after(&[1, 1, 2, 3, 3]), [address(2), address(1)].concat());
+
+    let many: Vec<u8> = (1..=40).collect();
+    assert_eq!(after(&many), (8..40).rev().flat_map(address).collect::<Vec<_>>());
+}
+
+#[test]
 fn a_released_wait_ends_at_once_and_the_next_one_continues_to_grow() {
     let mut first = FailedAttempt::new(FailureKind::Refusal, &address(1), None, START);
     first.refused_for = 900;

@@ -6,8 +6,8 @@ use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::WriteOnlyAccount;
 use dynflare_core::plan::{PlanEffect, PlanNote, PushStep};
 use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
-use dynflare_core::saved_state::{FailedUpdate, LastPush};
-use dynflare_core::waits::FailedAttempt;
+use dynflare_core::saved_state::{FailedUpdate, LastPush, PushCertainty};
+use dynflare_core::waits::{FailedAttempt, FailureKind};
 use dynflare_provider::push::{PushOutcome, PushUpdateError};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -102,6 +102,18 @@ pub(super) struct PendingPush<'a> {
 impl PendingPush<'_> {
     pub(super) fn last_attempt(&self) -> Option<&FailedAttempt> {
         self.last_failure.as_ref()?.attempt.as_ref()
+    }
+
+    /// This update as an attempt that has failed now.
+    pub(super) fn failed_attempt(&self, kind: FailureKind, now: u64) -> FailedAttempt {
+        let mut attempt = FailedAttempt::new(kind, &self.target.values, self.last_attempt(), now);
+
+        // An interrupted run or an earlier version has not saved which values it has sent.
+        if self.last_attempt().is_none() {
+            let unclear = self.previous.filter(|push| push.outcome == PushCertainty::No);
+            attempt.other_values_at = unclear.map(|push| push.at);
+        }
+        attempt
     }
 }
 

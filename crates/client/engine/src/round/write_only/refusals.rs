@@ -11,14 +11,14 @@
 //! times, and the final refusals of whole names and accounts.
 
 use crate::round::write_only::account::WriteOnlyAccount;
-use crate::round::write_only::pass::{PendingPush, PushResult, PushTarget};
+use crate::round::write_only::pass::{PendingPush, PushResult};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{
     FailedUpdate, FailureSubject, RecordRefusal, SavedState, SettingsFingerprint,
 };
 use dynflare_core::suspension::{Suspension, SuspensionPeriod, SuspensionScope};
-use dynflare_core::waits::{FailedAttempt, FailureKind, WaitPeriod};
+use dynflare_core::waits::{FailureKind, WaitPeriod};
 use dynflare_provider::push::{PushUpdateError, ReplyScope};
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ pub(super) fn note_failures(
     let mut refusals: BTreeMap<SuspensionScope, Vec<FailedPush>> = BTreeMap::new();
     for (push, result) in pushes.iter().zip(results) {
         let Err(error) = result else { continue };
-        let failed = FailedPush { target: &push.target, last_attempt: push.last_attempt(), error };
+        let failed = FailedPush { push, error };
         if failed.is_known_refusal() {
             refusals.entry(failed.scope()).or_default().push(failed);
         } else if error.may_have_been_sent {
@@ -53,7 +53,7 @@ fn note_other_failure(failed: &FailedPush, state: &mut SavedState) {
 
     if let Some(wait) = failed.error.requested_wait() {
         let scope = failed.scope();
-        let context = failed.target.account.context;
+        let context = failed.push.target.account.context;
         let since = context.round.now + context.started.elapsed().as_secs();
         let until = Some(since.saturating_add(wait.as_secs()));
         let reply = failed.saved_reply(scope.name.is_some());
@@ -63,7 +63,7 @@ fn note_other_failure(failed: &FailedPush, state: &mut SavedState) {
         kind = FailureKind::Outage;
     }
 
-    failed.save(kind, &PausedRecords::Only(vec![failed.target.key.clone()]), state);
+    failed.save(kind, &PausedRecords::Only(vec![failed.push.target.key.clone()]), state);
 }
 
 /// Saves the refusal of one name or account. `refused` includes the updates that were not sent
@@ -71,12 +71,12 @@ fn note_other_failure(failed: &FailedPush, state: &mut SavedState) {
 fn note_refusal(scope: SuspensionScope, refused: &[FailedPush], state: &mut SavedState) {
     let sent: Vec<_> = refused.iter().filter(|failed| failed.error.may_have_been_sent).collect();
     let Some(first) = sent.first() else { return };
-    let account = first.target.account;
+    let account = first.push.target.account;
     let fault = &first.error.fault;
 
     // The refusal replaces the earlier failures of the records that were sent. Their waits still
     // grow, because each `FailedPush` has a copy of its last attempt.
-    let sent_keys: Vec<_> = sent.iter().map(|failed| failed.target.key.clone()).collect();
+    let sent_keys: Vec<_> = sent.iter().map(|failed| failed.push.target.key.clone()).collect();
     for key in &sent_keys {
         state.lift_refusal(key);
     }
@@ -91,7 +91,7 @@ fn note_refusal(scope: SuspensionScope, refused: &[FailedPush], state: &mut Save
         state.stops.put(scope, reply);
         return;
     }
-    for failed in refused.iter().filter(|failed| paused.includes(&failed.target.key)) {
+    for failed in refused.iter().filter(|failed| paused.includes(&failed.push.target.key)) {
         failed.save(kind, &paused, state);
     }
 }
@@ -152,9 +152,7 @@ impl PausedRecords {
 
 /// An update that was not accepted.
 struct FailedPush<'a> {
-    target: &'a PushTarget<'a>,
-    /// The request before it, if that has failed, too.
-    last_attempt: Option<&'a FailedAttempt>,
+    push: &'a PendingPush<'a>,
     error: &'a PushUpdateError,
 }
 
@@ -167,13 +165,13 @@ impl FailedPush<'_> {
     /// The name or the account that the reply is about.
     fn scope(&self) -> SuspensionScope {
         let name =
-            (self.error.scope == ReplyScope::Name).then(|| self.target.record.name().clone());
-        SuspensionScope { account: self.target.account.name.to_owned(), name }
+            (self.error.scope == ReplyScope::Name).then(|| self.push.target.record.name().clone());
+        SuspensionScope { account: self.push.target.account.name.to_owned(), name }
     }
 
     /// Saves it as the failed update of its record.
     fn save(&self, kind: FailureKind, paused: &PausedRecords, state: &mut SavedState) {
-        let now = self.target.account.now();
+        let now = self.push.target.account.now();
         let is_about_name = matches!(paused, PausedRecords::Name | PausedRecords::Only(_));
         let mut suspension = self.saved_reply(is_about_name);
 
@@ -181,7 +179,7 @@ impl FailedPush<'_> {
         // the previous attempt, which lets the waits grow.
         let mut attempt = None;
         if kind != FailureKind::Final {
-            let failed = FailedAttempt::new(kind, &self.target.values, self.last_attempt, now);
+            let failed = self.push.failed_attempt(kind, now);
             suspension.since = now.saturating_sub(failed.refused_for);
             suspension.until = failed.period().map(WaitPeriod::end);
             attempt = Some(failed);
@@ -195,20 +193,20 @@ impl FailedPush<'_> {
             status: self.error.fault.status.clone(),
             hint: self.error.fault.hint.clone(),
         };
-        state.note_failed_update(&self.target.key, update);
+        state.note_failed_update(&self.push.target.key, update);
     }
 
     /// The reply, with the fingerprint of the settings that it is about.
     fn saved_reply(&self, is_about_name: bool) -> Suspension {
-        let zone = if is_about_name { self.target.record.zone.as_ref() } else { None };
-        let SettingsFingerprint { salt, mark } = self.target.account.fingerprint(zone);
+        let zone = if is_about_name { self.push.target.record.zone.as_ref() } else { None };
+        let SettingsFingerprint { salt, mark } = self.push.target.account.fingerprint(zone);
 
         let Fault { class, what, said, .. } = &*self.error.fault;
         let shorten = |reply: &str| {
             reply.chars().filter(|c| !c.is_control()).take(MAX_REPLY_LENGTH).collect()
         };
         let said = said.as_deref().map(shorten);
-        let since = self.target.account.now();
+        let since = self.push.target.account.now();
         Suspension { class: *class, what: what.clone(), said, since, until: None, salt, mark }
     }
 }

@@ -5,7 +5,7 @@ use crate::round::write_only::pass::{
     PendingPush, PushPass, PushResult, PushTarget, from_saved_state,
 };
 use crate::round::write_only::{failure_events, refusals};
-use dynflare_core::plan::Steps;
+use dynflare_core::plan::{PushReason, Steps};
 use dynflare_core::saved_state::{FailureSubject, PushCertainty};
 use dynflare_provider::push::{PushOutcome, PushUpdateError};
 
@@ -44,11 +44,15 @@ pub(super) fn note(pass: &mut PushPass, results: Vec<PushResult>) {
 /// Notes that the provider has these values, and forgets the failures that this disproves.
 pub(super) fn note_accepted(push: &PendingPush) {
     let PushTarget { account, key, values, .. } = &push.target;
+    let now = account.now();
     let mut state = account.state();
 
-    state.note_accepted_push(key, values, account.now(), account.fingerprint(None));
-    if !push.is_only_forced {
-        state.note_push_reason(key, &push.step.reason, account.now());
+    state.note_accepted_push(key, values, now, account.fingerprint(None));
+    if push.last_attempt().is_some_and(|attempt| attempt.other_values_at.is_some()) {
+        // Other values were sent in between, so this is no repeat that delays a correction.
+        state.note_push_reason(key, &PushReason::First, now);
+    } else if !push.is_only_forced {
+        state.note_push_reason(key, &push.step.reason, now);
     }
 
     state.lift_refusal(key);

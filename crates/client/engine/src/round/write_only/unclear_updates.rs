@@ -32,14 +32,12 @@ pub(super) async fn find<'a>(
         return PassInput::default();
     }
 
-    // One server that is out of date can still have an address that has returned.
     let looks = account.context.wait_for_dns(look_once_at(&unclear)).await;
     let mut applied = BTreeSet::new();
     for &(record, values) in &unclear {
-        let is_proof =
-            |answer: &RrSet| answer.contains_all(values) && !may_be_stale(record, answer);
         if let Some(Ok(answers)) = looks.get(&record)
-            && answers.iter().all(is_proof)
+            && answers.iter().all(|answer| answer.contains_all(values))
+            && !may_be_stale(record, values, answers)
         {
             applied.insert(record);
         }
@@ -77,22 +75,29 @@ pub(super) fn can_settle_in_dns(PushTarget { account, record, key, values }: &Pu
     !is_refresh && record.dns_view().is_ok()
 }
 
-/// Whether an answer may be from an earlier time at which the record had the same values. It proves
-/// nothing then, because the provider may not have published what was sent in between.
-fn may_be_stale(record: RoundRecord, answer: &RrSet) -> bool {
+/// Whether DNS may have these values from an earlier time. The answers prove nothing then.
+fn may_be_stale(record: RoundRecord, values: &[String], answers: &[RrSet]) -> bool {
     let key = record.account_rrset_key();
-    let publication_time = record.dns_facts(&answer.values, None).publication_time;
-    let delay = publication_time.unwrap_or(PUBLICATION_TIME) + u64::from(answer.ttl.unwrap_or(0));
+    let publication_time = record.dns_facts(values, None).publication_time;
+    let ttl = answers.iter().filter_map(|answer| answer.ttl).max().unwrap_or(0);
+    let delay = publication_time.unwrap_or(PUBLICATION_TIME) + u64::from(ttl);
 
     let state = record.state();
     let attempt = state.failed_update(&key).and_then(|update| update.attempt.as_ref());
     let Some(attempt) = attempt else { return true };
+    let changes = state.changes(&key);
 
-    // When other values were sent in between: without success, or as an accepted change.
-    let other_values_at = if state.published(&key) == Some(&attempt.values) {
-        attempt.other_values_at
-    } else {
-        state.changes(&key).iter().rfind(|change| change.from == attempt.values).map(|old| old.at)
-    };
-    other_values_at.is_some_and(|at| at.abs_diff(record.now()) < delay)
+    let have_returned = changes.iter().any(|change| change.from == values)
+        || values.iter().all(|value| attempt.other_values.contains(value))
+        || (attempt.other_values_at.is_some() && state.published(&key) == Some(values));
+    if have_returned && answers.len() == 1 {
+        // This server may never have got the values in between.
+        return true;
+    }
+
+    // A repeat adds no values, but may have replaced those of an unclear update.
+    let follows_repeat = changes.last().is_some_and(|change| change.to.is_empty());
+    let previous_update = attempt.other_values_at.max(state.last_written(&key));
+    let is_being_published = previous_update.is_some_and(|at| at.abs_diff(record.now()) < delay);
+    is_being_published && (have_returned || follows_repeat)
 }
