@@ -169,6 +169,16 @@ impl Fault {
         }
     }
 
+    /// Creates a fault of the class [`FaultClass::Unexpected`].
+    pub fn unexpected(description: impl Into<String>) -> Self {
+        Self::new(FaultClass::Unexpected, description)
+    }
+
+    /// Creates a fault of the class [`FaultClass::Invalid`].
+    pub fn invalid(description: impl Into<String>) -> Self {
+        Self::new(FaultClass::Invalid, description)
+    }
+
     /// Adds the reply of the other side.
     #[must_use]
     pub fn with_reply(mut self, text: impl Into<String>) -> Self {

@@ -246,7 +246,7 @@ fn truncate(text: &str) -> String {
 }
 
 fn invalid_request(reason: impl std::fmt::Display) -> Fault {
-    Fault::new(FaultClass::Invalid, format!("cannot create the request: {reason}"))
+    Fault::invalid(format!("cannot create the request: {reason}"))
 }
 
 #[async_trait]

@@ -34,7 +34,7 @@ pub use message::NotificationMessage;
 use alarm_log::AlarmState;
 use channel::{NotificationChannel, NotificationJob, Ping};
 use delivery_task::DeliveryTask;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
 use dynflare_net::worker::essential;
@@ -330,8 +330,7 @@ pub async fn test(
     while let Some(result) = tasks.join_next().await {
         results.extend(result.ok());
     }
-    let internal_error =
-        || Err(Fault::new(FaultClass::Unexpected, "an internal error interrupted the delivery"));
+    let internal_error = || Err(Fault::unexpected("an internal error interrupted the delivery"));
     targets
         .keys()
         .map(|name| (name.clone(), results.remove(name).unwrap_or_else(internal_error)))

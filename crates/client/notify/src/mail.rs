@@ -69,7 +69,7 @@ impl MailChannel {
     fn mailboxes(&self) -> Result<(Mailbox, Vec<Mailbox>), Fault> {
         let parse = |key: &str, text: &str| {
             let message = format!("cannot create the e-mail: `{key}` is not an e-mail address");
-            parse_mailbox(text).ok_or_else(|| Fault::new(FaultClass::Invalid, message))
+            parse_mailbox(text).ok_or_else(|| Fault::invalid(message))
         };
         let recipients = self.settings.text_list("to").iter().map(|to| parse("to", to));
         Ok((
@@ -96,9 +96,8 @@ impl MailChannel {
         }
         let mail = recipients.iter().fold(mail, |mail, recipient| mail.to(recipient.clone()));
         let mail = mail.header(MIME_VERSION_1_0).header(ContentType::TEXT_PLAIN);
-        mail.body(format!("{}\n", message.sentences())).map_err(|error| {
-            Fault::new(FaultClass::Invalid, format!("cannot create the e-mail: {error}"))
-        })
+        mail.body(format!("{}\n", message.sentences()))
+            .map_err(|error| Fault::invalid(format!("cannot create the e-mail: {error}")))
     }
 
     fn timeout_fault(&self, server: &Endpoint, phase: RequestPhase) -> Fault {
@@ -290,16 +289,16 @@ fn fault(error: &SmtpError, server: &Endpoint) -> Fault {
     let status = error.status().map(|code| format!("SMTP {code}"));
     let message = std::error::Error::source(error).map(ToString::to_string);
     let fault = if error.is_permanent() {
-        Fault::new(FaultClass::Invalid, "the mail server rejected the message")
+        Fault::invalid("the mail server rejected the message")
     } else if error.is_transient() {
         Fault::new(
             FaultClass::Unavailable,
             "the mail server does not accept messages at the moment",
         )
     } else if error.is_client() {
-        Fault::new(FaultClass::Invalid, "the mail server does not support a required feature")
+        Fault::invalid("the mail server does not support a required feature")
     } else if error.is_response() {
-        Fault::new(FaultClass::Unexpected, format!("{server} does not respond with SMTP"))
+        Fault::unexpected(format!("{server} does not respond with SMTP"))
             .with_hint("check `server` and `security`")
     } else {
         return connection_closed(server);

@@ -141,7 +141,7 @@ impl ExecAdapter {
         let output = response.to_string();
         serde_json::from_value(response).map_err(|_| {
             let description = format!("the response from {} has no valid `{key}`", self.name());
-            Fault::new(FaultClass::Unexpected, description).with_reply(output)
+            Fault::unexpected(description).with_reply(output)
         })
     }
 }

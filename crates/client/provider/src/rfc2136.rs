@@ -119,12 +119,8 @@ impl Rfc2136 {
         let response = self.query(&owner, Rtype::from_int(key.rtype.code())).await?;
         self.check_zone(&response, &zone.name, &key.name)?;
 
-        let unreadable = |_| {
-            Fault::new(
-                FaultClass::Unexpected,
-                format!("cannot read the server's response for {key}"),
-            )
-        };
+        let unreadable =
+            |_| Fault::unexpected(format!("cannot read the server's response for {key}"));
         let aliases =
             answer_values(&response.message, &owner, RecordType::Cname).map_err(unreadable)?;
         let (rtype, records) = if aliases.is_empty() {
@@ -244,8 +240,9 @@ fn without_alias(set: RrSet, key: &RrSetKey) -> Result<RrSet, Fault> {
             "{} has a CNAME record to {target}, which conflicts with other records",
             key.name
         );
-        return Err(Fault::new(FaultClass::Invalid, description)
-            .with_hint("delete the CNAME record, or use another name"));
+        return Err(
+            Fault::invalid(description).with_hint("delete the CNAME record, or use another name")
+        );
     }
     Ok(set)
 }

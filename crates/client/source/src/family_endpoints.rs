@@ -1,7 +1,7 @@
 //! The endpoints of a service, which may differ between IPv4 and IPv6.
 
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use std::collections::BTreeMap;
 
 /// One endpoint for each family that a service serves.
@@ -20,9 +20,7 @@ impl<T> FamilyEndpoints<T> {
 
     /// The endpoint for this family.
     pub(super) fn get(&self, family: Family) -> Result<&T, Fault> {
-        self.0
-            .get(&family)
-            .ok_or_else(|| Fault::new(FaultClass::Invalid, format!("does not support {family}")))
+        self.0.get(&family).ok_or_else(|| Fault::invalid(format!("does not support {family}")))
     }
 
     /// All endpoints, the one for IPv4 first.

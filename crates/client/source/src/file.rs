@@ -9,7 +9,7 @@ use crate::failure::{unavailable, unexpected};
 use crate::{Engine, LIMIT, SourceError, SourceQuestion, excerpt};
 use async_trait::async_trait;
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::quorum::Opinion;
 use dynflare_net::error::os_error_text;
 use dynflare_net::resource::Resource;
@@ -69,7 +69,7 @@ fn first_address(text: &str, family: Family) -> Result<Opinion, Fault> {
         let line = line.split_once('#').map_or(line, |(before, _)| before);
         for word in line.split_ascii_whitespace() {
             let address: IpAddr = word.parse().map_err(|_| {
-                Fault::new(FaultClass::Invalid, "the file contains text that is not an address")
+                Fault::invalid("the file contains text that is not an address")
                     .with_reply(excerpt(word))
             })?;
             if found.is_none() && Family::of(address) == family {

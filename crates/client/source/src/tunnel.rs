@@ -25,7 +25,7 @@ use crate::text::require_family;
 use crate::{Engine, SourceError, SourceQuestion};
 use async_trait::async_trait;
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::quorum::Opinion;
 use dynflare_net::base_url::UrlScheme;
 use dynflare_net::http::header::{HeaderName, HeaderValue};
@@ -102,7 +102,7 @@ impl TunnelEngine {
         let family = question.family;
         if !is_reachable_over(listener.url.host(), family) {
             let description = format!("the tunnel cannot be reached over {family}");
-            return Err(Fault::new(FaultClass::Invalid, description).into());
+            return Err(Fault::invalid(description).into());
         }
         let client = Client::new(question.network, listener.url.clone(), question.route);
         // A new tunnel takes a moment until its edge server knows it.

@@ -5,7 +5,7 @@ use crate::kinds::{
     SINGLE_RECORD_PLACES,
 };
 use crate::template::{self, EscapeFormat, Substitution};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
 use dynflare_net::{BaseUrl, Endpoint, Network, ProxyRules};
@@ -143,7 +143,7 @@ impl NotificationSettings {
     /// The field `server`.
     pub fn server(&self, default_port: u16) -> Result<Endpoint, Fault> {
         Endpoint::parse(&self.text("server").unwrap_or_default(), default_port)
-            .map_err(|error| Fault::new(FaultClass::Invalid, error.to_string()))
+            .map_err(|error| Fault::invalid(error.to_string()))
     }
 
     /// The texts of a field.

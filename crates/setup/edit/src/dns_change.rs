@@ -3,7 +3,7 @@
 
 use crate::lookup::{self, FoundRecords, LookupResult, PARALLEL_REQUESTS, RecordPlace};
 use crate::name_answer::values_of;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::plan::{DEFAULT_TTL, PlanEffect, RecordChange, RrSetReplacement, Steps};
 use dynflare_core::record::{Record, RecordAttributes, contains_content};
 use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RrSetAdapter};
@@ -144,7 +144,7 @@ pub(super) async fn undo(changes: &[DnsChange]) -> Vec<Result<(), Fault>> {
 
 /// The fault of a provider that neither shows nor deletes records.
 pub(super) fn write_only_fault() -> Fault {
-    Fault::new(FaultClass::Invalid, "the provider only accepts new addresses")
+    Fault::invalid("the provider only accepts new addresses")
 }
 
 /// Gives record sets other records, and returns the results in the same order. A zone needs as few

@@ -74,9 +74,8 @@ async fn run_until_outage<K, T, W: Future<Output = T>>(
 /// Converts a panic to a fault.
 fn panic_fault(panic: &(dyn Any + Send)) -> Fault {
     let message = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
-    let fault =
-        Fault::new(FaultClass::Unexpected, "an internal error interrupted the work on this record")
-            .with_hint("check the record with `dynflare plan`, and please report this as a bug");
+    let fault = Fault::unexpected("an internal error interrupted the work on this record")
+        .with_hint("check the record with `dynflare plan`, and please report this as a bug");
     Fault { said: message.or_else(|| panic.downcast_ref::<String>().cloned()), ..fault }
 }
 

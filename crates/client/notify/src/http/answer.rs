@@ -37,8 +37,7 @@ pub(super) fn check_notification_response(
                 .with_hint("give each job its own check")
                 .with_retry_after(Some(Duration::from_secs(60)))
         }
-        200..=299 if is_unexpected_page(&response.body, row) => Fault::new(
-            FaultClass::Invalid,
+        200..=299 if is_unexpected_page(&response.body, row) => Fault::invalid(
             "the server answered with a web page, not as its API does",
         )
         .with_hint("check the URL; if a login page protects the server, exempt this URL from it"),
@@ -46,8 +45,7 @@ pub(super) fn check_notification_response(
             Some(fault) => fault,
             None => return Ok(()),
         },
-        300..=399 => Fault::new(
-            FaultClass::Invalid,
+        300..=399 => Fault::invalid(
             "the server redirects to another URL, which Dynflare does not follow",
         )
         .with_hint(
@@ -72,8 +70,8 @@ pub(super) fn check_notification_response(
         }
         429 => Fault::new(FaultClass::RateLimited, "the server received too many messages")
             .with_retry_after(retry_after()),
-        400..=499 => Fault::new(FaultClass::Invalid, "the server rejected the message"),
-        _ => Fault::new(FaultClass::Unexpected, "the server sent an invalid HTTP status"),
+        400..=499 => Fault::invalid("the server rejected the message"),
+        _ => Fault::unexpected("the server sent an invalid HTTP status"),
     };
 
     let fault = (row.explain)(fault, response.status, json.as_ref().unwrap_or(&Value::Null));
@@ -95,7 +93,7 @@ fn refusal_in_body(json: &Value) -> Option<Fault> {
     }
 
     (code.is_some() || json["ok"] == false).then(|| {
-        Fault::new(FaultClass::Invalid, "the server rejected the message").with_hint(
+        Fault::invalid("the server rejected the message").with_hint(
             "check the URL, and what the receiver requires of a message, such as a keyword",
         )
     })

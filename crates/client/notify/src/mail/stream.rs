@@ -96,7 +96,7 @@ pub(super) async fn request_starttls(
     tcp.write_all(format!("EHLO {name}\r\n").as_bytes()).await.map_err(connection_error)?;
     let extensions = expect_reply(&mut tcp, 250, "does not support EHLO", server).await?;
     if !extensions.iter().any(|extension| extension.eq_ignore_ascii_case("STARTTLS")) {
-        let fault = Fault::new(FaultClass::Invalid, format!("{server} does not offer STARTTLS"));
+        let fault = Fault::invalid(format!("{server} does not offer STARTTLS"));
         return Err(fault.with_hint(
             "set `security = \"tls\"` for port 465, or `security = \"none\"` to send without \
              encryption",
@@ -108,7 +108,7 @@ pub(super) async fn request_starttls(
         let message = format!(
             "{server} sent data before TLS was set up; the connection may have been manipulated"
         );
-        return Err(Fault::new(FaultClass::Unexpected, message));
+        return Err(Fault::unexpected(message));
     }
     Ok(tcp.into_inner())
 }

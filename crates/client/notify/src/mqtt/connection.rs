@@ -49,9 +49,8 @@ impl MqttConnection {
     ) -> Result<Self, Fault> {
         let client = format!("dynflare-{:08x}", getrandom::u64().unwrap_or_default() & 0xffff_ffff);
         let packet = packet::connect(&client, will, login);
-        let packet = packet.map_err(|_| {
-            Fault::new(FaultClass::Invalid, "the user name or password is too long for MQTT")
-        })?;
+        let packet =
+            packet.map_err(|_| Fault::invalid("the user name or password is too long for MQTT"))?;
         let response = async {
             stream.write_all(&packet).await?;
             read_ack(&mut stream).await
@@ -60,8 +59,7 @@ impl MqttConnection {
         let response = response.await.map_err(|_| connection_closed(server))?;
         let Some(MqttAck::Connected(code)) = response else {
             let message = format!("{server} does not respond with MQTT");
-            return Err(Fault::new(FaultClass::Unexpected, message)
-                .with_hint("check `server` and `security`"));
+            return Err(Fault::unexpected(message).with_hint("check `server` and `security`"));
         };
 
         let refusal = |class, reason: &str| {
@@ -105,8 +103,7 @@ impl MqttConnection {
                 self.last_id = self.last_id.checked_add(1).unwrap_or(1);
                 let Publication { topic, payload, is_retained } = &publication;
                 let packet = packet::publish(topic, self.last_id, payload.as_bytes(), *is_retained);
-                let too_long =
-                    |_| Fault::new(FaultClass::Invalid, "the message is too long for MQTT");
+                let too_long = |_| Fault::invalid("the message is too long for MQTT");
                 packets.extend(packet.map_err(too_long)?);
                 in_flight.insert(self.last_id, publication);
             }

@@ -90,13 +90,10 @@ fn comment_fault(attributes: &RecordAttributes, longest: usize) -> Option<Fault>
     if length > longest {
         let description =
             format!("the comment has {length} characters, but the zone's plan allows {longest}");
-        return Some(Fault::new(FaultClass::Invalid, description).with_hint("shorten the comment"));
+        return Some(Fault::invalid(description).with_hint("shorten the comment"));
     }
     if comment.contains(['\r', '\n']) {
-        let fault = Fault::new(
-            FaultClass::Invalid,
-            "the comment has a line break, which Cloudflare does not allow",
-        );
+        let fault = Fault::invalid("the comment has a line break, which Cloudflare does not allow");
         return Some(fault.with_hint("write the comment on one line"));
     }
     None

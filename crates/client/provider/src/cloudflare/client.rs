@@ -131,13 +131,13 @@ impl CloudflareClient {
             let is_full_page = first.items.len() as u64 >= pages.size;
             if is_full_page {
                 let description = "the list does not contain its number of pages";
-                return Err(Fault::new(FaultClass::Unexpected, description));
+                return Err(Fault::unexpected(description));
             }
             return Ok(first.items);
         };
         if info.pages() > MAX_PAGES {
             let description = format!("the list of the API has too many pages: {}", info.pages());
-            return Err(Fault::new(FaultClass::Unexpected, description));
+            return Err(Fault::unexpected(description));
         }
 
         let rest = join_all((2..=info.pages()).map(|number| self.page::<T>(pages, number))).await;

@@ -305,8 +305,7 @@ fn by_status(
     effect: RequestEffect,
     context: CloudflareErrorContext<'_>,
 ) -> CloudflareError {
-    let wrong_url =
-        |description| Fault::new(FaultClass::Unexpected, description).with_hint("check `base_url`");
+    let wrong_url = |description| Fault::unexpected(description).with_hint("check `base_url`");
     match status {
         200..=299 => {
             Fault::new(effect.unclear_class(), "Cloudflare reported neither success nor an error")
@@ -323,7 +322,7 @@ fn by_status(
         }
         408 => outage_fault(effect).into(),
         _ => {
-            let fault = Fault::new(FaultClass::Invalid, "Cloudflare rejected the request");
+            let fault = Fault::invalid("Cloudflare rejected the request");
             CloudflareError::new(fault, CloudflareErrorKind::Refused)
         }
     }

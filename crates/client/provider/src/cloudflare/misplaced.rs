@@ -8,7 +8,7 @@ use crate::ProviderZone;
 use crate::cloudflare::client::{CloudflareClient, CloudflareRequest};
 use crate::cloudflare::records::record_path;
 use crate::rest::parse_name;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_net::http::Method;
 use serde_json::Value;
@@ -52,8 +52,8 @@ pub(super) async fn delete_misplaced(
     if remaining.is_empty() {
         let description = format!("{description}, which was deleted again");
         let hint = format!("set `zone_id` to the ID on the overview page of {}", zone.name);
-        return Err(Fault::new(FaultClass::Invalid, description).with_hint(hint));
+        return Err(Fault::invalid(description).with_hint(hint));
     }
     let hint = format!("correct `zone_id`, and delete the new record at {}", remaining.join(", "));
-    Err(Fault::new(FaultClass::Invalid, description).with_hint(hint))
+    Err(Fault::invalid(description).with_hint(hint))
 }

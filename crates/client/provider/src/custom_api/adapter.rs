@@ -197,7 +197,7 @@ impl CustomApiAdapter {
 
     async fn read(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
         let (Some(read), Some(reader)) = (&self.settings.read, &self.reader) else {
-            return Err(Fault::new(FaultClass::Invalid, "`read` is not set"));
+            return Err(Fault::invalid("`read` is not set"));
         };
 
         let values = TemplateValues { key, zone: Some(&zone.name), value: "", ttl: TTL };
@@ -238,7 +238,7 @@ impl CustomApiAdapter {
 
     fn unexpected_response(&self, what: &str, reply: &str) -> Fault {
         let description = format!("the response from `{}` has {what}", self.settings.name);
-        let fault = Fault::new(FaultClass::Unexpected, description);
+        let fault = Fault::unexpected(description);
         self.masker.fault(&fault.with_reply(reply.chars().take(200).collect::<String>()))
     }
 
@@ -272,7 +272,7 @@ fn secret_masker(settings: &CustomApiSettings) -> SecretMasker {
 
 fn sensitive_header(text: &str) -> Result<HeaderValue, Fault> {
     credential_header(text).map_err(|_| {
-        Fault::new(FaultClass::Invalid, "a header contains a character that cannot be sent")
+        Fault::invalid("a header contains a character that cannot be sent")
             .with_hint("remove line breaks from `headers` and `secrets`")
     })
 }
@@ -305,7 +305,7 @@ fn single_value(values: &[String]) -> Result<&str, Fault> {
         [] => "this provider has no request that deletes a record",
         [..] => "this provider supports one value per record, but there are several",
     };
-    Err(Fault::new(FaultClass::Invalid, description))
+    Err(Fault::invalid(description))
 }
 
 impl TemplateValues<'_> {
@@ -341,9 +341,8 @@ impl RrSetAdapter for CustomApiAdapter {
         zone: Option<&DomainName>,
         _name: &DomainName,
     ) -> Result<ProviderZone, Fault> {
-        let zone = zone.ok_or_else(|| {
-            Fault::new(FaultClass::Invalid, "the record needs a zone instead of `auto`")
-        })?;
+        let zone =
+            zone.ok_or_else(|| Fault::invalid("the record needs a zone instead of `auto`"))?;
         Ok(ProviderZone::named(zone))
     }
 

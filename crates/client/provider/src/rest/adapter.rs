@@ -103,10 +103,7 @@ impl RestAdapter {
         let info = self.client.info;
         if key.name == zone.name && !info.capabilities.apex {
             let description = format!("{} does not support records for the zone itself", info.name);
-            return Err(Fault {
-                hint: info.apex_hint(),
-                ..Fault::new(FaultClass::Invalid, description)
-            });
+            return Err(Fault { hint: info.apex_hint(), ..Fault::invalid(description) });
         }
 
         let outcome = self.read(zone, key, shared).await;
@@ -291,7 +288,7 @@ impl RrSetAdapter for RestAdapter {
         let edits = current.edits(step, |ttl| client.valid_ttl(ttl))?;
 
         if let Some(reason) = (client.api.value_error)(query.account, &step.values) {
-            return Err(Fault::new(FaultClass::Invalid, reason));
+            return Err(Fault::invalid(reason));
         }
         if let Some(obstacle) = client.api.extras.zone_obstacle(&other_data) {
             return Err(obstacle);

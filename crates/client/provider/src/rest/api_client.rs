@@ -262,10 +262,7 @@ impl ApiClient {
                 _ => return Ok(all),
             }
         }
-        Err(Fault::new(
-            FaultClass::Unexpected,
-            format!("a list from {} has too many pages", self.info.name),
-        ))
+        Err(Fault::unexpected(format!("a list from {} has too many pages", self.info.name)))
     }
 
     async fn fetch_page(
@@ -303,10 +300,7 @@ impl ApiClient {
     /// The fault for a response with missing or invalid data. Only the responses to reads are
     /// examined.
     pub(super) fn invalid_response_fault(&self, error: &InvalidResponse) -> Fault {
-        Fault::new(
-            FaultClass::Unexpected,
-            format!("unexpected response from {}: {}", self.info.name, error.0),
-        )
+        Fault::unexpected(format!("unexpected response from {}: {}", self.info.name, error.0))
     }
 
     /// Sends a request in the current session, and repeats it in a new one if the API rejects that

@@ -18,7 +18,7 @@ use crate::info::AttributeKind;
 use crate::rest::records::{ApiRecord, RecordQuery, RecordWritability};
 use crate::rest::row::RestProvider;
 use crate::{ListedRecord, NEW_RECORD_TTL, concurrent_change_fault};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::plan::{DEFAULT_TTL, RrSetReplacement};
 use dynflare_core::record::{RrSet, RrSetKey, comparison_form};
 use itertools::Itertools;
@@ -116,8 +116,7 @@ impl CurrentRecords {
         let visible = self.visible();
         if visible.is_empty() && self.first(RecordWritability::Disabled).is_some() {
             let name = self.provider.info.name;
-            let fault =
-                Fault::new(FaultClass::Invalid, format!("{} is disabled at {name}", self.key));
+            let fault = Fault::invalid(format!("{} is disabled at {name}", self.key));
             return Err(fault.with_hint(format!(
                 "enable the record at {name}, or delete it so that Dynflare can create a new one"
             )));
@@ -187,7 +186,7 @@ impl CurrentRecords {
         let description =
             format!("{} is an alias or belongs to a policy at {name}{target}", self.key);
         let hint = format!("delete it at {name} so that Dynflare can create a record");
-        Err(Fault::new(FaultClass::Invalid, description).with_hint(hint))
+        Err(Fault::invalid(description).with_hint(hint))
     }
 
     /// Plans the update. `valid_ttl` converts a TTL to one that the API accepts.
@@ -283,7 +282,7 @@ impl CurrentRecords {
         if let Some(value) = added.iter().find(|value| self.has_foreign_record(value)) {
             let description =
                 format!("{value} already exists in an entry that Dynflare does not manage");
-            let fault = Fault::new(FaultClass::Invalid, description);
+            let fault = Fault::invalid(description);
             return Err(fault.with_hint("delete that entry at the provider"));
         }
 
@@ -333,8 +332,7 @@ impl CurrentRecords {
         let description = format!(
             "{value} is only published for the line `{line}`, where Dynflare deletes nothing"
         );
-        Fault::new(FaultClass::Invalid, description)
-            .with_hint(format!("delete the record at {name}"))
+        Fault::invalid(description).with_hint(format!("delete the record at {name}"))
     }
 
     fn comparison_form(&self, value: &str) -> String {
@@ -346,6 +344,7 @@ impl CurrentRecords {
 mod tests {
     use super::*;
     use crate::{ProviderAccount, ProviderZone};
+    use dynflare_core::fault::FaultClass;
     use dynflare_core::name::DomainName;
     use dynflare_core::record::RecordType;
 

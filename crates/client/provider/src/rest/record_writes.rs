@@ -5,7 +5,7 @@ use crate::rest::current_records::{RecordEdit, RecordEdits};
 use crate::rest::records::{NewRecord, RecordQuery};
 use crate::rest::response::ApiResponse;
 use crate::rest::row::RecordWrites;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 
 /// Changes records in place, or creates the new ones before the old ones are deleted. `done` counts
 /// the requests that have succeeded.
@@ -69,5 +69,5 @@ fn require_effect(client: &ApiClient, response: &ApiResponse) -> Result<(), Faul
 fn unchangeable_ttl_fault(name: &str) -> Fault {
     let description = format!("{name} cannot change the TTL of a record without deleting it first");
     let hint = "change the TTL at the provider, or remove the options `ttl` and `enforce`";
-    Fault::new(FaultClass::Invalid, description).with_hint(hint)
+    Fault::invalid(description).with_hint(hint)
 }

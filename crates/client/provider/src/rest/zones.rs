@@ -108,8 +108,7 @@ impl RestAdapter {
     async fn fetch_zones(&self) -> Result<Vec<ProviderZone>, Fault> {
         let client = &self.client;
         let Some(list) = &client.row.zones else {
-            let fault =
-                Fault::new(FaultClass::Invalid, format!("{} cannot list zones", client.info.name));
+            let fault = Fault::invalid(format!("{} cannot list zones", client.info.name));
             return Err(fault.with_hint("set the zone in the record instead of `auto`"));
         };
         let request =

@@ -1,7 +1,7 @@
 //! The errors of a single attempt to send a request.
 
 use crate::rfc2136::message::TsigVerifyError;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_net::{Endpoint, NetError, RequestEffect};
 
 /// Why there is no valid response.
@@ -25,11 +25,10 @@ impl AttemptError {
         let class = effect.unclear_class();
         match self {
             Self::Net(error) => error.into_fault(effect),
-            Self::Truncated => Fault::new(
-                FaultClass::Invalid,
-                format!("the response from {server} is too large for UDP"),
-            )
-            .with_hint("set `transport` to auto or tcp"),
+            Self::Truncated => {
+                Fault::invalid(format!("the response from {server} is too large for UDP"))
+                    .with_hint("set `transport` to auto or tcp")
+            }
             Self::Unverified(TsigVerifyError::Unsigned) => {
                 Fault::new(class, format!("the response from {server} is not signed")).with_hint(
                     "check that this is the primary server itself and that it has this key",

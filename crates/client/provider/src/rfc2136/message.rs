@@ -10,7 +10,7 @@ use domain::base::name::FlattenInto;
 use domain::base::{Message, MessageBuilder, Question, Rtype, Ttl, UnknownRecordData};
 use domain::rdata::tsig::{Time48, Tsig};
 use domain::tsig::{ClientTransaction, Key, ValidationError};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::{RecordType, RrSet};
 use dynflare_net::dns::{EncodedName, encode_name};
@@ -69,10 +69,7 @@ impl WireReplacement {
 pub(super) fn encoded(rtype: RecordType, values: &[String]) -> Result<Vec<Vec<u8>>, Fault> {
     let encode = |value: &String| {
         to_wire(rtype, value).map_err(|error| {
-            Fault::new(
-                FaultClass::Invalid,
-                format!("{value:?} is not a valid {rtype} record: {error}"),
-            )
+            Fault::invalid(format!("{value:?} is not a valid {rtype} record: {error}"))
         })
     };
     values.iter().map(encode).collect()

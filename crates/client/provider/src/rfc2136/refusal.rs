@@ -84,13 +84,9 @@ fn query_fault(rcode: Rcode) -> Fault {
         }
         Rcode::SERVFAIL => Fault::new(FaultClass::Unavailable, "the server failed")
             .with_hint("check the server's log; the zone may not be loaded"),
-        Rcode::FORMERR => {
-            Fault::new(FaultClass::Unexpected, "the server rejected the query as malformed")
-        }
-        Rcode::NOTIMP => {
-            Fault::new(FaultClass::Invalid, "the server does not support this type of query")
-        }
-        _ => Fault::new(FaultClass::Unexpected, "the server returned an unexpected response code"),
+        Rcode::FORMERR => Fault::unexpected("the server rejected the query as malformed"),
+        Rcode::NOTIMP => Fault::invalid("the server does not support this type of query"),
+        _ => Fault::unexpected("the server returned an unexpected response code"),
     }
 }
 
@@ -103,19 +99,18 @@ fn update_fault(rcode: Rcode) -> Fault {
         Rcode::NOTAUTH => Fault::new(FaultClass::NoSuchZone, "the server is not authoritative for \
             this zone")
             .with_hint("set `server` to the zone's primary server, and check the zone"),
-        Rcode::NOTZONE => Fault::new(FaultClass::Invalid, "the name is not in the zone")
+        Rcode::NOTZONE => Fault::invalid("the name is not in the zone")
             .with_hint("correct the zone of this record, or use `auto`"),
-        Rcode::NOTIMP => Fault::new(FaultClass::Invalid, "the server does not accept updates")
+        Rcode::NOTIMP => Fault::invalid("the server does not accept updates")
             .with_hint("allow dynamic updates (RFC 2136) for this zone on the server"),
         // The server may have forwarded the update and received no response (RFC 2136 §2.2, §6).
         Rcode::SERVFAIL => Fault::new(FaultClass::Unconfirmed, "the server reported a failure \
             during the update")
             .with_hint("check the server's log; it may be unable to write the zone"),
-        Rcode::FORMERR => Fault::new(FaultClass::Invalid, "the server rejected the update as \
-            malformed"),
+        Rcode::FORMERR => Fault::invalid("the server rejected the update as malformed"),
         Rcode::NXRRSET | Rcode::YXRRSET | Rcode::NXDOMAIN | Rcode::YXDOMAIN =>
             concurrent_change_fault(),
-        _ => Fault::new(FaultClass::Unexpected, "the server returned an unexpected response code"),
+        _ => Fault::unexpected("the server returned an unexpected response code"),
     }
 }
 

@@ -10,7 +10,7 @@ use crate::rfc2136::attempt_error::AttemptError;
 use crate::rfc2136::message::{Rfc2136Request, Rfc2136Response, Rfc2136ResponseMatch};
 use crate::rfc2136::settings::Rfc2136Transport;
 use crate::rfc2136::{Rfc2136, connections};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_net::dns::PAYLOAD;
 use dynflare_net::resolve::resolve;
 use dynflare_net::udp::connect_udp;
@@ -45,7 +45,7 @@ impl Rfc2136 {
                 let description = format!("the proxy {proxy} does not support UDP");
                 let hint = "set `transport` to tcp or tls, or `proxy` to none in the table of this \
                             account";
-                return Err(Fault::new(FaultClass::Invalid, description).with_hint(hint));
+                return Err(Fault::invalid(description).with_hint(hint));
             }
             (Rfc2136Transport::Tls, _) | (_, Some(_)) => {
                 let response = self.exchange_on_connection(request).await;

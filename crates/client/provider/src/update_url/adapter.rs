@@ -309,7 +309,7 @@ impl UpdateUrlAdapter {
 
         let Some(path) = url.path.fill(&values, ValueEncoding::Percent) else {
             let description = "the URL contains a placeholder that has no value for this record";
-            return Err(Fault::new(FaultClass::Invalid, description));
+            return Err(Fault::invalid(description));
         };
 
         let mut request = HttpRequest {
@@ -487,7 +487,7 @@ impl PushAdapter for UpdateUrlAdapter {
 }
 
 fn ignored_address_error() -> PushUpdateError {
-    let fault = Fault::new(FaultClass::Invalid, "the server only accepted the other address");
+    let fault = Fault::invalid("the server only accepted the other address");
     PushUpdateError::retryable(fault.with_hint(ONE_ADDRESS_HINT))
 }
 

@@ -9,7 +9,7 @@ use crate::update_url::definition::{
 };
 use crate::update_url::stored_definition::OfflineRequestFamilies;
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use itertools::Itertools;
 use std::collections::BTreeMap;
@@ -294,7 +294,7 @@ impl Planner<'_> {
 
     fn refuse(&mut self, indices: &[usize], reason: &str) {
         for &index in indices {
-            let fault = Fault::new(FaultClass::Invalid, reason.to_owned());
+            let fault = Fault::invalid(reason.to_owned());
             self.refusals.push((index, PushUpdateError::unsent(fault)));
         }
     }

@@ -14,7 +14,7 @@ pub use crate::update_url::stored_definition::{CredentialReach, ReplyMeaning};
 use crate::update_url::template::{UpdateUrlPlaceholder, UpdateUrlTemplate};
 use crate::{ProviderAccount, RequestRate};
 use dynflare_core::address::Family;
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_net::http::BaseUrl;
 use dynflare_net::http::header::HeaderName;
@@ -455,10 +455,7 @@ impl UpdateUrlDefinition {
         let zone = name.longest_zone(&self.zones)?;
         let (_, label) = name.relative_to(zone)?.rsplit_once('.')?;
 
-        let fault = Fault::new(
-            FaultClass::Invalid,
-            format!("names below {label}.{zone} already follow it"),
-        );
+        let fault = Fault::invalid(format!("names below {label}.{zone} already follow it"));
         Some(fault.with_hint(format!("use only {label}.{zone}, and leave out {name}")))
     }
 

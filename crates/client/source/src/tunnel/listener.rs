@@ -5,7 +5,7 @@ use crate::SourceQuestion;
 use crate::failure::unavailable;
 use crate::tunnel::program::TunnelProcess;
 use crate::tunnel::{TunnelSettings, TunnelUrlSource, ngrok};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_net::echo_signature::Nonce;
 use dynflare_net::error::os_error_text;
 use dynflare_net::http::BaseUrl;
@@ -137,7 +137,7 @@ impl TunnelListener {
         let program = TunnelProcess::start(settings, server.address().port()).await?;
         let url = known_url
             .or_else(|| program.as_ref()?.url.clone())
-            .ok_or_else(|| Fault::new(FaultClass::Invalid, "a tunnel needs a URL or a command"))?;
+            .ok_or_else(|| Fault::invalid("a tunnel needs a URL or a command"))?;
         Ok(Self { url, expected, _program: program, _server: server })
     }
 

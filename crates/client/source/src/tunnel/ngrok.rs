@@ -6,7 +6,7 @@
 use crate::failure::{unavailable, unexpected};
 use crate::http::check_status;
 use crate::{SourceQuestion, excerpt};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_net::http::{BaseUrl, Client, HttpRequest};
 use dynflare_net::{ConnectionRoute, RequestEffect};
 use serde::Deserialize;
@@ -64,8 +64,7 @@ fn choose(body: &[u8], wanted: Option<u16>) -> Result<NgrokTunnel, Fault> {
     if wanted.is_none() && found.len() > 1 {
         let description =
             format!("the ngrok agent has {} HTTPS tunnels to this machine", found.len());
-        return Err(Fault::new(FaultClass::Invalid, description)
-            .with_hint("select one with `port` of this source"));
+        return Err(Fault::invalid(description).with_hint("select one with `port` of this source"));
     }
 
     // Several tunnels to the same port reach the same machine, so any of them works.

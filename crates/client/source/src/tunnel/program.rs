@@ -4,7 +4,7 @@
 use crate::excerpt;
 use crate::failure::unavailable;
 use crate::tunnel::{TunnelSettings, TunnelUrlSource};
-use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::fault::Fault;
 use dynflare_net::error::os_error_text;
 use dynflare_net::http::BaseUrl;
 use dynflare_net::program::ProcessGroup;
@@ -32,9 +32,7 @@ impl TunnelProcess {
     pub(super) async fn start(settings: &TunnelSettings, port: u16) -> Result<Option<Self>, Fault> {
         let Some(command) = &settings.command else { return Ok(None) };
         let name = command.first().map_or("the command", String::as_str);
-        let fault = |reason: &str| {
-            Fault::new(FaultClass::Invalid, format!("cannot start {name}: {reason}"))
-        };
+        let fault = |reason: &str| Fault::invalid(format!("cannot start {name}: {reason}"));
         let arguments = command.get(1..).ok_or_else(|| fault("it is empty"))?;
 
         let port = port.to_string();

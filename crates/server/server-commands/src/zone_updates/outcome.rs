@@ -109,10 +109,9 @@ pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
         | RecordOutcome::Absent(_)
         | RecordOutcome::LeftOver(..)
         | RecordOutcome::Grace(..)
-        | RecordOutcome::NotAgreed(_) => WriteOutcome::retry_name(Fault::new(
-            FaultClass::Unexpected,
-            "the record was not updated",
-        )),
+        | RecordOutcome::NotAgreed(_) => {
+            WriteOutcome::retry_name(Fault::unexpected("the record was not updated"))
+        }
     }
 }
 

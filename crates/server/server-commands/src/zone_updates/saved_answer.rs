@@ -51,7 +51,7 @@ impl SavedAnswer {
             }
             Err(_) => {
                 let reason = "a newer version of Dynflare has processed the update";
-                UpdateOutcome::Postponed(Fault::new(FaultClass::Unexpected, reason))
+                UpdateOutcome::Postponed(Fault::unexpected(reason))
             }
         }
     }
@@ -61,7 +61,7 @@ impl SavedAnswer {
         match Self::read(text) {
             UpdateOutcome::Postponed(fault) => fault,
             UpdateOutcome::Changed | UpdateOutcome::Unchanged | UpdateOutcome::Refused(_) => {
-                Fault::new(FaultClass::Unexpected, "the zone cannot be written")
+                Fault::unexpected("the zone cannot be written")
             }
         }
     }

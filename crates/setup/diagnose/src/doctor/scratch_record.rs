@@ -71,9 +71,8 @@ impl<'a> ScratchRecord<'a> {
         let zone = lookup::zone(adapter, configured_zone, &configured.template.key().name).await?;
         let zone = zone.expect("invariant: only providers with zones are tested");
 
-        let name = DomainName::parse(&format!("{LABEL}.{}", zone.name)).map_err(|error| {
-            Fault::new(FaultClass::Invalid, format!("the test name is invalid: {error}"))
-        })?;
+        let name = DomainName::parse(&format!("{LABEL}.{}", zone.name))
+            .map_err(|error| Fault::invalid(format!("the test name is invalid: {error}")))?;
         let key = RrSetKey { name, rtype: RecordType::A };
         let template = RecordTemplate::new(key, configured.template.owner().clone(), Vec::new());
         let template = template.expect("invariant: an address record needs no content");
@@ -142,7 +141,7 @@ impl<'a> ScratchRecord<'a> {
 
         match self.write(None).await?.outcome {
             RecordOutcome::Unchanged(_) if self.is_unlisted() => {
-                Err(Fault::new(FaultClass::Invalid, "the provider has never listed it"))
+                Err(Fault::invalid("the provider has never listed it"))
             }
             // An earlier attempt may have deleted it without a response.
             RecordOutcome::Unchanged(_) => Ok(Deletion::NothingFound),
@@ -218,7 +217,7 @@ fn fault_of(outcome: &RecordOutcome) -> Fault {
     match outcome {
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => fault.clone(),
         RecordOutcome::Refused(_) => {
-            Fault::new(FaultClass::Invalid, "the name has other records, which stay unchanged")
+            Fault::invalid("the name has other records, which stay unchanged")
                 .with_hint("delete them at the provider if you do not need them")
         }
         _ => Fault::new(

@@ -27,7 +27,7 @@ impl ExistingRecords {
             Self::Records(Err(fault)) => Err(fault.clone()),
             Self::RrSets(sets) => match sets.get(key) {
                 Some(set) => set.as_ref().map(ObservedRecords::RrSet).map_err(Fault::clone),
-                None => Err(Fault::new(FaultClass::Unexpected, "the record was not read")),
+                None => Err(Fault::unexpected("the record was not read")),
             },
         }
     }

@@ -118,7 +118,7 @@ pub(crate) fn update_or_fault(decision: RecordDecision) -> Result<UpdateDecision
         RecordDecision::NeverListed => Err(unlisted_fault()),
         RecordDecision::UnconfirmedService => Err(unconfirmed_service_fault()),
         RecordDecision::HidesWildcard(wildcard) => Err(hidden_wildcard_fault(&wildcard)),
-        _ => Err(Fault::new(FaultClass::Unexpected, "the checks of this change are incomplete")),
+        _ => Err(Fault::unexpected("the checks of this change are incomplete")),
     }
 }
 
@@ -140,11 +140,8 @@ fn unconfirmed_service_fault() -> Fault {
 
 /// The fault of a new name that would hide this record of a wildcard.
 fn hidden_wildcard_fault(Record { key, content, .. }: &Record) -> Fault {
-    Fault::new(
-        FaultClass::Invalid,
-        format!("the name already leads to {content} through the wildcard {key}"),
-    )
-    .with_hint(
+    let cause = format!("the name already leads to {content} through the wildcard {key}");
+    Fault::invalid(cause).with_hint(
         "add the name to `exclude` in `[discovery]`, or to `records` if it should lead to this \
          machine",
     )

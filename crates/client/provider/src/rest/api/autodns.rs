@@ -118,7 +118,7 @@ struct Extras;
 impl ApiExtras for Extras {
     fn exclusive_entry_fault(&self, name: &DomainName) -> Option<Fault> {
         let cause = format!("{name} has the main address of its zone, which is not a record");
-        Some(Fault::new(FaultClass::Invalid, cause).with_hint(
+        Some(Fault::invalid(cause).with_hint(
             "remove the main address in the settings of the zone at AutoDNS, so that Dynflare can \
              create a record",
         ))

@@ -113,7 +113,7 @@ impl ApiExtras for Extras {
             "{} has the disabled record {}, which an update would enable",
             set.key, disabled.value
         );
-        let fault = Fault::new(FaultClass::Invalid, description);
+        let fault = Fault::invalid(description);
         Some(fault.with_hint("delete the disabled record at Hostinger"))
     }
 }

@@ -234,6 +234,6 @@ impl ApiExtras for Extras {
         );
         let hint = "use the provider `namecheap-dynamic` for this record, or turn off dynamic DNS \
                     for these hosts at Namecheap";
-        Some(Fault::new(FaultClass::Invalid, description).with_hint(hint))
+        Some(Fault::invalid(description).with_hint(hint))
     }
 }

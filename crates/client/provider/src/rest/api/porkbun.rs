@@ -106,7 +106,7 @@ impl ApiExtras for Extras {
         }
 
         let cause = "records at Porkbun have no effect, because the domain uses other name servers";
-        Some(Fault::new(FaultClass::Invalid, cause).with_hint(
+        Some(Fault::invalid(cause).with_hint(
             "use the provider that runs these name servers, or switch the domain to Porkbun's name \
              servers",
         ))
