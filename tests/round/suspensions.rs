@@ -502,7 +502,10 @@ async fn dns_does_not_settle_a_returning_address_before_it_can_show_the_one_in_b
             assert_eq!(home.run(&["home A"]).await, ["home A"], "{reply_in_between:?}");
         }
 
-        home.now += HOUR;
+        home.now += HOUR / 2;
+        assert_eq!(home.run(&["home A"]).await, ["home A"], "{reply_in_between:?}");
+
+        home.now += HOUR / 2;
         assert_eq!(home.run(&["home A"]).await, [""; 0], "{reply_in_between:?}");
         assert_eq!(home.outcomes(), [outcome]);
     }
@@ -569,6 +572,7 @@ async fn a_returning_address_that_slow_dns_has_settled_is_corrected_at_once() {
     home.in_dns = Some(&[NEW]);
     home.run_soon(NEXT, Some(TIMEOUT)).await;
     home.run_soon(NEW, Some(SERVER_ERROR)).await;
+    home.now += HOUR;
     assert_eq!(home.run(&["home A"]).await, [""; 0]);
 
     home.provider.refusal = None;

@@ -8,9 +8,12 @@ use crate::round::dns::look::look_once_at;
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::pass::{PassInput, PushTarget};
-use dynflare_core::decision::PUBLICATION_TIME;
 use dynflare_core::record::RrSet;
 use std::collections::BTreeSet;
+
+/// How long DNS may show old values after an update, in seconds. It is generous, because a false
+/// success is worse than a repeat.
+const MAX_DNS_LAG: u64 = 60 * 60;
 
 /// Looks up the unclear updates that the first pass has held back. The second one takes those for
 /// accepted that all answers show, and sends the others if they are due.
@@ -78,9 +81,7 @@ pub(super) fn can_settle_in_dns(PushTarget { account, record, key, values }: &Pu
 /// Whether DNS may have these values from an earlier time. The answers prove nothing then.
 fn may_be_stale(record: RoundRecord, values: &[String], answers: &[RrSet]) -> bool {
     let key = record.account_rrset_key();
-    let publication_time = record.dns_facts(values, None).publication_time;
-    let ttl = answers.iter().filter_map(|answer| answer.ttl).max().unwrap_or(0);
-    let delay = publication_time.unwrap_or(PUBLICATION_TIME) + u64::from(ttl);
+    let delay = MAX_DNS_LAG + record.dns_facts(values, None).publication_time.unwrap_or(0);
 
     let state = record.state();
     let attempt = state.failed_update(&key).and_then(|update| update.attempt.as_ref());
@@ -98,6 +99,6 @@ fn may_be_stale(record: RoundRecord, values: &[String], answers: &[RrSet]) -> bo
     // A repeat adds no values, but may have replaced those of an unclear update.
     let follows_repeat = changes.last().is_some_and(|change| change.to.is_empty());
     let previous_update = attempt.other_values_at.max(state.last_written(&key));
-    let is_being_published = previous_update.is_some_and(|at| at.abs_diff(record.now()) < delay);
-    is_being_published && (have_returned || follows_repeat)
+    let may_lag = previous_update.is_some_and(|at| at.abs_diff(record.now()) < delay);
+    may_lag && (have_returned || follows_repeat)
 }
