@@ -9,7 +9,6 @@
 
 use crate::fault::FaultClass;
 use crate::pacing::Backoff;
-use crate::saved_state::KEPT;
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
 use alloc::string::String;
@@ -111,6 +110,9 @@ fn is_outage(class: FaultClass) -> bool {
     matches!(class, FaultClass::Unavailable | FaultClass::Unconfirmed | FaultClass::RateLimited)
 }
 
+/// How many values of earlier requests a [`FailedAttempt`] keeps.
+const MAX_OTHER_VALUES: usize = 32;
+
 /// The last request for a record, if it has failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
@@ -151,7 +153,7 @@ impl FailedAttempt {
                 earlier.other_values.clone(),
             ),
         };
-        other_values.truncate(KEPT);
+        other_values.truncate(MAX_OTHER_VALUES);
 
         let values = values.to_vec();
         Self {
