@@ -29,12 +29,8 @@ pub fn server_files(path: &Path, text: &str) -> Option<BTreeSet<PathBuf>> {
     let table = document.get_ref().get("serve")?;
 
     let directory = path.parent().unwrap_or(path);
-    let mut files = BTreeSet::new();
-    for text in strings(table.get_ref(), &[]) {
-        let target = split_reference(text).map_or(text, |(_, target)| target);
-        files.insert(directory.join(target));
-    }
-    Some(files)
+    let file = |text| directory.join(split_reference(text).map_or(text, |(_, target)| target));
+    Some(strings(table.get_ref(), &[]).into_iter().map(file).collect())
 }
 
 /// All strings in a value, except those below one of `skipped_keys`.

@@ -36,7 +36,7 @@ impl From<NetError> for SourceError {
 
 /// The fault for an answer that a working source would not give.
 pub(crate) fn unexpected(description: impl Into<String>) -> Fault {
-    Fault::new(FaultClass::Unexpected, description)
+    Fault::unexpected(description)
 }
 
 /// The fault of a source that cannot answer now.
