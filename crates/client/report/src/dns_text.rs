@@ -71,8 +71,8 @@ fn explain_error(
         )
     } else {
         (
-            "the domain or name has expired, or another device updates it",
-            "renew it if it has expired, or else stop that device",
+            "the domain or name has expired, another device updates it, or DNS is slow",
+            "renew it if it has expired, or stop any such device",
         )
     };
     let cause = format!("{culprit}: DNS returns {found} instead of {expected}");
