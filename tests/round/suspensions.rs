@@ -5,6 +5,7 @@ use super::push::name_servers;
 use crate::confirm::simulated::NEW;
 use async_trait::async_trait;
 use dynflare::report::cause;
+use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_policy::RecordPolicy;
@@ -440,6 +441,41 @@ async fn a_waiting_unclear_record_goes_along_with_the_next_request_for_its_name(
 
     home.address = "203.0.113.8";
     assert_eq!(home.run(&both).await, ["home A AAAA"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_paused_record_goes_along_with_the_other_family_unless_it_was_refused_itself() {
+    let both = ["home A", "home AAAA"];
+    for (reply, request) in [(BADAUTH, "home AAAA A"), (BADIP, "home AAAA")] {
+        let mut home = Home::new(PushFamilyScope::WholeName).await;
+        home.run(&both).await;
+        home.provider.allows_retries = true;
+        home.provider.refusal = Some(("", reply));
+        home.address = NEXT;
+        home.run(&both).await;
+
+        home.now -= 540;
+        home.provider.refusal = None;
+        home.ipv6 = "2001:db8::8";
+        assert_eq!(home.run(&both).await, [request], "{reply:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unclear_correction_that_dns_shows_ends_the_difference() {
+    let mut home = Home::new(PushFamilyScope::OneFamily).await;
+    home.in_dns = Some(&[NEW]);
+    home.run(&["home A"]).await;
+
+    home.now += HOUR;
+    home.in_dns = Some(&[NEXT]);
+    home.provider.refusal = Some(("", TIMEOUT));
+    assert_eq!(home.run(&["home A"]).await, ["home A"]);
+
+    home.in_dns = Some(&[NEW]);
+    assert_eq!(home.run(&["home A"]).await, [""; 0]);
+    let dns = home.last.expect("a round").records[0].dns.clone().expect("a verdict");
+    assert_eq!(dns.finding(), Some(&DnsFinding::Agrees));
 }
 
 #[tokio::test(start_paused = true)]

@@ -13,6 +13,7 @@ use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
 use crate::round::write_only::{failure_events, responses, unclear_updates, waits};
 use dynflare_core::plan::Steps;
+use dynflare_core::saved_state::FailureSubject;
 use dynflare_core::waits::{Wait, WaitReason};
 use dynflare_provider::push::PushOutcome;
 use std::collections::BTreeSet;
@@ -36,7 +37,7 @@ pub(super) fn hold_back(pass: &mut PushPass) {
 
     let due_names: BTreeSet<_> = pass.due.iter().map(|push| push.target.record.name()).collect();
     for (push, wait) in held {
-        if due_names.contains(push.target.record.name()) && joins_other_family(&push.target, wait) {
+        if due_names.contains(push.target.record.name()) && joins_other_family(&push, wait) {
             pass.due.push(push);
         } else {
             pass.events.insert(push.target.record, waiting_event(pass, push, wait));
@@ -50,27 +51,33 @@ pub(super) fn hold_back(pass: &mut PushPass) {
     }
 }
 
-/// Whether a held update is sent after all, in the request for the other family of its name. After
-/// an unclear result, that request might otherwise bring back the old address.
-fn joins_other_family(PushTarget { account, key, .. }: &PushTarget, wait: Option<Wait>) -> bool {
+/// Whether a held update is sent after all, in the request for the other family of its name. That
+/// request might otherwise bring back the old address.
+fn joins_other_family(push: &PendingPush, wait: Option<Wait>) -> bool {
+    let PushTarget { account, key, .. } = &push.target;
+    let is_harmless = push.last_failure.is_some() && !may_be_refused(push);
     account.joins_families()
-        && account.state().has_unclear_push(key)
+        && (is_harmless || account.state().has_unclear_push(key))
         && wait.is_none_or(|wait| wait.reason() == Some(WaitReason::Failure))
+}
+
+/// Whether the record itself may have caused its last failure.
+fn may_be_refused(push: &PendingPush) -> bool {
+    let Some(failure) = &push.last_failure else { return false };
+    let PushTarget { account, key, .. } = &push.target;
+    if account.is_new(key, &account.state()) {
+        return !failure.is_outage();
+    }
+    failure.is_known_refusal() && failure.subject != FailureSubject::Account
 }
 
 /// Removes the retries that could make the request for the other family of their name fail. With a
 /// minimum interval, they cannot get a request of their own.
 fn postpone_retries(pass: &mut PushPass) {
-    let account = pass.account;
-    if !account.joins_families() || account.adapter.limits().cooldown.is_zero() {
+    if !pass.account.joins_families() || pass.account.adapter.limits().cooldown.is_zero() {
         return;
     }
 
-    let may_be_refused = |push: &PendingPush| {
-        let Some(failure) = &push.last_failure else { return false };
-        let is_new = account.is_new(&push.target.key, &account.state());
-        failure.is_known_refusal() || (is_new && !failure.is_outage())
-    };
     let unrefused = pass.due.iter().filter(|push| !may_be_refused(push));
     let names: BTreeSet<_> = unrefused.map(|push| push.target.record.name()).collect();
 
@@ -110,7 +117,7 @@ fn applied_event(push: PendingPush) -> RecordEvent {
 
     // The record has the same values as before, and this round has not sent them again.
     if push.step.is_refresh() {
-        return push.target.unchanged_event();
+        return from_saved_state(push.target.unchanged_event());
     }
     responses::accepted_event(push, PushOutcome::Updated)
 }
