@@ -69,12 +69,15 @@ pub struct Finding {
     pub subject: FindingSubject,
     /// The result with its level. Its title is a sentence without a final period.
     pub problem: Problem,
+    /// Whether it is a note that is shown without `-v`.
+    pub is_prominent: bool,
 }
 
 impl Finding {
     /// A finding without a hint. Every level except [`ProblemLevel::Ok`] needs one.
     pub fn new(level: ProblemLevel, subject: FindingSubject, message: impl Into<String>) -> Self {
-        Self { subject, problem: Problem { level, ..Problem::error(message) } }
+        let problem = Problem { level, ..Problem::error(message) };
+        Self { subject, problem, is_prominent: false }
     }
 
     /// A check that has passed.
@@ -85,6 +88,12 @@ impl Finding {
     /// A finding with the level [`ProblemLevel::Note`].
     pub fn note(subject: FindingSubject, message: impl Into<String>) -> Self {
         Self::new(ProblemLevel::Note, subject, message)
+    }
+
+    /// A note about something that may keep visitors out, or may be wanted. It is shown without
+    /// `-v` and counted in the headline, but changes no exit code.
+    pub fn prominent_note(subject: FindingSubject, message: impl Into<String>) -> Self {
+        Self { is_prominent: true, ..Self::note(subject, message) }
     }
 
     /// A finding with the level [`ProblemLevel::Warning`].

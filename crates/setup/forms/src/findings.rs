@@ -29,16 +29,24 @@ pub(super) async fn answer(
         findings.iter().filter(|finding| levels.contains(&finding.problem.level)).collect()
     };
     let problems = by_remedy(with_level(&[ProblemLevel::Error, ProblemLevel::Warning]));
-    let notes = by_remedy(with_level(&[ProblemLevel::Note]));
+    let all_notes: Vec<&Finding> = with_level(&[ProblemLevel::Note]);
+    let (prominent, notes) = all_notes.into_iter().partition(|note| note.is_prominent);
+    let prominent = by_remedy(prominent);
+    let notes = by_remedy(notes);
     let passed = by_remedy(with_level(&[ProblemLevel::Ok]));
 
+    let (headline, notes_title) = match prominent.len() {
+        0 => ("No problems found".to_owned(), "Notes"),
+        count => (format!("No problems found; {}", pluralize(count, "note")), "More notes"),
+    };
     let content = html! {
         @if problems.is_empty() {
-            p.card.panel.headline { (StatusIcon::Good.with_text("No problems found")) }
+            p.card.panel.headline { (StatusIcon::Good.with_text(&headline)) }
         }
         @for findings in &problems { div.problem { (render(findings, page)) } }
+        @for findings in &prominent { div.card.panel { (render(findings, page)) } }
         div.card.folds {
-            @for (title, groups) in [("Notes", &notes), ("Checks that passed", &passed)] {
+            @for (title, groups) in [(notes_title, &notes), ("Checks that passed", &passed)] {
                 @if !groups.is_empty() {
                     details {
                         summary { (title) " (" (groups.len()) ")" }
@@ -83,7 +91,7 @@ fn render(findings: &[&Finding], page: &FormPage) -> Markup {
 
     html! {
         // Hints refer to other findings by their subject.
-        @if first.problem.level >= ProblemLevel::Warning {
+        @if first.problem.level >= ProblemLevel::Warning || first.is_prominent {
             p { strong { (capitalize(&first.problem.level.to_string())) " (" (first.subject) ")" } }
         }
         (page.frame.explanation(&explanation, None))

@@ -50,6 +50,10 @@ fn count(findings: &[Finding], level: ProblemLevel) -> usize {
     findings.iter().filter(|finding| finding.problem.level == level).count()
 }
 
+fn count_prominent(findings: &[Finding]) -> usize {
+    findings.iter().filter(|finding| finding.is_prominent).count()
+}
+
 fn to_json(finding: &Finding) -> Value {
     json!({
         "level": finding.problem.level.to_string(),
@@ -60,13 +64,10 @@ fn to_json(finding: &Finding) -> Value {
 }
 
 /// The output: the number of problems, the findings with the worst first, and how many checks
-/// passed. Notes and passed checks are only listed with [`DetailLevel::Verbose`].
+/// passed.
 fn blocks(findings: &[Finding], detail: DetailLevel) -> Vec<Block> {
-    let min_level =
-        if detail >= DetailLevel::Verbose { ProblemLevel::Ok } else { ProblemLevel::Warning };
-    let mut shown =
-        findings.iter().filter(|finding| finding.problem.level >= min_level).collect_vec();
-    shown.sort_by_key(|finding| std::cmp::Reverse(finding.problem.level));
+    let mut shown = findings.iter().filter(|finding| is_listed(finding, detail)).collect_vec();
+    shown.sort_by_key(|finding| std::cmp::Reverse((finding.problem.level, finding.is_prominent)));
 
     let shown = shown.into_iter().map(|finding| Block::Text(finding_text(finding, detail)));
     if detail == DetailLevel::Quiet {
@@ -79,7 +80,13 @@ fn blocks(findings: &[Finding], detail: DetailLevel) -> Vec<Block> {
         .collect()
 }
 
-/// The number of problems: `1 error, 2 warnings`.
+fn is_listed(finding: &Finding, detail: DetailLevel) -> bool {
+    finding.problem.level >= ProblemLevel::Warning
+        || detail >= DetailLevel::Verbose
+        || (finding.is_prominent && detail != DetailLevel::Quiet)
+}
+
+/// The number of problems and of prominent notes: `1 error, 2 warnings; 1 note`.
 fn headline(findings: &[Finding]) -> String {
     let mut problems = Vec::new();
     for (level, style) in
@@ -91,7 +98,15 @@ fn headline(findings: &[Finding]) -> String {
         }
     }
 
-    if problems.is_empty() { Style::Good.paint("no problems found") } else { problems.join(", ") }
+    if problems.is_empty() {
+        problems.push(Style::Good.paint("no problems found"));
+    }
+
+    let problems = problems.join(", ");
+    match count_prominent(findings) {
+        0 => problems,
+        notes => format!("{problems}; {}", pluralize(notes, "note")),
+    }
 }
 
 fn finding_text(finding: &Finding, detail: DetailLevel) -> String {
@@ -105,9 +120,11 @@ fn passed(findings: &[Finding], detail: DetailLevel) -> Option<Block> {
         return None;
     }
     let text = format!("{} passed", pluralize(count(findings, ProblemLevel::Ok), "check"));
-    let notes = match count(findings, ProblemLevel::Note) {
+    let prominent = count_prominent(findings);
+    let noun = if prominent == 0 { "note" } else { "more note" };
+    let notes = match count(findings, ProblemLevel::Note) - prominent {
         0 => String::new(),
-        notes => format!(", {}", pluralize(notes, "note")),
+        notes => format!(", {}", pluralize(notes, noun)),
     };
     Some(Block::Text(format!("ok: {text}{notes} (`dynflare doctor -v` shows them)")))
 }
@@ -156,6 +173,20 @@ mod tests {
             note: record: skipped\n  hint: no action needed\n\
             ok: configuration: valid";
         assert_eq!(text(&findings(), DetailLevel::Verbose), expected);
+    }
+
+    #[test]
+    fn a_prominent_note_is_listed_and_counted_but_is_no_problem() {
+        let findings = [
+            Finding::note(FindingSubject::Record, "skipped").hint("no action needed"),
+            Finding::prominent_note(FindingSubject::Connection, "shared").hint("test it"),
+        ];
+        let expected = "no problems found; 1 note\n\
+            note: connection: shared\n  hint: test it\n\
+            ok: 0 checks passed, 1 more note (`dynflare doctor -v` shows them)";
+        assert_eq!(text(&findings, DetailLevel::Changes), expected);
+        assert_eq!(text(&findings, DetailLevel::Quiet), "");
+        assert_eq!(worst(&findings), ProblemLevel::Note);
     }
 
     #[test]
