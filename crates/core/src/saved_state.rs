@@ -28,6 +28,7 @@ use alloc::vec::Vec;
 
 mod details;
 mod dns;
+mod other_addresses;
 mod push;
 mod refusals;
 #[cfg(test)]
@@ -36,6 +37,8 @@ mod unfinished;
 
 use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
+#[doc(hidden)]
+pub use other_addresses::{KeptRecord, SeenAddresses};
 pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 #[doc(hidden)]
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
@@ -181,6 +184,17 @@ pub struct SavedState {
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
     waits: BTreeMap<AccountRrSetKey, ReportedWait>,
+    /// Unlike `unmanaged`, these forbid no takeover.
+    #[cfg_attr(
+        feature = "serde",
+        serde(with = "rows", default, skip_serializing_if = "is_default")
+    )]
+    other_addresses: BTreeMap<AccountRrSetKey, SeenAddresses>,
+    #[cfg_attr(
+        feature = "serde",
+        serde(with = "rows", default, skip_serializing_if = "is_default")
+    )]
+    kept: BTreeMap<AccountRrSetKey, KeptRecord>,
 }
 
 impl SavedState {
@@ -459,6 +473,7 @@ impl SavedState {
         self.dns_states.retain(|key, _| is_kept(key));
         self.waits.retain(|key, _| is_kept(key));
         self.unmanaged.retain(|key, _| is_kept(key));
+        self.other_addresses.retain(|key, _| is_kept(key));
     }
 
     /// Removes the state of a record set.
@@ -490,6 +505,8 @@ impl SavedState {
             && self.details == other.details
             && self.has_same_dns(other)
             && self.unmanaged == other.unmanaged
+            && self.other_addresses == other.other_addresses
+            && self.kept == other.kept
             && self.troubles.has_same_notifications(&other.troubles)
     }
 
@@ -509,6 +526,7 @@ impl SavedState {
         (self.places, self.stops, self.troubles, self.services) =
             (places, stops, troubles, services);
         (self.details, self.unmanaged, self.refusals) = (details, unmanaged, refusals);
+        self.kept = shared.kept;
     }
 
     /// All entries in order, for saving.

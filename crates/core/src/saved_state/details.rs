@@ -110,12 +110,20 @@ impl SavedState {
         self.details.remove(key);
         self.details.extend(other.details(key).map(|details| (key.clone(), details.clone())));
         self.note_dns_state(key, other.dns_state(key));
+
+        self.note_seen_addresses(key, other.other_addresses.get(key).cloned().unwrap_or_default());
+        match other.kept.get(key) {
+            Some(kept) => self.note_kept(key, kept.clone()),
+            None => self.forget_kept(key),
+        }
     }
 
     /// Applies the changes of details between `before` and `after`.
     pub fn merge_details(&mut self, before: &Self, after: &Self) {
         apply_changes(&mut self.details, &before.details, &after.details);
         apply_changes(&mut self.waits, &before.waits, &after.waits);
+        apply_changes(&mut self.other_addresses, &before.other_addresses, &after.other_addresses);
+        apply_changes(&mut self.kept, &before.kept, &after.kept);
         self.merge_dns(before, after);
 
         for key in before.unmanaged.keys().chain(after.unmanaged.keys()) {

@@ -1,0 +1,82 @@
+//! What is stored about the addresses of a name that Dynflare does not update. Reports describe
+//! them, and no decision depends on them.
+
+use crate::record::AccountRrSetKey;
+use crate::saved_state::SavedState;
+#[cfg(feature = "serde")]
+use crate::serialization::is_default;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// The addresses in a configured record that Dynflare does not manage, as last seen.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+pub struct SeenAddresses {
+    /// The addresses, in order.
+    pub values: Vec<String>,
+    /// Whether the record is skipped, because this machine has no address for it.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub is_skipped: bool,
+    /// Whether the provider's proxy hides the addresses.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub is_proxied: bool,
+    /// How to delete or keep them. Only the run that has seen them knows its configuration.
+    pub hint: String,
+}
+
+/// The user's choice to keep a record that the configuration does not have.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+pub struct KeptRecord {
+    /// The absolute path of that configuration, or `None` for variables. Another configuration with
+    /// the same state may still update the record.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub file: Option<String>,
+}
+
+#[doc(hidden)]
+impl SavedState {
+    /// The record sets with such addresses, in order.
+    pub fn seen_addresses(&self) -> impl Iterator<Item = (&AccountRrSetKey, &SeenAddresses)> {
+        self.other_addresses.iter()
+    }
+
+    /// Replaces those of a record set.
+    pub fn note_seen_addresses(&mut self, key: &AccountRrSetKey, seen: SeenAddresses) {
+        if seen.values.is_empty() {
+            self.other_addresses.remove(key);
+        } else {
+            self.other_addresses.insert(key.clone(), seen);
+        }
+    }
+
+    /// Forgets those of a record set that no longer exist.
+    pub fn retain_seen_addresses(&mut self, key: &AccountRrSetKey, exists: impl Fn(&str) -> bool) {
+        if let Some(mut seen) = self.other_addresses.remove(key) {
+            seen.values.retain(|value| exists(value));
+            self.note_seen_addresses(key, seen);
+        }
+    }
+
+    /// The records that the user has chosen to keep, in order.
+    pub fn kept_records(&self) -> impl Iterator<Item = (&AccountRrSetKey, &KeptRecord)> {
+        self.kept.iter()
+    }
+
+    /// Whether the user has chosen to keep a record.
+    pub fn is_kept(&self, key: &AccountRrSetKey) -> bool {
+        self.kept.contains_key(key)
+    }
+
+    /// Notes that choice. The record's values stay managed, so it can follow the address again.
+    pub fn note_kept(&mut self, key: &AccountRrSetKey, kept: KeptRecord) {
+        self.kept.insert(key.clone(), kept);
+    }
+
+    /// Forgets that choice.
+    pub fn forget_kept(&mut self, key: &AccountRrSetKey) {
+        self.kept.remove(key);
+    }
+}
