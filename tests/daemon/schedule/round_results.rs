@@ -78,6 +78,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
     RecordEvent {
         existing: None,
         non_addresses: Vec::new(),
+        other_addresses: None,
         record_text: None,
         is_write_only: false,
         named_source: None,

@@ -16,6 +16,8 @@ use dynflare_core::service_names::ServiceRequest;
 use dynflare_core::waits::Wait;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_provider::credential_source::CredentialSource;
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 /// The outcome of a record.
@@ -43,6 +45,9 @@ pub struct RecordEvent {
     /// The values of an A or AAAA record that are no addresses, and that the update does not
     /// replace.
     pub non_addresses: Vec<String>,
+    /// The addresses that visitors also get from this record. `None` if the round has not seen
+    /// them.
+    pub other_addresses: Option<OtherAddresses>,
     /// The record as the user wrote it, if known.
     pub record_text: Option<Arc<str>>,
     /// Whether its provider does not return records.
@@ -109,6 +114,7 @@ impl RecordEvent {
             desired: None,
             existing: None,
             non_addresses: Vec::new(),
+            other_addresses: None,
             record_text: None,
             is_write_only: false,
             knowledge_origin: KnowledgeOrigin::Provider,
@@ -198,6 +204,15 @@ pub struct ExistingValues {
     pub is_proxied: bool,
     /// The longest TTL in seconds, if it is known.
     pub ttl: Option<u32>,
+}
+
+/// The addresses in a record that no instance of Dynflare is known to manage.
+#[derive(Clone, Debug, Default)]
+pub struct OtherAddresses {
+    /// The addresses.
+    pub values: BTreeSet<IpAddr>,
+    /// Whether the provider has comments, in which a mark can name their owner.
+    pub can_be_marked: bool,
 }
 
 /// The attributes of existing records that these steps change.

@@ -7,6 +7,7 @@ use crate::round::dns::regular_check::{
     asks_own_server_first, has_turn_in_other_checks, known_zone,
 };
 use crate::round::record::{RecordEvents, RoundRecord};
+use crate::round::shared::other_addresses;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding, DnsObstacle};
 use dynflare_core::dns_rule::{DnsFacts, DnsObservation};
 use dynflare_core::dns_state::DnsState;
@@ -159,6 +160,9 @@ pub(crate) fn judge_looks<'a>(events: &mut RecordEvents<'a>, unchanged: &Unchang
         event.dns = Some(state);
         event.has_looked_at_dns = looks.iter().any(Result::is_ok);
         event.dns_ttl = looks.iter().flatten().flatten().filter_map(|answer| answer.ttl).max();
+        if event.is_write_only && event.is_address() {
+            event.other_addresses = other_addresses::in_dns(&seen.values, looks);
+        }
     }
 }
 

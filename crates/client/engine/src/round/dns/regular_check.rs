@@ -14,6 +14,7 @@ use crate::round::dns::look::{MAX_RECORDS, TIME_LIMIT, run_lookups};
 use crate::round::input::sightings::{ExpectedAnswer, HOUR};
 use crate::round::input::{DnsView, RegularCheck};
 use crate::round::record::RoundRecord;
+use crate::round::shared::other_addresses;
 use dynflare_core::desired::{DesiredRrSet, DesiredRrSetOutcome};
 use dynflare_core::dns_finding::{DnsAnswers, DnsObstacle};
 use dynflare_core::name::DomainName;
@@ -100,6 +101,8 @@ fn note_sighting(record: RoundRecord, looks: &[DnsAnswers], check: &RegularCheck
     let (Some(desired), Some(answers)) = (&record.up_to_date_rrset, looks.first()) else {
         return false;
     };
+
+    other_addresses::forget_deleted(record, &desired.values, looks);
 
     let key = record.account_rrset_key();
     let unmanaged = record.state().unmanaged_values(&key).to_vec();

@@ -4,7 +4,7 @@
 //! records are listed again, and a second attempt applies what is missing. A later round does the
 //! rest.
 
-use crate::event::RecordEvent;
+use crate::event::{OtherAddresses, RecordEvent};
 use crate::round::desired::target::RecordTarget;
 use crate::round::desired::waiting_records::{ReadyRecords, WaitingRecords};
 use crate::round::managed_record::ManagedRecord;
@@ -17,6 +17,7 @@ use crate::round::readable::{
 };
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::batch::UpdateBatch;
+use crate::round::shared::other_addresses;
 use dynflare_core::address::Family;
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::record::RrSetKey;
@@ -78,9 +79,22 @@ impl<'a> ListedZone<'a> {
             event.zone = Some(zone.identity.name.clone());
             event.existing = listing.values(&record.template);
             non_addresses::add_non_addresses(zone, listing, event);
+            event.other_addresses = self.other_addresses(*record, event);
             saved_results::note_unmanaged_values(*record, event);
         }
         events
+    }
+
+    fn other_addresses(&self, record: RoundRecord, event: &RecordEvent) -> Option<OtherAddresses> {
+        if !event.is_address() || event.existing.is_none() {
+            return None;
+        }
+
+        let listed = self.listing.addresses(record.name());
+        Some(OtherAddresses {
+            values: other_addresses::in_listing(record, event, &listed)?,
+            can_be_marked: matches!(self.zone.adapter, ReadableAdapter::Records(_)),
+        })
     }
 
     /// Gives these records their values.

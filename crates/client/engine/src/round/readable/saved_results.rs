@@ -17,9 +17,13 @@ pub(super) async fn forget_deleted_values(
 ) {
     let mut needs_saving = false;
     for key in keys {
-        if let Ok(observed) = listing.observed(&key) {
-            let key = AccountRrSetKey { account: zone.account.clone(), key };
-            needs_saving |= zone.context.state().note_observed(&key, observed);
+        let Ok(observed) = listing.observed(&key) else { continue };
+        let key = AccountRrSetKey { account: zone.account.clone(), key };
+
+        // A task may be deleting this family with its state, which a change would bring back.
+        let mut state = zone.context.state();
+        if !state.is_kept(&key) || zone.context.round.listed_records.contains(&key) {
+            needs_saving |= state.note_observed(&key, observed);
         }
     }
     if needs_saving {
