@@ -446,7 +446,7 @@ fn check_config(context: &CommandContext<'_>, plain: &Output) -> Exit {
 /// `dynflare status`. It also works with an invalid configuration.
 fn show_status(arguments: &status::Args, context: &CommandContext<'_>, output: &Output) -> Exit {
     let CommandContext { invocation, environment, .. } = *context;
-    let records = || status::configured_records(environment, &invocation.arguments);
+    let settings = || status::configured_settings(environment, &invocation.arguments);
     let state_dirs = StateDirs::find(environment, &invocation.arguments);
     let daemon_config = DaemonConfig::find(environment, &invocation.arguments);
 
@@ -455,7 +455,10 @@ fn show_status(arguments: &status::Args, context: &CommandContext<'_>, output: &
         context.confine(&settings, SandboxUse::Inspection).ok();
     }
 
-    block_on(invocation.output, status::run(arguments, &state_dirs, daemon_config, records, output))
+    block_on(
+        invocation.output,
+        status::run(arguments, &state_dirs, daemon_config, settings, output),
+    )
 }
 
 /// `dynflare run`: prepares the process, and then runs the daemon.

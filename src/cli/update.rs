@@ -18,6 +18,7 @@ use dynflare_engine::state::StateHandle;
 use dynflare_engine::state_file::LoadedState;
 use dynflare_net::Network;
 use dynflare_provider::RequestBudgets;
+use dynflare_report::address_notes::{self, AddressNote, LookedUpRecords};
 use dynflare_report::event::{OutcomeSeverity, RecordEvent};
 use dynflare_report::history::History;
 use dynflare_report::history_event::HistoryEvent;
@@ -72,6 +73,7 @@ struct CommandOutcome {
     recovered: Vec<HistoryEvent>,
     /// The notices and warnings that follow the records.
     notes: Vec<String>,
+    address_notes: Vec<AddressNote>,
     exit: Exit,
 }
 
@@ -103,6 +105,8 @@ pub(super) async fn run(
         output.error(&failure.text(&output.cleaner));
     }
 
+    address_notes::saving::note_configuration(&mut saved_state, &settings);
+
     let setup = RoundSetup::with_network(network, &settings, &RequestBudgets::new());
     let state = StateHandle::new(saved_state, file)
         .for_single_run()
@@ -116,7 +120,8 @@ pub(super) async fn run(
     let mut notifications = start_notifications(command, &settings, setup.network());
     let round = run_round(round, &settings, output).await;
     let exit = exit_code(command, &round.records, &problems.failures);
-    let mut outcome = CommandOutcome { round, recovered: Vec::new(), notes, exit };
+    let address_notes = find_address_notes(command, &round, &settings, &mut state.lock(), output);
+    let mut outcome = CommandOutcome { round, recovered: Vec::new(), notes, address_notes, exit };
 
     // Only an update saves its outcome and sends notifications.
     if let Some(notifications) = &mut notifications {
@@ -245,6 +250,27 @@ async fn run_round(round: Round, settings: &Settings, output: &Output) -> RoundO
         event.service.clone_from(&record.service);
     }
     outcome
+}
+
+/// The notes about other addresses. An update from cron prints none.
+fn find_address_notes(
+    command: RoundCommand,
+    round: &RoundOutcome,
+    settings: &Settings,
+    state: &mut SavedState,
+    output: &Output,
+) -> Vec<AddressNote> {
+    let is_shown = command != RoundCommand::Update
+        || output.detail >= DetailLevel::All
+        || output.format == OutputFormat::Json;
+    if !is_shown {
+        return Vec::new();
+    }
+
+    address_notes::saving::note_events(state, &round.records, settings, &output.cleaner);
+    let state_dir = settings.state_dir.value.as_deref();
+    address_notes::saving::note_earlier_removals(state, settings, state_dir);
+    address_notes::find(state, Some(settings), &LookedUpRecords::new())
 }
 
 /// The exit code. If a platform did not answer, records may be missing, so the command has not
@@ -391,6 +417,7 @@ fn print_text(
         paused: &paused,
         recovered: &outcome.recovered,
         notes: &outcome.notes,
+        address_notes: &outcome.address_notes,
     };
 
     // The next step is not a complete command, because the update may need the same arguments and
@@ -406,7 +433,7 @@ fn print_text(
 }
 
 fn print_json(outcome: &CommandOutcome, paused: &[RecordSettings], output: &Output) {
-    let CommandOutcome { round, notes, exit, .. } = outcome;
+    let CommandOutcome { round, notes, address_notes, exit, .. } = outcome;
     let records = round.records.iter().map(|event| json::record(event, &output.cleaner));
     let paused = paused.iter().map(|record| {
         let mut value = json::paused_record(&record.identity());
@@ -417,11 +444,15 @@ fn print_json(outcome: &CommandOutcome, paused: &[RecordSettings], output: &Outp
     });
     let detections = round.detections.iter().map(|report| json::detection(report, &output.cleaner));
 
-    output.json(&json!({
+    let mut value = json!({
         "records": records.chain(paused).collect::<Value>(),
         "detections": detections.collect::<Value>(),
         "exit": exit.code(),
-    }));
+    });
+    if !address_notes.is_empty() {
+        value["other_addresses"] = json!(address_notes);
+    }
+    output.json(&value);
 
     if output.detail > DetailLevel::Quiet {
         for note in notes {

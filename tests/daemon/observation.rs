@@ -133,7 +133,7 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
     daemon.says("created 203.0.113.7").await;
     daemon.lab.folder.file("dynflare.toml", &one);
     let is_reloaded = async {
-        while !daemon.asked(&["status"]).await.stdout.starts_with("up to date: 1 name ") {
+        while !daemon.asked(&["status"]).await.stdout.starts_with("up to date; 1 name has other ") {
             sleep(Duration::from_millis(100)).await;
         }
     };
@@ -141,10 +141,9 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
         .await
         .expect("the daemon uses the new configuration");
     let output = daemon.stop().await;
-    let notice = "nas.example.org A at cloudflare is no longer updated; a record that was not \
-                  deleted keeps its last address";
-    assert!(output.contains(notice), "{output}");
-    assert!(!output.contains("home.example.org A at cloudflare is no longer"), "{output}");
+    let notice = "nas.example.org A is no longer updated, and was last written as 203.0.113.7";
+    assert_eq!(output.matches(notice).count(), 1, "{output}");
+    assert!(!output.contains("home.example.org A is no longer"), "{output}");
 }
 
 #[tokio::test]

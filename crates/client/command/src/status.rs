@@ -14,6 +14,7 @@ use dynflare_messages::record::RecordIdentity;
 use dynflare_messages::shell::quote;
 use dynflare_net::suggest::nearest;
 use dynflare_notify::losses::MessageLosses;
+use dynflare_report::address_notes::{self, AddressNote, AddressNoteKind, LookedUpRecords};
 use dynflare_report::history;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::human::DetailLevel;
@@ -72,6 +73,7 @@ impl Args {
 
         let is_included = self.filter();
         status.records.retain(|record| is_included(&record.record));
+        status.other_addresses.retain(|note| is_included(&note.record));
         Ok(status)
     }
 }
@@ -97,13 +99,13 @@ pub fn missing_name_hint<'r>(
     }
 }
 
-/// The configured records, if the configuration can be loaded.
-pub fn configured_records(
+/// The settings without secrets, if the configuration can be loaded.
+pub fn configured_settings(
     environment: &Environment,
     arguments: &config::ConfigArguments,
-) -> Option<ConfiguredRecords> {
+) -> Option<Settings> {
     let (settings, _) = config::load(environment, arguments, SecretsToRead::None).ok()?;
-    Some(records_of(&settings))
+    Some(settings)
 }
 
 fn records_of(settings: &Settings) -> ConfiguredRecords {
@@ -142,16 +144,16 @@ fn of_saved_records(folder: &Path, settings: &Settings) -> DaemonStatus {
 
 /// What the last run has saved in a state directory.
 pub fn of_last_run(folder: &Path, settings: &Settings) -> DaemonStatus {
-    LastRun::read(folder, Some(&records_of(settings))).status()
+    LastRun::read(folder, Some(settings)).status()
 }
 
-/// Prints the status of the first daemon that answers. `configured` returns the configured records:
-/// without a daemon, only the configuration lists them all.
+/// Prints the status of the first daemon that answers. `configured` returns the settings: without a
+/// daemon, only they list all records.
 pub async fn run(
     arguments: &Args,
     folders: &StateDirs,
     daemon_config: impl Future<Output = DaemonConfig>,
-    configured: impl FnOnce() -> Option<ConfiguredRecords>,
+    configured: impl FnOnce() -> Option<Settings>,
     output: &Output,
 ) -> Exit {
     let reasons = match find_daemon(folders).await {
@@ -218,7 +220,8 @@ pub async fn run(
                 return Exit::Success;
             }
             match arguments.select(last_run.status(), output) {
-                Ok(status) => {
+                Ok(mut status) => {
+                    leave_removed_records_to_notes(&mut status);
                     output.blocks(&text::last_run_blocks(&status, now, output.detail, &reason));
                 }
                 Err(exit) => return exit,
@@ -226,16 +229,24 @@ pub async fn run(
             let has_advice =
                 folders.service_hint("status").is_some() || !folders.mistakes.is_empty();
             if last_run.at.is_none() && !has_advice {
-                output.hint(first_step(configured.as_ref()));
+                output.hint(first_step(configured.as_ref().map(records_of).as_ref()));
             }
         }
         OutputFormat::Json => {
-            output.json(&json!({
+            let mut value = json!({
                 "running": has_hidden_daemon, "why": reason,
                 "last_run": last_run.at, "records": last_run.records.to_json(arguments.filter()),
                 "problems": last_run.problems,
                 "exit": Exit::Success.code(),
-            }));
+            });
+
+            let is_included = arguments.filter();
+            let mut notes = last_run.other_addresses.clone();
+            notes.retain(|note| is_included(&note.record));
+            if !notes.is_empty() {
+                value["other_addresses"] = json!(notes);
+            }
+            output.json(&value);
         }
     }
     if let Some(warning) = &last_run.warning {
@@ -246,6 +257,13 @@ pub async fn run(
         output.error(&format!("note: {}", error.sentence()));
     }
     Exit::Success
+}
+
+/// Takes the records out of the list that have the row of a note instead.
+fn leave_removed_records_to_notes(status: &mut DaemonStatus) {
+    let notes = status.other_addresses.iter().filter(|note| note.kind == AddressNoteKind::Removed);
+    let removed: BTreeSet<&RecordIdentity> = notes.map(|note| &note.record).collect();
+    status.records.retain(|record| !removed.contains(&record.record));
 }
 
 /// What to do if Dynflare has never run. `configured` are the configured records, unless the
@@ -366,28 +384,41 @@ struct LastRun {
     at: Option<u64>,
     records: LastRunRecords,
     problems: Vec<DaemonProblem>,
+    other_addresses: Vec<AddressNote>,
     /// Why the saved state cannot be read.
     warning: Option<StateFileWarning>,
 }
 
 impl LastRun {
-    fn read(folder: &Path, configured: Option<&ConfiguredRecords>) -> Self {
-        let LoadedState { saved_state, warning, .. } = state_file::load_read_only(folder);
+    fn read(folder: &Path, settings: Option<&Settings>) -> Self {
+        let LoadedState { mut saved_state, warning, .. } = state_file::load_read_only(folder);
         // `dynflare history` reports why a history cannot be read.
         let history = history::read(folder).unwrap_or_default();
         let now = dynflare_engine::now();
         let at = state_file::last_run(folder, &saved_state, now);
         let problems = MessageLosses::read(Some(folder)).warnings(now);
-        let configured = configured.filter(|_| at.is_some());
+        let settings = settings.filter(|_| at.is_some());
+        let configured = settings.map(records_of);
+
+        // An empty list proves nothing: the records may be arguments in a crontab.
+        let settings = settings.filter(|settings| settings.all_records().next().is_some());
+        if let Some(settings) = settings {
+            address_notes::saving::note_earlier_removals(&mut saved_state, settings, Some(folder));
+        }
         Self {
             at,
-            records: LastRunRecords::new(&saved_state, history.events, configured),
+            records: LastRunRecords::new(&saved_state, history.events, configured.as_ref()),
             problems,
+            other_addresses: address_notes::find(&saved_state, settings, &LookedUpRecords::new()),
             warning,
         }
     }
 
     fn status(&self) -> DaemonStatus {
-        DaemonStatus { problems: self.problems.clone(), ..self.records.status(self.at) }
+        DaemonStatus {
+            problems: self.problems.clone(),
+            other_addresses: self.other_addresses.clone(),
+            ..self.records.status(self.at)
+        }
     }
 }

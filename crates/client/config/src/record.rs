@@ -127,6 +127,23 @@ impl RecordSettings {
     }
 }
 
+/// Writes a record with all four fields, and without options. `zone` is `None` if the provider
+/// finds it.
+pub fn complete_notation(
+    account: &str,
+    zone: Option<&DomainName>,
+    types: &[RecordType],
+    name: &DomainName,
+) -> String {
+    let name = match zone {
+        None => name.as_str(),
+        Some(zone) if zone == name => "@",
+        Some(zone) => name.relative_to(zone).unwrap_or(name.as_str()),
+    };
+    let zone = zone.map_or("auto", DomainName::as_str);
+    format!("{account}:{zone}:{}:{name}", types.iter().join("+"))
+}
+
 /// The format of a record, for hints.
 const FORMAT_HINT: &str = "write PROVIDER:ZONE:TYPE:NAME, such as `cloudflare:example.org:A:home`";
 

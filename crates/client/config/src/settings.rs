@@ -5,7 +5,7 @@ use crate::diagnostic::Diagnostic;
 use crate::discovery::{DiscoverySettings, PlatformSettings};
 use crate::general::GeneralSettings;
 use crate::installation::Installation;
-use crate::origin::Setting;
+use crate::origin::{Origin, Setting};
 use crate::paths::NamedFile;
 use crate::proxies::ProxySettings;
 use crate::record::RecordSettings;
@@ -60,6 +60,8 @@ pub struct Settings {
     pub credential_overrides: BTreeMap<String, String>,
     /// The variable or argument that sets the records, if they do not come from the file.
     pub records_override: Option<String>,
+    /// Where the list of records is set.
+    pub records_origin: Origin,
     /// The configured accounts that are not used, with their origins.
     pub unused_accounts: Vec<Setting<String>>,
     /// The named uplinks.

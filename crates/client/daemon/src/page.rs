@@ -15,6 +15,7 @@ mod frame;
 mod history;
 mod icon;
 mod month;
+mod other_addresses;
 mod overview;
 mod problems;
 mod recent_events;
@@ -64,7 +65,11 @@ pub struct PageContent<'a> {
 pub fn status_page(page: PageContent<'_>) -> PageBody {
     let problems = problems::find_problems(page);
     if page.status.records.is_empty() && problems.is_empty() {
-        return live_page("No names yet", &first_screen::render_first_screen(page));
+        let main = html! {
+            (first_screen::render_first_screen(page))
+            (other_addresses::render_other_addresses(page))
+        };
+        return live_page("No names yet", &main);
     }
     let state = OverallStatus::new(page.status, problems.len());
 
@@ -74,6 +79,7 @@ pub fn status_page(page: PageContent<'_>) -> PageBody {
         (problems::render_problems(page, &problems))
         @if state != OverallStatus::Starting {
             (records::render_names(page))
+            (other_addresses::render_other_addresses(page))
             (month::render_month(page))
         }
     };
@@ -95,12 +101,14 @@ pub fn name_page(page: PageContent<'_>, account: &str, name: &str) -> PageBody {
     let is_of_name = |record: &RecordIdentity| record.account == account && record.name == name;
     let mut status = page.status.clone();
     status.records.retain(|record| is_of_name(&record.record));
+    status.other_addresses.retain(|note| is_of_name(&note.record));
     let of_name = PageContent { status: &status, ..page };
 
     let main = html! {
         h1 { (text(&to_unicode(name))) }
         (records::render_name(of_name, account))
         (problems::render_problems(of_name, &problems::find_record_problems(&status)))
+        (other_addresses::render_other_addresses(of_name))
         (history::render_recent_events(page, is_of_name))
     };
     live_page(name, &main)

@@ -5,6 +5,7 @@
 
 mod credentials;
 mod first_screen;
+mod other_addresses;
 mod problems;
 mod regular_check;
 mod reload;
@@ -42,6 +43,7 @@ use dynflare_engine::state::StateHandle;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_provider::{CredentialPermissions, RequestBudgets};
+use dynflare_report::address_notes;
 use dynflare_report::breakers::describe_open_breaker;
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::HistoryEvent;
@@ -128,6 +130,7 @@ pub(super) struct Daemon {
     /// The problems with their options that have been reported.
     option_problems: BTreeSet<String>,
     platform_outage: Option<problems::PlatformOutage>,
+    logged_addresses: other_addresses::LoggedAddresses,
     /// When each account's credential is checked next, in seconds since 1970-01-01 UTC.
     credential_checks: BTreeMap<String, u64>,
     running: Option<RoundTask>,
@@ -192,6 +195,7 @@ impl Daemon {
             service_problems: BTreeSet::new(),
             option_problems: BTreeSet::new(),
             platform_outage: None,
+            logged_addresses: BTreeMap::new(),
             credential_checks: BTreeMap::new(),
             running: None,
             round_report_due: false,
@@ -206,6 +210,7 @@ impl Daemon {
             snapshot,
         };
         daemon.note_config_status();
+        daemon.compare_state_with_config();
         daemon.snapshot.send_replace(daemon.recorder.status(daemon.clock.now()));
         (daemon, receiver)
     }
@@ -222,8 +227,9 @@ impl Daemon {
             // The user may have fixed a problem and reported that to a single run of another
             // process.
             let is_kick = matches!(event, DaemonEvent::Noticed(RoundTrigger::Kick));
-            let is_check = is_kick || matches!(event, DaemonEvent::Tick);
-            if is_check && self.recorder.scheduler.has_suspended_record() {
+            let is_tick = matches!(event, DaemonEvent::Tick);
+            let is_new_config = matches!(event, DaemonEvent::Loaded(Ok(_)));
+            if is_kick || (is_tick && self.recorder.scheduler.has_suspended_record()) {
                 self.refresh_state();
             }
             let now = self.clock.now();
@@ -253,6 +259,9 @@ impl Daemon {
             }
             self.report_records();
             self.notify_incidents(&incidents);
+            if reported || is_kick || is_new_config || is_empty_check {
+                self.report_other_addresses();
+            }
             for action in actions {
                 if action == SchedulerAction::End {
                     let has_open_writes = self.report_unfinished();
@@ -529,6 +538,13 @@ impl Daemon {
                 self.check_credential(record);
             }
 
+            address_notes::saving::note_event(
+                &mut self.state.lock(),
+                &event,
+                &self.settings.records[record],
+                &self.settings,
+                &self.cleaner,
+            );
             let RecordNews { is_new, changes, mut warnings, dns } = self.recorder.note_result(
                 record,
                 &event,

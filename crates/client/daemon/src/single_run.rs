@@ -8,6 +8,7 @@ use dynflare_core::pacing::MonotonicTime;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{CurrentTime, DaemonEvent, RoundReport, WaitOutcome};
 use dynflare_messages::clean::Cleaner;
+use dynflare_report::address_notes;
 use dynflare_report::event::RecordEvent;
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::DaemonStatus;
@@ -50,6 +51,8 @@ pub fn evaluate_single_run(
             recorder.scheduler.note_wait(record, WaitOutcome::Held(wait));
         }
         report.endings.push((record, recorder.records[record].note_attempt(event)));
+        let configured = &settings.records[record];
+        address_notes::saving::note_event(state, event, configured, settings, cleaner);
         let news = recorder.note_result(record, event, state, now.wall, cleaner);
         events.extend(news.changes.into_iter().chain(news.warnings));
         dns_events.extend(news.dns);

@@ -19,11 +19,13 @@ use thiserror::Error;
 
 mod changes;
 mod read;
+mod removals;
 #[cfg(test)]
 mod tests;
 
 pub use changes::unreported_changes;
 pub use read::{HistoryContents, ends_with_invalid_config, read, read_each};
+pub(crate) use removals::TaskRemovals;
 
 /// The name of the current file.
 pub const FILE_NAME: &str = "history.jsonl";

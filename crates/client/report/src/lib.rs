@@ -7,6 +7,7 @@
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
+pub mod address_notes;
 pub mod block;
 pub mod breakers;
 pub mod cause;

@@ -1,5 +1,6 @@
 //! The output of `dynflare update` and `dynflare plan`.
 
+use crate::address_notes::{self, AddressNote};
 use crate::block::Block;
 use crate::cause::explain_outcome;
 use crate::detection::DetectionReport;
@@ -17,7 +18,7 @@ use crate::warning::{
 use crate::words::{group, note, pluralize};
 use dynflare_core::address::Family;
 use dynflare_core::dns_state::DnsState;
-use dynflare_core::plan::PlanNote;
+use dynflare_core::plan::{PlanNote, UnmanagedReason};
 use dynflare_core::record_policy::GraceState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
@@ -42,6 +43,8 @@ pub struct RoundResults<'a> {
     pub recovered: &'a [HistoryEvent],
     /// Notes that do not concern a record, as complete texts.
     pub notes: &'a [String],
+    /// The notes about other addresses. All of them are shown, so a run from cron passes none.
+    pub address_notes: &'a [AddressNote],
 }
 
 /// The output of an update: changes, errors, the other records, notes, and a summary.
@@ -107,7 +110,8 @@ pub fn preview_blocks(
     let mut headline =
         pending.map(|text| Style::Strong.paint(text)).into_iter().chain(writer.counts());
 
-    let mut blocks = vec![Block::Text(headline.join(" · "))];
+    let headline = address_notes::text::with_count(&headline.join(" · "), report.address_notes);
+    let mut blocks = vec![Block::Text(headline)];
     blocks.extend(writer.changes());
     blocks.extend(writer.errors());
     if detail >= DetailLevel::Verbose {
@@ -296,6 +300,8 @@ impl<'a> RoundWriter<'a> {
         let mut blocks = self.dns_warnings();
         blocks.extend(self.record_warnings());
         blocks.extend(self.record_notes());
+        let other_addresses = address_notes::text::problems(self.report.address_notes, self.detail);
+        blocks.extend(other_addresses.into_iter().map(Block::Problem));
         blocks.extend(self.report.notes.iter().cloned().map(Block::Remark));
 
         if self.is_verbose() {
@@ -387,7 +393,10 @@ impl<'a> RoundWriter<'a> {
             | OutcomeKind::Skipped
             | OutcomeKind::Failed => false,
         };
-        (is_useful || self.is_verbose()) && !is_difference(record, note)
+        let has_address_note = record.is_address()
+            && matches!(note, PlanNote::Left(_, UnmanagedReason::Unmarked))
+            && !self.report.address_notes.is_empty();
+        (is_useful || self.is_verbose()) && !is_difference(record, note) && !has_address_note
     }
 
     /// `1 record updated, 3 up to date · IPv4 203.0.113.7 (3 services agree)`.
@@ -395,7 +404,10 @@ impl<'a> RoundWriter<'a> {
         let detections = self.report.detections.iter();
         let addresses = detections
             .filter_map(|report| Some(format!("{} {}", report.label(), address_text(report)?)));
-        self.counts().into_iter().chain(addresses).join(" · ")
+        let counts = self
+            .counts()
+            .map(|counts| address_notes::text::with_count(&counts, self.report.address_notes));
+        counts.into_iter().chain(addresses).join(" · ")
     }
 
     /// Why records are skipped: ` (no IPv6)`.

@@ -3,6 +3,7 @@
 //! The daemon creates one after each iteration of its loop, for the control socket, the status
 //! pages and `dynflare status`. All times are in seconds since 1970-01-01 UTC.
 
+use crate::address_notes::AddressNote;
 use crate::detection::DetectionReport;
 use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::history_event::{HistoryEvent, StoredBallot, family_number};
@@ -18,6 +19,7 @@ use dynflare_messages::hint::Hint;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::file_versions::FileVersions;
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -86,6 +88,9 @@ pub struct DaemonStatus {
     /// Further problems that do not concern a single record.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<DaemonProblem>,
+    /// The addresses that visitors may get besides those in `records`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_addresses: Vec<AddressNote>,
 }
 
 /// The configuration that a daemon has read last, whether it has accepted it or not.
@@ -158,6 +163,18 @@ impl DaemonStatus {
             record.changed =
                 record.changed.max(saved.filter(|at| record.changed.is_none() || *at <= self.at));
         }
+    }
+
+    /// The status for readers without a login. It has none of the other addresses that a proxy
+    /// hides.
+    pub fn without_hidden_addresses(&self) -> Cow<'_, Self> {
+        let mut status = Cow::Borrowed(self);
+        for (index, note) in self.other_addresses.iter().enumerate() {
+            if note.proxied {
+                status.to_mut().other_addresses[index].values.clear();
+            }
+        }
+        status
     }
 
     /// Whether the daemon is healthy at `now` (seconds since 1970-01-01 UTC): its loop is running,

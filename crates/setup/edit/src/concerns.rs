@@ -14,6 +14,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::update_url;
+use dynflare_report::address_notes::text::describe_other_family;
 use dynflare_report::words::join_some;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -58,20 +59,6 @@ impl NameConcern {
         let RrSetKey { name, rtype } = &deletable.place.key.key;
         Some(format!("Delete the {rtype} record of {name}"))
     }
-}
-
-/// What it means that a name has these values next to those of the other family.
-pub fn describe_other_family(key: &RrSetKey, values: &[String], is_proxied: bool) -> String {
-    let effect = match key.rtype {
-        _ if is_proxied => "Cloudflare's proxy may send visitors there",
-        RecordType::A => "visitors with IPv4 go there",
-        _ => "visitors with IPv6 go there",
-    };
-    let RrSetKey { name, rtype } = key;
-    format!(
-        "{name} also has the {rtype} record {}, which Dynflare does not update; {effect}",
-        join_some(values)
-    )
 }
 
 /// What decides whether a change is a concern.
@@ -274,7 +261,10 @@ impl Facts<'_> {
         }
 
         let provider = self.edit.draft.provider_name(&other.key.account);
-        let message = describe_other_family(&other.key.key, &set.values, after.is_proxied());
+        let RrSetKey { name, rtype } = &other.key.key;
+        let values = join_some(&set.values);
+        let message =
+            describe_other_family(name.as_str(), rtype.as_str(), &values, after.is_proxied());
         let hint = Some(format!("unless you need it, delete it at {provider}"));
 
         let hides_address = set.is_proxied && !after.sets.get(&updated.key.key.rtype)?.is_proxied;

@@ -126,6 +126,11 @@ impl ConfigDraft {
         Ok(draft)
     }
 
+    /// The file, unless a variable has the records.
+    pub(crate) fn file_with_records(&self) -> Option<&std::path::Path> {
+        if self.records_variable.is_some() { None } else { Some(&self.path) }
+    }
+
     /// Moves the records of a variable into the text, where a task can change them.
     fn take_records_from_variables(&mut self, environment: &Environment) {
         for name in RECORDS_VARIABLES {

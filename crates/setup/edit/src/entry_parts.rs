@@ -1,7 +1,7 @@
 //! The parts of an entry of the list `records`. They only become text when they are written to the
 //! file.
 
-use dynflare_config::record::option_pairs;
+use dynflare_config::record::{complete_notation, option_pairs};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use itertools::Itertools as _;
@@ -28,13 +28,7 @@ impl fmt::Display for EntryHead {
             Self::Name { account: None, name } => write!(formatter, "{name}"),
             Self::Name { account: Some(account), name } => write!(formatter, "{account}:{name}"),
             Self::Complete { account, zone, types, name } => {
-                let name = match zone {
-                    None => name.as_str(),
-                    Some(zone) if zone == name => "@",
-                    Some(zone) => name.relative_to(zone).unwrap_or(name.as_str()),
-                };
-                let zone = zone.as_ref().map_or("auto", DomainName::as_str);
-                write!(formatter, "{account}:{zone}:{}:{name}", types.iter().join("+"))
+                formatter.write_str(&complete_notation(account, zone.as_ref(), types, name))
             }
         }
     }

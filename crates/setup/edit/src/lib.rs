@@ -40,6 +40,7 @@ pub mod removal;
 pub mod signals;
 mod summary;
 pub mod transaction;
+pub mod unconfigured;
 mod write_test;
 
 use dynflare_command::exit::Exit;

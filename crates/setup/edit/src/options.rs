@@ -77,6 +77,11 @@ pub fn set(
     if !edit.draft.has_changes() {
         let note = format!("the configuration already has {} for {names}", list_options(&given));
         edit.notes.insert(0, note.into());
+
+        if let Some(kept) = edit.kept_families.first() {
+            let rtype = kept.key.rtype;
+            edit.note(format!("an {rtype} record of {names} is kept, and gets no more notes"));
+        }
     }
     Ok(edit)
 }

@@ -59,6 +59,8 @@ pub struct PreparedEdit {
     /// The records that the user deletes at a write-only provider. An update of the other family
     /// must not send them again.
     pub(super) forgotten: BTreeSet<AccountRrSetKey>,
+    /// The records of a family that the user leaves out and keeps, whether they exist or not.
+    pub(super) kept_families: BTreeSet<AccountRrSetKey>,
     /// The names that move, with what their previous account answers if that is known.
     pub(super) moved: BTreeMap<DomainName, Option<NameAnswer>>,
     /// The records that are deleted.

@@ -13,6 +13,7 @@
 
 pub mod daemon;
 mod history;
+mod kept_records;
 mod undo;
 
 use crate::deletion::{DeletionRequest, RecordDeletion};
@@ -135,7 +136,7 @@ pub async fn run(
 
     let applied = until_signal(&context.interrupt, Box::pin(transaction.apply(planned))).await;
     let error = match applied {
-        Some(Ok(())) => return Ok(transaction.finish()),
+        Some(Ok(())) => return Ok(transaction.finish().await),
         Some(Err(error)) if !context.interrupt.is_set() => error,
         // A signal ends the detection, so the error would blame the sources.
         Some(Err(_)) | None => EditError::Cancelled,
@@ -217,6 +218,7 @@ impl<'t> Transaction<'t> {
 
         // The user's editor does not take the lock.
         draft.check_unchanged()?;
+        self.save_removed_as_kept();
         if draft.has_changes() {
             self.save_files()?;
         }
@@ -245,6 +247,9 @@ impl<'t> Transaction<'t> {
 
         self.result.lines = self.describe_round()?;
         self.result.notes.extend(options::notes::after_update(edit, &self.events));
+        for note in edit.address_notes(&self.events, &self.settings) {
+            self.result.note(note.sentence());
+        }
 
         if let Some(account) = &edit.new_credentials {
             let notes =
@@ -379,7 +384,7 @@ impl<'t> Transaction<'t> {
         Ok(())
     }
 
-    fn finish(mut self) -> TaskResult {
+    async fn finish(mut self) -> TaskResult {
         self.result.has_changed_config =
             self.edit.draft.has_changes() || self.edit.removes_records();
         for path in self.edit.draft.abandoned_secrets() {
@@ -399,11 +404,13 @@ impl<'t> Transaction<'t> {
         for key in &self.edit.forgotten {
             self.state.lock().reset_record(key, &SavedState::default());
         }
+        self.note_kept(&self.edit.kept_families);
 
         self.write_history();
         if let Some(warning) = self.state.save_file() {
             self.result.note(warning.to_string());
         }
+        self.show_choice_to_daemon().await;
         self.result
     }
 }

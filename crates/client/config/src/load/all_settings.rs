@@ -131,6 +131,9 @@ impl<'a> ConfigReader<'a> {
             records_override: layers
                 .location("records")
                 .and_then(ConfigLocation::overriding_origin),
+            records_origin: layers
+                .location("records")
+                .map_or(Origin::Default, ConfigLocation::origin),
             notify,
             serve,
             other_secrets: std::mem::take(&mut self.secrets),

@@ -5,6 +5,7 @@ use crate::page::problems::PageProblem;
 use crate::page::vote::Vote;
 use crate::page::{PageButton, PageContent, ago, capitalize, detection, records, text, value};
 use dynflare_core::quantity::pluralize;
+use dynflare_report::address_notes::text::with_count;
 use dynflare_report::status::{AddressStatus, AddressVerdict, DaemonStatus, RecordCondition};
 use maud::{Markup, html};
 
@@ -62,6 +63,7 @@ pub(super) fn render_overview(
         return render_start(page);
     }
     let (icon, summary) = summarize(page.status, state, problems);
+    let summary = with_count(&summary, &page.status.other_addresses);
     html! {
         section.card.overview #overview aria-labelledby="overview-title" {
             (render_addresses(page))

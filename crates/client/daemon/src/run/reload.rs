@@ -3,13 +3,10 @@
 use crate::actions::{ConfigLoadError, ConfigLoadResult};
 use crate::run::{BackgroundOutcome, Daemon, sentinel};
 use crate::translate;
-use dynflare_config::{RecordSettings, Settings};
+use dynflare_config::Settings;
 use dynflare_core::scheduler::DaemonEvent;
-use dynflare_report::record_problem::{ListLength, list_records};
 use dynflare_report::status::ConfigStatus;
 use dynflare_round_setup::RoundSetup;
-use itertools::Itertools;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 impl Daemon {
@@ -52,12 +49,12 @@ impl Daemon {
                 self.check_lease_setting(&settings);
                 self.repeat_service_reports(&settings);
                 self.add_services(&mut settings);
-                if let Some(notice) = removed_records_notice(&self.settings, &settings) {
-                    self.log_notice(notice);
-                }
+                // A task has saved which of the records that it removes are kept.
+                self.state.refresh();
                 self.replace_settings(RoundSetup::new(&settings, &self.budgets), settings);
                 self.guard = dynflare_round_setup::guard(&self.settings);
                 self.note_config_status();
+                self.compare_state_with_config();
                 self.sentinel = Arc::new(sentinel(&self.settings, &self.setup));
                 self.detect_for_first_screen();
                 self.log_lifecycle("the configuration was reloaded".to_owned());
@@ -98,21 +95,4 @@ impl Daemon {
             self.clock.now().wall,
         );
     }
-}
-
-/// Reminds the user of records that the new configuration no longer contains. After the next change
-/// of the address, they would point at another customer of the Internet provider.
-fn removed_records_notice(old: &Settings, new: &Settings) -> Option<String> {
-    let kept: BTreeSet<_> = new.all_records().map(RecordSettings::key).collect();
-    let removed =
-        old.all_records().filter(|record| record.service.is_none() && !kept.contains(record.key()));
-    let removed = removed.map(RecordSettings::identity).collect_vec();
-    if removed.is_empty() {
-        return None;
-    }
-    let records = list_records(&removed.iter().collect_vec(), ListLength::Short);
-    let verb = if removed.len() == 1 { "is" } else { "are" };
-    Some(format!(
-        "{records} {verb} no longer updated; a record that was not deleted keeps its last address"
-    ))
 }

@@ -59,7 +59,7 @@ async fn next(mut status: watch::Receiver<Arc<DaemonStatus>>, last_seen: Option<
 /// A hash that identifies the content of the status.
 fn number(status: &DaemonStatus) -> u64 {
     let mut hasher = DefaultHasher::new();
-    serde_json::to_string(status)
+    serde_json::to_string(&status.without_hidden_addresses())
         .expect("invariant: the status can always be serialized")
         .hash(&mut hasher);
     hasher.finish()

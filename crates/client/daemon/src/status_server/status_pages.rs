@@ -50,7 +50,12 @@ impl StatusPageData {
         render: impl FnOnce(PageContent<'_>) -> T,
     ) -> T {
         let events = self.recent_events.read();
-        let mut status = DaemonStatus::clone(&self.status.borrow());
+        let current = Arc::clone(&self.status.borrow());
+        let mut status = if frame.is_for_owner() {
+            DaemonStatus::clone(&current)
+        } else {
+            current.without_hidden_addresses().into_owned()
+        };
         status.add_earlier_changes(&events);
 
         let (now, clock) = (dynflare_engine::now(), &TimeFormatter::local());
@@ -159,7 +164,7 @@ impl StatusPageService {
         match PageRoute::of(request.path) {
             PageRoute::Health => health(&status, now),
             PageRoute::Status => {
-                let text = serde_json::to_string(&*status)
+                let text = serde_json::to_string(&status.without_hidden_addresses())
                     .expect("invariant: the status can always be serialized");
                 json_reply(200, text)
             }

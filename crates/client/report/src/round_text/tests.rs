@@ -100,8 +100,14 @@ fn text(
     notes: &[String],
     detail: DetailLevel,
 ) -> String {
-    let report =
-        RoundResults { records, detections: &[detection()], paused: &[], recovered: &[], notes };
+    let report = RoundResults {
+        records,
+        detections: &[detection()],
+        paused: &[],
+        recovered: &[],
+        notes,
+        address_notes: &[],
+    };
     let blocks = blocks(&report, detail, &Cleaner::default());
     blocks.iter().map(Block::plain).collect::<Vec<_>>().join("\n")
 }

@@ -1,5 +1,6 @@
 //! The status without a daemon, from the saved state and the history.
 
+use crate::history::TaskRemovals;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::status::{DaemonStatus, RecordState, RecordStatus, RoundStatus};
 use dynflare_core::dns_state::DnsState;
@@ -87,19 +88,11 @@ impl LastRunRecords {
             known.details.clone_from(details);
             known.dns = saved_state.dns_state(record_key);
         }
-        // The user knows about the records that a task has removed, unless a later run has used
-        // them again.
-        let mut removed_by_tasks = BTreeSet::new();
+        let mut removed_by_tasks = TaskRemovals::default();
         for event in history {
-            if let HistoryEventDetails::Task { records, removed, .. } = &event.details {
-                removed_by_tasks.extend(removed.iter().cloned());
-                for record in records {
-                    removed_by_tasks.remove(record);
-                }
-            }
+            removed_by_tasks.note(&event);
 
             let Some(record) = &event.record else { continue };
-            removed_by_tasks.remove(record);
             let entry = records.entry(record.clone()).or_default();
             if let HistoryEventDetails::Changed { to, .. } = &event.details {
                 // The events are in the order in which they happened. Their times can be wrong.

@@ -1,5 +1,6 @@
 //! The output of `dynflare status`.
 
+use crate::address_notes::{self, AddressNote, AddressNoteKind};
 use crate::block::Block;
 use crate::dns_text::{difference_error, remark};
 use crate::fault_text::waiting_hint;
@@ -20,6 +21,7 @@ use dynflare_core::scheduler::RoundCause;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
+use dynflare_messages::record::RecordIdentity;
 use itertools::Itertools;
 use std::collections::BTreeMap;
 
@@ -37,11 +39,13 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
 
     if detail >= DetailLevel::Verbose {
         blocks.extend(record_table(status, now));
+        blocks.extend(address_notes::text::block(&status.other_addresses, detail));
         blocks.extend(answer_table(status));
         blocks.extend(trigger_table(status, now));
         blocks.push(Block::Text(daemon_text(status, now)));
     } else {
         blocks.extend(record_list(status, now));
+        blocks.extend(address_notes::text::block(&status.other_addresses, detail));
     }
 
     let addresses =
@@ -60,7 +64,7 @@ pub fn last_run_blocks(
     detail: DetailLevel,
     reason: &str,
 ) -> Vec<Block> {
-    if status.records.is_empty() {
+    if status.records.is_empty() && status.other_addresses.is_empty() {
         return vec![Block::Text(format!("{reason}; no earlier run is recorded"))];
     }
 
@@ -70,6 +74,7 @@ pub fn last_run_blocks(
     let mut blocks = vec![Block::Text(headline)];
     blocks.extend(problem_block(status, status.problems.clone(), now, detail));
     blocks.extend(record_list(status, now));
+    blocks.extend(address_notes::text::block(&status.other_addresses, detail));
 
     for (rtype, text) in [("A", "no IPv4"), ("AAAA", "no IPv6")] {
         let mut of_type = status
@@ -125,8 +130,13 @@ fn headline(status: &DaemonStatus, now: u64) -> String {
     format!("{state} · {}", last.into_iter().chain([next]).join(", "))
 }
 
-/// Whether the names are up to date: `up to date: 2 names`, `1 of 2 names failing`.
+/// Whether the names are up to date, and how many have other addresses.
 fn summary(status: &DaemonStatus, now: u64) -> String {
+    address_notes::text::with_count(&condition_summary(status, now), &status.other_addresses)
+}
+
+/// Whether the names are up to date: `up to date: 2 names`, `1 of 2 names failing`.
+fn condition_summary(status: &DaemonStatus, now: u64) -> String {
     let conditions = status.name_conditions();
     let count =
         |counted: &[RecordCondition]| conditions.iter().filter(|one| counted.contains(one)).count();
@@ -191,6 +201,10 @@ fn summary(status: &DaemonStatus, now: u64) -> String {
             } else {
                 Style::Warning.paint("updated with a warning")
             };
+            // The number of names with other addresses follows, and one number is easier to read.
+            if others.is_empty() && !status.other_addresses.is_empty() {
+                return state;
+            }
             format!("{state}: {}{}", pluralize(up_to_date, "name"), list(others))
         }
     }
@@ -294,23 +308,35 @@ pub fn next_step(
 /// there are several.
 fn record_list(status: &DaemonStatus, now: u64) -> Vec<Block> {
     let records = name_rows(status, |record| evidence_text(status, record, now).is_some());
-    let has_several_accounts = !records.iter().map(|record| &record.record.account).all_equal();
+    let mut rows = Vec::new();
+    for record in &records {
+        let state = with_service(listed_state(status, record, now), record);
+        rows.push((&record.record, clean(values_text(record)), state));
+    }
+    for note in &status.other_addresses {
+        rows.push((&note.record, clean(note.values_text()), note_state(note, now)));
+    }
 
-    let row = |record: &RecordStatus| {
-        let mut cells =
-            vec![format!("  {}", clean(&record.record.name)), clean(&record.record.rtype)];
+    let has_several_accounts = !rows.iter().map(|(record, ..)| &record.account).all_equal();
+    let cells = |(record, values, state): (&RecordIdentity, String, String)| {
+        let mut cells = vec![format!("  {}", clean(&record.name)), clean(&record.rtype)];
         if has_several_accounts {
-            cells.push(clean(&record.record.account));
+            cells.push(clean(&record.account));
         }
-        cells.extend([
-            clean(values_text(record)),
-            with_service(listed_state(status, record, now), record),
-        ]);
+        cells.extend([values, state]);
         cells
     };
-    let list = Block::table(Vec::new(), records.iter().map(row).collect());
+    let list = Block::table(Vec::new(), rows.into_iter().map(cells).collect());
     let footnote = proxy_footnote(status).map(|text| Block::Text(text.to_owned()));
     list.into_iter().chain(footnote).collect()
+}
+
+/// The last column of that list for other addresses.
+fn note_state(note: &AddressNote, now: u64) -> String {
+    match (note.kind, note.written) {
+        (AddressNoteKind::Removed, Some(at)) => format!("last written {}", format_ago(at, now)),
+        _ => "not updated by Dynflare".to_owned(),
+    }
 }
 
 /// The last column of that list.

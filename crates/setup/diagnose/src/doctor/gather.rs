@@ -3,6 +3,7 @@
 
 mod local;
 mod network;
+mod other_addresses;
 mod providers;
 mod resolution;
 
@@ -18,6 +19,7 @@ use dynflare_net::Network;
 use dynflare_net::server_clocks::ServerClocks;
 use dynflare_report::history::{self, HistoryContents};
 use dynflare_round_setup as round_setup;
+use dynflare_round_setup::open_adapters::OpenAdapters;
 use network::check_network;
 
 /// The results of the checks that use the network.
@@ -73,10 +75,14 @@ async fn check_with_accounts(
     let LoadedState { mut saved_state, warning, .. } = round_setup::read_saved_state(settings);
     let problems = discovery::find_services(settings, network, &mut saved_state, now).await;
     let history = read_history(settings, cleaner);
+    let adapters = OpenAdapters::default();
 
     let (network_results, plan, permissions) = tokio::join!(
         check_network(settings, arguments, network, cleaner),
-        spawn_check(Record, providers::plan_changes(settings, saved_state.clone(), network)),
+        spawn_check(
+            Record,
+            providers::plan_changes(settings, saved_state.clone(), network, &adapters)
+        ),
         spawn_check(Credential, providers::query_permissions(settings, network)),
     );
     let CheckResults { mut findings, is_offline } = network_results;
@@ -95,8 +101,14 @@ async fn check_with_accounts(
     findings.extend(last_run::judge(&events, &saved_state.troubles, now, cleaner));
     findings.extend(last_run::judge_outdated(&events, &saved_state));
     findings.extend(record::judge(&events, cleaner));
-    findings.extend(providers::check_skipped_families(settings, &events, cleaner).await);
-    findings.extend(resolution::check_resolution(settings, &events, network).await);
+
+    let (other_addresses, resolution) = tokio::join!(
+        other_addresses::check(settings, saved_state, &events, &adapters, cleaner),
+        resolution::check_resolution(settings, &events, network),
+    );
+    adapters.close().await;
+    findings.extend(other_addresses);
+    findings.extend(resolution);
 
     if let Some(warning) = warning {
         findings.push(files::judge_read_error(&warning.to_string(), cleaner));

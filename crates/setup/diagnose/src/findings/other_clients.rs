@@ -1,9 +1,8 @@
-//! Judges whether other clients change the same records: from other records at the same names, from
-//! the answers of the name servers, and from the history.
+//! Judges whether other clients change the same records: from the answers of the name servers, and
+//! from the history.
 
 use crate::findings::record::is_overwritten;
 use crate::findings::{Finding, FindingSubject};
-use dynflare_core::plan::{PlanNote, UnmanagedReason};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_messages::record::RecordIdentity;
@@ -31,8 +30,7 @@ pub fn judge(
     cleaner: &Cleaner,
 ) -> Vec<Finding> {
     let records: BTreeSet<RecordIdentity> = events.iter().map(RecordEvent::identity).collect();
-    let mut findings: Vec<Finding> =
-        events.iter().flat_map(|event| unmanaged_records(event, cleaner)).collect();
+    let mut findings = Vec::new();
     for record in &records {
         let changes: Vec<Change<'_>> =
             history.iter().filter_map(|event| Change::of(event, record)).collect();
@@ -50,31 +48,6 @@ pub fn judge(
         };
         let message = format!("no sign of another client that changes {scope}");
         findings.push(Finding::ok(FindingSubject::OtherClients, message));
-    }
-    findings
-}
-
-/// Reports other records at the same name.
-fn unmanaged_records(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Finding> {
-    let mut findings = Vec::new();
-    for note in &event.notes {
-        let PlanNote::Left(observed, reason) = note else { continue };
-        let (description, hint) = match reason {
-            UnmanagedReason::OtherOwner => (
-                "belongs to another owner",
-                "no action needed if you want both; otherwise, stop the other instance and delete \
-                 its record",
-            ),
-            UnmanagedReason::Unmarked => (
-                "is not managed by Dynflare, so some connections go there",
-                "no action needed if you want both; otherwise, delete it",
-            ),
-        };
-
-        let record = event.identity();
-        let value = cleaner.excerpt(&observed.content);
-        let message = format!("{record}: the name also has the value {value}, which {description}");
-        findings.push(Finding::note(FindingSubject::OtherClients, message).hint(hint));
     }
     findings
 }
@@ -177,25 +150,16 @@ mod tests {
     use dynflare_core::dns_state::DnsState;
     use dynflare_core::fault::{Fault, FaultClass};
     use dynflare_core::name::DomainName;
-    use dynflare_core::plan::ObservedValue;
     use dynflare_core::record::RrSet;
     use dynflare_core::record::{RecordType, RrSetKey};
     use dynflare_report::event::RecordOutcome;
 
     const NOW: u64 = 1_795_000_000;
 
-    fn event(notes: Vec<PlanNote>) -> RecordEvent {
-        RecordEvent {
-            notes,
-            ..RecordEvent::new(
-                "cf",
-                RrSetKey {
-                    name: DomainName::parse("home.example.org").expect("a name"),
-                    rtype: RecordType::A,
-                },
-                RecordOutcome::Unchanged(vec![]),
-            )
-        }
+    fn event() -> RecordEvent {
+        let name = DomainName::parse("home.example.org").expect("a name");
+        let key = RrSetKey { name, rtype: RecordType::A };
+        RecordEvent::new("cf", key, RecordOutcome::Unchanged(vec![]))
     }
 
     /// The findings after these changes, which are an hour apart. The last one was an hour ago.
@@ -204,7 +168,7 @@ mod tests {
         let words = |text: &str| text.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
         let history_event = changes.iter().rev().zip(1..).map(|((from, to), hours)| HistoryEvent {
             at: NOW - hours * 3600,
-            record: Some(event(vec![]).identity()),
+            record: Some(event().identity()),
             details: HistoryEventDetails::Changed {
                 from: (*from != "?").then(|| words(from)),
                 to: words(to),
@@ -213,7 +177,7 @@ mod tests {
         });
         let mut history: Vec<HistoryEvent> = history_event.collect();
         history.reverse();
-        let findings = judge(&[event(vec![])], &history, NOW, &Cleaner::default());
+        let findings = judge(&[event()], &history, NOW, &Cleaner::default());
         of_findings(findings)
     }
 
@@ -224,7 +188,7 @@ mod tests {
                 FaultClass::Unavailable,
                 "it does not answer",
             )),
-            ..event(vec![])
+            ..event()
         };
         let messages = |events: &[RecordEvent]| -> Vec<String> {
             judge(events, &[], NOW, &Cleaner::default())
@@ -234,7 +198,7 @@ mod tests {
         };
         assert!(messages(&[is_unread()]).is_empty());
         let expected = "no sign of another client that changes the records that could be read";
-        assert_eq!(messages(&[is_unread(), event(vec![])]), [expected]);
+        assert_eq!(messages(&[is_unread(), event()]), [expected]);
     }
 
     #[test]
@@ -292,12 +256,11 @@ mod tests {
             now: NOW,
         };
         let look = |earlier: &DnsState, address: &str| {
-            let answer =
-                RrSet { key: event(vec![]).key, ttl: None, values: vec![address.to_owned()] };
+            let answer = RrSet { key: event().key, ttl: None, values: vec![address.to_owned()] };
             facts.judge(earlier, DnsObservation::Unchanged(&vec![Ok(vec![answer]); 3]))
         };
         let proven = look(&DnsState::default(), "203.0.113.7");
-        let event = RecordEvent { dns: Some(look(&proven, "198.51.100.4")), ..event(vec![]) };
+        let event = RecordEvent { dns: Some(look(&proven, "198.51.100.4")), ..event() };
         assert_eq!(judge(std::slice::from_ref(&event), &[], NOW, &Cleaner::default()), []);
 
         let found =
@@ -316,26 +279,5 @@ mod tests {
                        updates it, or DNS is slow: DNS returns 198.51.100.4 instead of \
                        203.0.113.7";
         assert_eq!(of_findings(found), [(ProblemLevel::Error, message.to_owned())]);
-    }
-
-    #[test]
-    fn notes_other_records_at_the_name_and_cleans_their_text() {
-        let observed = ObservedValue { content: "198.51.100.9\u{1b}[31m".to_owned(), id: None };
-        for (reason, words) in [
-            (UnmanagedReason::OtherOwner, "belongs to another owner"),
-            (UnmanagedReason::Unmarked, "is not managed by Dynflare"),
-        ] {
-            let found = judge(
-                &[event(vec![PlanNote::Left(observed.clone(), reason)])],
-                &[],
-                NOW,
-                &Cleaner::default(),
-            );
-            assert_eq!((found.len(), found[0].problem.level), (1, ProblemLevel::Note));
-            assert!(
-                found[0].message().contains(words) && !found[0].message().contains('\u{1b}'),
-                "{found:?}"
-            );
-        }
     }
 }

@@ -4,6 +4,7 @@ use crate::EditError;
 use crate::entries::{ConfigEntries, ConfigEntry};
 use crate::entry_parts::EntryEdit;
 use crate::file_edit::FileEdit;
+use crate::name_answer::ADDRESS_TYPES;
 use crate::options::receivers::require_one_account;
 use crate::options::{OptionRequest, TYPE};
 use crate::prepared::{NamedRecord, PreparedEdit};
@@ -71,6 +72,11 @@ pub(super) fn remove_types(
     for request in requests {
         let Some(types) = &request.types else { continue };
         for mut entry in address_entries(&entries, request)? {
+            if kind == RemovalKind::KeepRecords {
+                let left_out = ADDRESS_TYPES.into_iter().filter(|rtype| !types.contains(rtype));
+                edit.kept_families.extend(left_out.map(|rtype| entry.key(rtype)));
+            }
+
             entry.selected.retain(|record| !types.contains(&record.key().rtype));
             if !entry.selected.is_empty() {
                 dropped.push(entry);

@@ -7,11 +7,13 @@ use dynflare_command::exit::Exit;
 use dynflare_config::Settings;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
+use dynflare_core::plan::{PlanNote, UnmanagedReason};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::RoundMode;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::problem::{Problem, ProblemLevel};
+use dynflare_report::address_notes::{self, AddressNote, AddressNoteKind, LookedUpRecords};
 use dynflare_report::block::{Block, plain_text};
 use dynflare_report::human::DetailLevel;
 use dynflare_report::outcome_text::step_lines;
@@ -34,8 +36,18 @@ impl PreparedEdit {
                 && event.outcome.is_absent()
                 && with_address.contains(&event.key.name)
         };
-        let shown = events.iter().filter(|event| !is_needless(event)).cloned().collect_vec();
-        let lines = lines(&shown, mode, &settings.cleaner());
+        let mut shown = events.iter().filter(|event| !is_needless(event)).cloned().collect_vec();
+
+        // After an update, these notes follow the result of the task.
+        let mut notes = self.address_notes(events, settings);
+        if mode == RoundMode::Apply && !std::mem::take(&mut notes).is_empty() {
+            for event in shown.iter_mut().filter(|event| event.is_address()) {
+                event
+                    .notes
+                    .retain(|note| !matches!(note, PlanNote::Left(_, UnmanagedReason::Unmarked)));
+            }
+        }
+        let lines = lines(&shown, &notes, mode, &settings.cleaner());
 
         let exit = Exit::for_round(&self.relevant_events(events)?);
         if exit == Exit::Success {
@@ -52,6 +64,24 @@ impl PreparedEdit {
         } else {
             Err(EditError::Failed(problems, exit))
         }
+    }
+
+    /// The notes about further values of added names. The other family of a name is a
+    /// [concern](crate::concerns) instead.
+    pub(crate) fn address_notes(
+        &self,
+        events: &[RecordEvent],
+        settings: &Settings,
+    ) -> Vec<AddressNote> {
+        if self.kind != TaskKind::Add {
+            return Vec::new();
+        }
+
+        let mut seen = SavedState::default();
+        address_notes::saving::note_events(&mut seen, events, settings, &settings.cleaner());
+        let mut notes = address_notes::find(&seen, None, &LookedUpRecords::new());
+        notes.retain(|note| note.kind == AddressNoteKind::Unmanaged);
+        notes
     }
 
     /// The events that decide whether the task succeeds.
@@ -149,7 +179,12 @@ fn task_errors(lines: &[Block]) -> Vec<Problem> {
     problems
 }
 
-fn lines(events: &[RecordEvent], mode: RoundMode, cleaner: &Cleaner) -> Vec<Block> {
+fn lines(
+    events: &[RecordEvent],
+    address_notes: &[AddressNote],
+    mode: RoundMode,
+    cleaner: &Cleaner,
+) -> Vec<Block> {
     // A check calls it a correction if only options change, but here the user has asked for it.
     let mut lines = Vec::new();
     let mut others = Vec::new();
@@ -167,8 +202,14 @@ fn lines(events: &[RecordEvent], mode: RoundMode, cleaner: &Cleaner) -> Vec<Bloc
         }
     }
 
-    let results =
-        RoundResults { records: &others, detections: &[], recovered: &[], notes: &[], paused: &[] };
+    let results = RoundResults {
+        records: &others,
+        detections: &[],
+        recovered: &[],
+        notes: &[],
+        paused: &[],
+        address_notes,
+    };
     let blocks = match mode {
         RoundMode::Plan => round_text::preview_blocks(&results, DetailLevel::Changes, cleaner),
         RoundMode::Apply => round_text::update_blocks(&results, DetailLevel::Changes, cleaner),

@@ -187,11 +187,11 @@ fn show_records(init_system: &InitSystem, output: &Output) {
             environment,
         ))));
         let arguments = configuration::service_arguments();
-        let records = || status::configured_records(environment, &arguments);
+        let settings = || status::configured_settings(environment, &arguments);
         let daemon_config = DaemonConfig::find(environment, &arguments);
         block_on(
             output.format,
-            status::run(&status::Args::default(), &state_dirs, daemon_config, records, output),
+            status::run(&status::Args::default(), &state_dirs, daemon_config, settings, output),
         )
     };
     if let Err(problem) = with_service_rights(show) {

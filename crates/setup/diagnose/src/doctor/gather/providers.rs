@@ -6,84 +6,36 @@ use crate::findings::{Finding, FindingSubject, record};
 use dynflare_config::{AccountSettings, Settings};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
-use dynflare_edit::concerns::describe_other_family;
 use dynflare_edit::lookup;
-use dynflare_edit::name_answer::read_from_dns;
 use dynflare_engine::round::RoundMode;
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::clean::Cleaner;
-use dynflare_messages::container;
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_messages::shell;
 use dynflare_net::Network;
 use dynflare_provider::credential_source::CredentialSource;
-use dynflare_provider::{Adapter, CredentialPermissions, RequestBudgets};
+use dynflare_provider::{Adapter, CredentialPermissions};
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::fault_text::credential_hint;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The result of a round that changes nothing.
+/// The result of a round that changes nothing. The caller closes the `adapters`.
 pub(super) fn plan_changes(
     settings: &Settings,
     saved_state: SavedState,
     network: &Network,
+    adapters: &OpenAdapters,
 ) -> impl Future<Output = Vec<RecordEvent>> + Send + use<> {
-    let setup = RoundSetup::with_network(network.clone(), settings, &RequestBudgets::new());
+    let setup = RoundSetup::with_adapters(network.clone(), settings, adapters);
     let round = setup.round(
         settings,
         setup.records.clone(),
         StateHandle::new(saved_state, None),
         RoundMode::Plan,
     );
-    async move {
-        let outcome = round.run().await;
-        setup.close().await;
-        outcome.records
-    }
-}
-
-/// Warns about the values of a family that this machine lacks. Some visitors use them, which the
-/// user cannot see from here.
-pub(super) async fn check_skipped_families(
-    settings: &Settings,
-    events: &[RecordEvent],
-    cleaner: &Cleaner,
-) -> Vec<Finding> {
-    let is_skipped = |event: &&RecordEvent| event.outcome.is_absent() && event.is_address();
-    let skipped: BTreeMap<_, _> =
-        events.iter().filter(is_skipped).map(|event| (event.account_rrset_key(), event)).collect();
-
-    let records =
-        settings.records.iter().filter(|record| skipped.contains_key(&record.account_rrset_key()));
-    let in_dns =
-        read_from_dns(&lookup::places(records, settings, &OpenAdapters::default()), settings).await;
-
-    let mut findings = Vec::new();
-    for (key, event) in skipped {
-        let Some(family) = key.key.rtype.family() else { continue };
-        let existing = in_dns.get(&key).or(event.existing.as_ref());
-        if let Some(existing) = existing.filter(|existing| !existing.values.is_empty()) {
-            let message =
-                describe_other_family(&key.key, &existing.values, event.is_proxied() == Some(true));
-            let other_type = RecordType::from(family.other());
-            let hint = format!(
-                "delete it at the provider; if you need it, run `dynflare set {} type={other_type} \
-                 --keep-records`",
-                shell::quote(key.key.name.as_str())
-            );
-            let hint = match container::family_hint(family) {
-                Some(remedy) => format!("{remedy}; otherwise, {hint}"),
-                None => hint,
-            };
-            findings
-                .push(Finding::warning(FindingSubject::Record, cleaner.clean(&message)).hint(hint));
-        }
-    }
-    findings
+    async move { round.run().await.records }
 }
 
 /// Whether the provider has answered while this record was read.

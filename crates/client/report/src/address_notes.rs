@@ -1,0 +1,248 @@
+//! Notes about the addresses that visitors get for a name besides those that Dynflare updates.
+//!
+//! Dynflare cannot tell a dead address from a wanted one. A note is therefore no warning: it changes
+//! no exit code, health or ping, and causes no notification and no output from cron.
+//!
+//! [`find`] creates the notes for all reports from the saved state, to which [`saving`] adds what
+//! each check has seen. Its table is "Other addresses of a name" in `docs/reference/rules.md`.
+
+pub mod advice;
+pub mod saving;
+#[cfg(test)]
+mod tests;
+pub mod text;
+
+use crate::event::ExistingValues;
+use dynflare_config::{Origin, RecordSettings, Settings};
+use dynflare_core::name::DomainName;
+use dynflare_core::record::{AccountRrSetKey, RrSetKey, contains_content};
+use dynflare_core::saved_state::{SavedRrSetState, SavedState, SeenAddresses};
+use dynflare_messages::record::RecordIdentity;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Values of one record that Dynflare does not update.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AddressNote {
+    /// The record.
+    #[serde(flatten)]
+    pub record: RecordIdentity,
+    /// Why they are not updated.
+    pub kind: AddressNoteKind,
+    /// The values. Empty if the reader may not see them.
+    pub values: Vec<String>,
+    /// Whether the provider's proxy hides them from visitors.
+    pub proxied: bool,
+    /// When Dynflare last wrote them, in seconds since 1970-01-01 UTC, if it did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub written: Option<u64>,
+    /// How to delete them, and how to keep them.
+    pub hint: String,
+}
+
+/// Why Dynflare does not update a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AddressNoteKind {
+    /// Dynflare has written the record, and the configuration no longer has it.
+    Removed,
+    /// This machine has no address of the record's family.
+    Skipped,
+    /// The configuration only has the other family of the name.
+    NotConfigured,
+    /// It is next to the value that Dynflare updates. Also stands for the kinds of a newer daemon.
+    #[serde(other)]
+    Unmanaged,
+}
+
+/// What the provider or DNS has returned for [`keys_to_look_up`], as far as they have answered.
+pub type LookedUpRecords = BTreeMap<AccountRrSetKey, ExistingValues>;
+
+/// The notes, in the order of their names. `settings` is `None` if the configured records are
+/// unknown. Only `doctor` has `looked_up` any records.
+pub fn find(
+    state: &SavedState,
+    settings: Option<&Settings>,
+    looked_up: &LookedUpRecords,
+) -> Vec<AddressNote> {
+    let configured = settings.map(|settings| ConfiguredKeys::new(settings, state));
+
+    let mut notes = BTreeMap::new();
+    for (key, seen) in state.seen_addresses() {
+        if configured.as_ref().is_none_or(|configured| configured.is_updated(key)) {
+            notes.insert(key.clone(), seen_note(key, seen));
+        }
+    }
+
+    if let Some(configured) = &configured {
+        for (key, record) in configured.missing_families() {
+            if let Some(found) = looked_up.get(&key) {
+                let note = configured.missing_family_note(&key, record, found);
+                notes.insert(key, note);
+            }
+        }
+        // If both apply to a record, this note is the more exact one.
+        for (key, entry) in configured.removed_records() {
+            let note = configured.removed_note(key, entry, looked_up.get(key));
+            if !note.values.is_empty() {
+                notes.insert(key.clone(), note);
+            }
+        }
+    }
+
+    let mut notes: Vec<AddressNote> = notes.into_values().collect();
+    notes.retain(|note| !note.values.is_empty());
+    notes.sort_by(|one, other| one.record.name.cmp(&other.record.name));
+    notes
+}
+
+/// The records that may have other addresses, and that no check reads.
+pub fn keys_to_look_up(state: &SavedState, settings: &Settings) -> BTreeSet<AccountRrSetKey> {
+    let configured = ConfiguredKeys::new(settings, state);
+
+    let mut keys: BTreeSet<_> = configured.missing_families().map(|(key, _)| key).collect();
+    keys.extend(configured.removed_records().map(|(key, _)| key.clone()));
+    keys
+}
+
+fn seen_note(key: &AccountRrSetKey, seen: &SeenAddresses) -> AddressNote {
+    AddressNote {
+        record: key.into(),
+        kind: if seen.is_skipped { AddressNoteKind::Skipped } else { AddressNoteKind::Unmanaged },
+        values: seen.values.clone(),
+        proxied: seen.is_proxied,
+        written: None,
+        hint: seen.hint.clone(),
+    }
+}
+
+/// The record of the other family of the same name. `None` for other types than A and AAAA.
+fn other_family(key: &AccountRrSetKey) -> Option<AccountRrSetKey> {
+    let mut other = key.clone();
+    other.key.rtype = key.key.rtype.family()?.other().into();
+    Some(other)
+}
+
+/// Compares a configuration with the saved state.
+struct ConfiguredKeys<'a> {
+    settings: &'a Settings,
+    state: &'a SavedState,
+    /// All records, without their accounts: an account may have been renamed.
+    listed: BTreeSet<&'a RrSetKey>,
+    /// Those that are not paused, with their accounts. An unknown account is empty.
+    updated: BTreeSet<(&'a str, &'a RrSetKey)>,
+    /// The names of apps, including those that have stopped.
+    app_names: BTreeSet<DomainName>,
+    /// The accounts with which a command can delete records.
+    accounts: BTreeSet<&'a str>,
+}
+
+impl<'a> ConfiguredKeys<'a> {
+    fn new(settings: &'a Settings, state: &'a SavedState) -> Self {
+        let mut app_names = BTreeSet::new();
+        if settings.discovery.is_some() {
+            app_names.extend(state.services.requests(u64::MAX).into_keys());
+            for record in settings.all_records().filter(|record| record.service.is_none()) {
+                app_names.remove(record.name());
+            }
+        }
+
+        let mut accounts: BTreeSet<&str> = settings.accounts.keys().map(String::as_str).collect();
+        accounts.extend(settings.all_records().map(|record| record.account.as_str()));
+        accounts.extend(settings.unused_accounts.iter().map(|account| account.value.as_str()));
+
+        let updated = settings.records.iter().map(|record| (record.account.as_str(), record.key()));
+        Self {
+            settings,
+            state,
+            listed: settings.all_records().map(RecordSettings::key).collect(),
+            updated: updated.collect(),
+            app_names,
+            accounts,
+        }
+    }
+
+    fn is_updated(&self, AccountRrSetKey { account, key }: &AccountRrSetKey) -> bool {
+        // Only a run knows the records of apps.
+        let is_unlisted_app = !self.listed.contains(key) && self.app_names.contains(&key.name);
+
+        self.updated.contains(&(account, key))
+            || self.updated.contains(&("", key))
+            || is_unlisted_app
+    }
+
+    /// Whether a command has only named some records, and other commands may update the others.
+    fn has_arguments(&self) -> bool {
+        matches!(self.settings.records_origin, Origin::Argument(_))
+    }
+
+    /// Whether neither the configuration nor a choice of the user covers a record.
+    fn is_unclaimed(&self, key: &AccountRrSetKey) -> bool {
+        !self.listed.contains(&key.key)
+            && !self.app_names.contains(&key.key.name)
+            && !self.state.is_kept(key)
+    }
+
+    /// The records that Dynflare has written, and that are neither configured nor kept.
+    fn removed_records(&self) -> impl Iterator<Item = (&'a AccountRrSetKey, &'a SavedRrSetState)> {
+        self.state.entries().filter(|(key, entry)| {
+            let was_written = entry.written.is_some() && !entry.published.is_empty();
+            was_written && !self.has_arguments() && self.is_unclaimed(key)
+        })
+    }
+
+    /// The address records that the configuration leaves out, each with that of the other family.
+    fn missing_families(&self) -> impl Iterator<Item = (AccountRrSetKey, &'a RecordSettings)> {
+        self.settings.records.iter().filter_map(|record| {
+            let key = other_family(&record.account_rrset_key())?;
+            let has_own_command = self.has_arguments() && self.state.published(&key).is_some();
+            (self.is_unclaimed(&key) && !has_own_command).then_some((key, record))
+        })
+    }
+
+    /// The saved values are only a memory, so those that were not `found` are left out.
+    fn removed_note(
+        &self,
+        key: &AccountRrSetKey,
+        entry: &SavedRrSetState,
+        found: Option<&ExistingValues>,
+    ) -> AddressNote {
+        let mut values = entry.published.clone();
+        if let Some(found) = found {
+            values.retain(|value| contains_content(key.key.rtype, &found.values, value));
+        }
+
+        let is_write_only = entry.sent.is_some();
+        let can_delete = !is_write_only && self.accounts.contains(key.account.as_str());
+        AddressNote {
+            record: key.into(),
+            kind: AddressNoteKind::Removed,
+            values,
+            proxied: self.is_name_proxied(key),
+            written: entry.written,
+            hint: advice::for_removed_record(&key.key, can_delete),
+        }
+    }
+
+    fn missing_family_note(
+        &self,
+        key: &AccountRrSetKey,
+        configured: &RecordSettings,
+        found: &ExistingValues,
+    ) -> AddressNote {
+        AddressNote {
+            record: key.into(),
+            kind: AddressNoteKind::NotConfigured,
+            values: found.values.clone(),
+            proxied: found.is_proxied || self.is_name_proxied(key),
+            written: None,
+            hint: advice::for_missing_family(configured, key.key.rtype, self.settings),
+        }
+    }
+
+    /// One proxied record hides both families.
+    fn is_name_proxied(&self, key: &AccountRrSetKey) -> bool {
+        let is_proxied = |key: &_| self.state.details(key).is_some_and(|details| details.proxied);
+        is_proxied(key) || other_family(key).is_some_and(|other| is_proxied(&other))
+    }
+}

@@ -1,0 +1,101 @@
+//! The hints of the notes. Each says first how to delete the address, and then how to keep it.
+
+use dynflare_config::record::complete_notation;
+use dynflare_config::{Origin, RecordSettings, Settings};
+use dynflare_core::desired::{OwnerMark, Ownership};
+use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_core::record_notation::split_options;
+use dynflare_messages::shell::quote;
+use itertools::Itertools;
+
+const DELETE: &str = "delete it at the provider";
+const IGNORE: &str = "if you need it, ignore this note";
+
+/// The marks for an address of another machine. This instance can only have one of them itself.
+const OTHER_MARKS: [&str; 2] = ["dynflare:other", "dynflare:manual"];
+
+/// The options that an A record cannot have.
+const IPV6_OPTIONS: [&str; 2] = ["host_id=", "prefix_len="];
+
+/// The hint for an address next to the managed one. `owner` is this instance's mark, if the
+/// provider has marks.
+pub(super) fn for_unmanaged_value(owner: Option<&OwnerMark>) -> String {
+    let is_of_others =
+        |mark: &&str| owner.is_some_and(|owner| owner.ownership_of(mark) == Ownership::Others);
+
+    match OTHER_MARKS.into_iter().find(is_of_others) {
+        Some(mark) => format!(
+            "{DELETE}; to keep it, write `{mark}` into its comment, or set `owner` at the Dynflare \
+             that updates it"
+        ),
+        None => format!("{DELETE}; {IGNORE}"),
+    }
+}
+
+/// The hint for a record that the configuration no longer has.
+pub(super) fn for_removed_record(key: &RrSetKey, can_delete: bool) -> String {
+    let remove = remove_command(key.name.as_str(), key.rtype.as_str());
+    let keep = format!("to keep it, run `{remove} --keep-records`");
+
+    if can_delete {
+        format!("unless another job updates it, run `{remove} --delete-records`; {keep}")
+    } else {
+        format!("unless another job updates it, {DELETE}; afterwards, or {keep}")
+    }
+}
+
+/// The command for such a record, without the option that decides about its values.
+pub fn remove_command(name: &str, rtype: &str) -> String {
+    format!("dynflare remove {}", quote(&format!("{name}:{rtype}")))
+}
+
+/// The hint for the values of a record that is skipped.
+pub fn for_skipped_record(record: &RecordSettings, settings: &Settings) -> String {
+    let (Some(family), None) = (record.key().rtype.family(), &record.service) else {
+        return format!("{DELETE}; {IGNORE}");
+    };
+    let staying = RecordType::from(family.other());
+
+    let step = match settings.records_origin {
+        Origin::File { .. } | Origin::Default => set_step(record, staying),
+        Origin::Variable(_) | Origin::Argument(_) => {
+            format!("write the record as `{}`", with_only_type(record, staying))
+        }
+    };
+    format!("{DELETE}; to keep it, {step}")
+}
+
+/// The hint for a record of this type, if the configuration only has `record` for its name.
+pub(super) fn for_missing_family(
+    record: &RecordSettings,
+    missing: RecordType,
+    settings: &Settings,
+) -> String {
+    let step = match settings.records_origin {
+        Origin::File { .. } | Origin::Default => set_step(record, record.key().rtype),
+        Origin::Variable(_) | Origin::Argument(_) => {
+            format!("add the record `{}?paused=true`", notation(record, missing))
+        }
+    };
+    format!("{DELETE}; to keep it, {step}")
+}
+
+fn set_step(record: &RecordSettings, staying: RecordType) -> String {
+    format!("run `dynflare set {} type={staying} --keep-records`", quote(record.name().as_str()))
+}
+
+/// The text of a record with its options, for one type.
+fn with_only_type(record: &RecordSettings, rtype: RecordType) -> String {
+    let is_possible = |option: &&str| {
+        let needs_ipv6 = IPV6_OPTIONS.iter().any(|key| option.starts_with(key));
+        !option.is_empty() && (rtype == RecordType::Aaaa || !needs_ipv6)
+    };
+    let options = split_options(&record.text).1.split('&').filter(is_possible).join("&");
+
+    let head = notation(record, rtype);
+    if options.is_empty() { head } else { format!("{head}?{options}") }
+}
+
+fn notation(record: &RecordSettings, rtype: RecordType) -> String {
+    complete_notation(&record.account, record.zone.as_ref(), &[rtype], record.name())
+}

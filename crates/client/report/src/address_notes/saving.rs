@@ -1,0 +1,133 @@
+//! Adds to the saved state what the notes need: the addresses that a check has seen, and which
+//! records the user keeps.
+
+use crate::address_notes::{ConfiguredKeys, advice, other_family};
+use crate::event::RecordEvent;
+use crate::history::{self, TaskRemovals};
+use dynflare_config::{Origin, RecordSettings, Settings};
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::saved_state::{KeptRecord, SavedState, SeenAddresses};
+use dynflare_messages::clean::Cleaner;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// Notes the addresses that the event of a configured record shows.
+pub fn note_event(
+    state: &mut SavedState,
+    event: &RecordEvent,
+    record: &RecordSettings,
+    settings: &Settings,
+    cleaner: &Cleaner,
+) {
+    let Some(other) = &event.other_addresses else { return };
+    let key = event.account_rrset_key();
+    if other.values.is_empty() {
+        return state.note_seen_addresses(&key, SeenAddresses::default());
+    }
+
+    let is_skipped = event.desired_values().is_empty();
+    let hint = if is_skipped {
+        advice::for_skipped_record(record, settings)
+    } else {
+        advice::for_unmanaged_value(other.can_be_marked.then_some(record.template.owner()))
+    };
+
+    let seen = SeenAddresses {
+        values: other.values.iter().map(ToString::to_string).collect(),
+        is_skipped,
+        is_proxied: event.is_proxied() == Some(true),
+        hint: cleaner.clean(&hint),
+    };
+    state.note_seen_addresses(&key, seen);
+}
+
+/// The same for the events of a round, including one that only plans.
+pub fn note_events(
+    state: &mut SavedState,
+    events: &[RecordEvent],
+    settings: &Settings,
+    cleaner: &Cleaner,
+) {
+    let records: BTreeMap<_, _> =
+        settings.records.iter().map(|record| ((&record.account, record.key()), record)).collect();
+
+    for event in events {
+        if let Some(record) = records.get(&(&event.account, &event.key)) {
+            note_event(state, event, record, settings, cleaner);
+        }
+    }
+}
+
+/// The user's choice to keep a record that this file lacks. `None` stands for variables.
+pub fn kept_record(file: Option<&Path>) -> KeptRecord {
+    let path = file.and_then(|path| std::path::absolute(path).ok());
+    KeptRecord { file: path.map(|path| path.display().to_string()) }
+}
+
+/// Forgets what a newly loaded configuration makes outdated.
+pub fn note_configuration(state: &mut SavedState, settings: &Settings) {
+    if state.kept_records().next().is_none() && state.seen_addresses().next().is_none() {
+        return;
+    }
+    let configured = ConfiguredKeys::new(settings, state);
+
+    // If such a record is removed again, it gets a note.
+    let own_choice = own_choice(settings);
+    let mut added_again = Vec::new();
+    for (key, kept) in state.kept_records() {
+        if configured.is_updated(key) && own_choice.as_ref() == Some(kept) {
+            added_again.push(key.clone());
+        }
+    }
+
+    // Without the configuration, `status` would list a family that is no longer read.
+    let mut no_longer_skipped = Vec::new();
+    for (key, seen) in state.seen_addresses() {
+        let has_other_family = other_family(key).is_some_and(|other| configured.is_updated(&other));
+        if seen.is_skipped && has_other_family && !configured.is_updated(key) {
+            no_longer_skipped.push(key.clone());
+        }
+    }
+
+    for key in &added_again {
+        state.forget_kept(key);
+    }
+    for key in &no_longer_skipped {
+        state.note_seen_addresses(key, SeenAddresses::default());
+    }
+}
+
+/// Notes as kept the records that only the history shows as removed by a task, because earlier
+/// versions have not saved that in the state. The history is only read if a note depends on it.
+pub fn note_earlier_removals(
+    state: &mut SavedState,
+    settings: &Settings,
+    state_dir: Option<&Path>,
+) {
+    let Some(state_dir) = state_dir else { return };
+    let configured = ConfiguredKeys::new(settings, state);
+    let removed: Vec<AccountRrSetKey> =
+        configured.removed_records().map(|(key, _)| key.clone()).collect();
+    if removed.is_empty() {
+        return;
+    }
+
+    let mut removals = TaskRemovals::default();
+    // `dynflare history` reports why a history cannot be read.
+    history::read_each(state_dir, |event| removals.note(&event)).ok();
+
+    let kept = own_choice(settings).unwrap_or_default();
+    for key in removed.iter().filter(|key| removals.contains(&(*key).into())) {
+        state.note_kept(key, kept.clone());
+    }
+}
+
+/// What a task with this configuration saves for a kept record. No task takes its records from
+/// arguments.
+fn own_choice(settings: &Settings) -> Option<KeptRecord> {
+    match settings.records_origin {
+        Origin::File { .. } | Origin::Default => Some(kept_record(settings.config_file())),
+        Origin::Variable(_) => Some(kept_record(None)),
+        Origin::Argument(_) => None,
+    }
+}

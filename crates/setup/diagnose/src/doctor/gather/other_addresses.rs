@@ -1,0 +1,103 @@
+//! Finds the addresses that visitors get for a name besides this machine's. Unlike a check, this
+//! also asks for the records that are not configured.
+
+use crate::findings::Finding;
+use crate::findings::FindingSubject::Record;
+use dynflare_config::{RecordSettings, Settings};
+use dynflare_core::saved_state::SavedState;
+use dynflare_edit::name_answer::read_from_dns;
+use dynflare_edit::{lookup, unconfigured};
+use dynflare_messages::clean::Cleaner;
+use dynflare_messages::container;
+use dynflare_messages::record::RecordIdentity;
+use dynflare_report::address_notes::text::describe_other_family;
+use dynflare_report::address_notes::{
+    self, AddressNote, AddressNoteKind, LookedUpRecords, advice, saving,
+};
+use dynflare_report::event::RecordEvent;
+use dynflare_report::words::join_some;
+use dynflare_round_setup::open_adapters::OpenAdapters;
+use std::collections::BTreeSet;
+
+/// The findings. `events` are those of all configured records.
+pub(super) async fn check(
+    settings: &Settings,
+    mut state: SavedState,
+    events: &[RecordEvent],
+    adapters: &OpenAdapters,
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    saving::note_configuration(&mut state, settings);
+    saving::note_events(&mut state, events, settings, cleaner);
+    saving::note_earlier_removals(&mut state, settings, settings.state_dir.value.as_deref());
+
+    let mut skipped: Vec<_> = settings.records.iter().zip(events).collect();
+    skipped.retain(|(_, event)| event.outcome.is_absent() && event.is_address());
+    let keys = address_notes::keys_to_look_up(&state, settings);
+    let (mut findings, looked_up) = tokio::join!(
+        check_skipped_families(&skipped, settings, adapters, cleaner),
+        unconfigured::read(&keys, events, settings, adapters),
+    );
+
+    let notes = address_notes::find(&state, Some(settings), &looked_up);
+    let warned: BTreeSet<_> = skipped.iter().map(|(_, event)| event.identity()).collect();
+    for note in notes.iter().filter(|note| !warned.contains(&note.record)) {
+        let finding = Finding::prominent_note(Record, cleaner.clean(&note.message()));
+        findings.push(finding.hint(cleaner.clean(&note.hint)));
+    }
+
+    let remembered = address_notes::find(&state, Some(settings), &LookedUpRecords::new());
+    findings.extend(outdated_notes(&remembered, &notes));
+    findings
+}
+
+/// Warns about the values of a family that this machine lacks. Some visitors use them, which the
+/// user cannot see from here.
+async fn check_skipped_families(
+    skipped: &[(&RecordSettings, &RecordEvent)],
+    settings: &Settings,
+    adapters: &OpenAdapters,
+    cleaner: &Cleaner,
+) -> Vec<Finding> {
+    let places = lookup::places(skipped.iter().map(|(record, _)| *record), settings, adapters);
+    let in_dns = read_from_dns(&places, settings).await;
+
+    let mut findings = Vec::new();
+    for (record, event) in skipped {
+        let existing = in_dns.get(&event.account_rrset_key()).or(event.existing.as_ref());
+        let Some(existing) = existing.filter(|existing| !existing.values.is_empty()) else {
+            continue;
+        };
+
+        let message = describe_other_family(
+            event.key.name.as_str(),
+            event.key.rtype.as_str(),
+            &join_some(&existing.values),
+            event.is_proxied() == Some(true),
+        );
+        let hint = advice::for_skipped_record(record, settings);
+        let hint = match event.key.rtype.family().and_then(container::family_hint) {
+            Some(remedy) => format!("{remedy}; otherwise, {hint}"),
+            None => hint,
+        };
+        findings.push(Finding::warning(Record, cleaner.clean(&message)).hint(cleaner.clean(&hint)));
+    }
+    findings
+}
+
+/// Explains why `status` has a note about a removed record, and `doctor` has not.
+fn outdated_notes(remembered: &[AddressNote], current: &[AddressNote]) -> Vec<Finding> {
+    let removed_records = |notes: &[AddressNote]| -> BTreeSet<RecordIdentity> {
+        let removed = notes.iter().filter(|note| note.kind == AddressNoteKind::Removed);
+        removed.map(|note| note.record.clone()).collect()
+    };
+
+    let mut findings = Vec::new();
+    for record in &removed_records(remembered) - &removed_records(current) {
+        let message = format!("{record} no longer has the value that Dynflare last wrote");
+        let remove = advice::remove_command(&record.name, &record.rtype);
+        let hint = format!("to take it out of the status, run `{remove} --keep-records`");
+        findings.push(Finding::note(Record, message).hint(hint));
+    }
+    findings
+}

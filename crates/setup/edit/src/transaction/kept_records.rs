@@ -1,0 +1,38 @@
+//! Saves which records the user gives up knowingly, so that reports have no note about them.
+
+use crate::transaction::Transaction;
+use dynflare_command::kick::send_kick;
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_report::address_notes::saving::kept_record;
+use std::collections::BTreeSet;
+
+impl Transaction<'_> {
+    /// Saves the removed records as kept before the daemon loads a configuration without them.
+    /// Those that are deleted later lose their whole state.
+    pub(super) fn save_removed_as_kept(&self) {
+        if self.edit.removes_records() {
+            self.note_kept(&self.edit.removed);
+            self.state.save_file();
+        }
+    }
+
+    pub(super) fn note_kept(&self, keys: &BTreeSet<AccountRrSetKey>) {
+        let kept = kept_record(self.edit.draft.file_with_records());
+        for key in keys {
+            self.state.lock().note_kept(key, kept.clone());
+        }
+    }
+
+    /// Lets a daemon read the state, if it has no new configuration to load. Its note would
+    /// otherwise stay until the next check.
+    pub(super) async fn show_choice_to_daemon(&self) {
+        let has_choice = self.edit.removes_records() || !self.edit.kept_families.is_empty();
+        if has_choice
+            && !self.edit.draft.has_changes()
+            && let Some(folder) = &self.settings.state_dir.value
+        {
+            // Often, no daemon is running.
+            send_kick(folder).await.ok();
+        }
+    }
+}
