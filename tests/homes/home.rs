@@ -141,6 +141,19 @@ impl Home {
         self.wait_for_daemon(1);
     }
 
+    pub(super) fn stop_daemon(&mut self) {
+        self.daemon = None;
+    }
+
+    /// Replaces the list of records in the configuration.
+    pub(super) fn set_records(&self, records: &[&str]) {
+        let file = self.folder.path().join("dynflare.toml");
+        let config = fs::read_to_string(&file).expect("the file exists");
+        let list = Regex::new(r"(?s)records = \[.*?\]").expect("a pattern");
+        let config = list.replace(&config, format!("records = {records:?}"));
+        fs::write(file, config.as_bytes()).expect("the file can be written");
+    }
+
     /// Replaces the record in the configuration.
     pub(super) fn set_record(&self, record: &str) {
         let file = self.folder.path().join("dynflare.toml");

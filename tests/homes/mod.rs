@@ -13,6 +13,7 @@ mod home;
 mod month;
 mod name_servers;
 mod network;
+mod other_addresses;
 mod pings;
 mod provider;
 mod repeats;

@@ -164,6 +164,41 @@ impl Provider {
         self.cloudflare.add_record(ZONE, record);
     }
 
+    /// Gives the name a further address, as a user does at the provider.
+    pub(super) fn add_address(&self, lab: &Lab, address: &str) {
+        let rtype = record_type(address);
+        if self.kind == ProviderKind::NameServer {
+            return self.bind.change(lab, &format!("update add {NAME} 60 {rtype} {address}"));
+        }
+
+        self.add_record(FakeRecord::new(rtype, NAME, address));
+        self.publish(lab);
+    }
+
+    pub(super) fn delete_address(&self, lab: &Lab, address: &str) {
+        self.remove_record(address);
+        self.bind.change(lab, &format!("update delete {NAME} {} {address}", record_type(address)));
+    }
+
+    /// Replaces the comment of the record with this address at Cloudflare.
+    pub(super) fn set_comment(&self, address: &str, comment: &str) {
+        self.remove_record(address);
+        self.add_record(FakeRecord::new(record_type(address), NAME, address).comment(comment));
+    }
+
+    fn remove_record(&self, address: &str) {
+        for record in self.records().iter().filter(|record| record.content == address) {
+            self.cloudflare.remove_record(&record.id);
+        }
+    }
+
+    /// Whether the name server returns this address.
+    pub(super) fn has_address(&self, lab: &Lab, address: &str) -> bool {
+        self.publish(lab);
+        let query = ["+short", NAME, record_type(address)];
+        lab.dig(LabHost::INTERNET, LabBind::V4, &query).lines().any(|line| line == address)
+    }
+
     /// The records that the API has, IPv4 first.
     pub(super) fn records(&self) -> Vec<FakeRecord> {
         let mut records = self.cloudflare.records(ZONE);

@@ -24,6 +24,10 @@ impl StateDirectory {
         fs::create_dir(&self.path).expect("the directory can be created");
     }
 
+    pub(super) fn delete_history(&self) {
+        fs::remove_file(self.path.join("history.jsonl")).expect("the file exists");
+    }
+
     pub(super) fn make_read_only(&mut self) {
         self.is_read_only = true;
     }
