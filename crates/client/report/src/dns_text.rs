@@ -67,16 +67,19 @@ fn explain_error(
     let (culprit, action) = if error.values.is_empty() {
         (
             "the domain or name has expired, or was deleted at the provider",
-            "renew the domain, or restore the name at your DNS provider",
+            Hint::from("renew the domain, or restore the name at your DNS provider"),
         )
     } else {
         (
-            "the domain or name has expired, another device updates it, or DNS is slow",
-            "renew it if it has expired, or stop any such device",
+            "the domain or name may have expired",
+            Hint::from("renew it if it has expired").with_detail(
+                "if it has not expired, stop other devices that update the name, such as your \
+                 router, or wait for slow name servers",
+            ),
         )
     };
     let cause = format!("{culprit}: DNS returns {found} instead of {expected}");
-    let hint = Hint::from(action).and(force_advice(record)).with_detail(way_out);
+    let hint = action.and(force_advice(record)).with_detail(way_out);
     Explanation::new(cause, hint)
 }
 
