@@ -161,6 +161,10 @@ impl Home {
         fs::write(file, config.replacen(NAME, record, 1)).expect("the file can be written");
     }
 
+    pub(super) fn delete_config(&self) {
+        fs::remove_file(self.folder.path().join("dynflare.toml")).expect("the file exists");
+    }
+
     /// Lets the time until the next check pass, and waits for the end of that check.
     pub(super) fn check(&mut self) {
         self.check_after(INTERVAL);

@@ -7,6 +7,7 @@
 //!
 //! The usual run has each network and provider at least once. A long run has all combinations.
 
+mod aliases;
 mod bad_days;
 mod clock;
 mod home;

@@ -13,6 +13,8 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 pub(super) const NAME: &str = "home.example.org";
+/// A name that No-IP does not know.
+pub(super) const ALIAS: &str = "www.example.org";
 pub(super) const PROXY: [&str; 2] = ["104.16.0.1", "2606:4700::1"];
 
 /// The address of a machine outside the home.
@@ -223,6 +225,12 @@ impl Provider {
         self.bind.change(lab, &replacement(NAME, &[OTHER_ADDRESS]));
     }
 
+    /// Makes a name an alias at the name server and at the API.
+    pub(super) fn add_alias(&self, lab: &Lab, name: &str, target: &str) {
+        self.add_record(FakeRecord::new("CNAME", name, target));
+        self.bind.change(lab, &replacement(name, &[target]));
+    }
+
     /// Replaces the NS records of the zone by servers with these addresses. Resolvers still ask
     /// BIND.
     pub(super) fn set_name_servers(&self, lab: &Lab, addresses: &[String]) {
@@ -335,6 +343,9 @@ fn services(cloudflare: FakeCloudflare, state: Arc<Mutex<State>>) -> Handler {
             "/api/update" if !state.is_down => {
                 response =
                     update(request.uri().query().unwrap_or_default(), &cloudflare, &mut state);
+            }
+            "/nic/update" if request.uri().query().is_some_and(|query| query.contains(ALIAS)) => {
+                response = reply(200, "nohost");
             }
             "/nic/update" => {
                 let query = request.uri().query().unwrap_or_default().replace("myip=", "ipv4=");

@@ -38,10 +38,21 @@ fn refusals(record: &RecordSettings, info: &ProviderInfo) -> Vec<String> {
     if record.template.value_count() > 1 && !info.capabilities.multiple_values {
         refuse("several values per name");
     }
-    if let Some(reason) = update_url::unsupported_name_reason(info.id, &key.name) {
-        refuse(&reason);
-    }
     messages
+}
+
+/// The error for a name outside the domains of its provider. Such a name is often an alias of one
+/// inside, but DNS is not asked while the configuration is loaded.
+fn foreign_name(record: &RecordSettings, info: &ProviderInfo) -> Option<Diagnostic> {
+    let reason = update_url::unsupported_name_reason(info.id, record.name())?;
+    let message = format!("{} does not support {reason}", info.name);
+    let hint = format!(
+        "if {} is an alias (CNAME) of your name at {}, remove it from the list, because it already \
+         follows that name; otherwise, use the provider of its domain",
+        record.name(),
+        info.name
+    );
+    Some(Diagnostic::error(message, &record.location).with_hint(hint))
 }
 
 fn is_unsupported_apex(record: &RecordSettings, info: &ProviderInfo) -> bool {
@@ -93,6 +104,7 @@ pub(super) fn check_provider_support(
     for message in refusals(record, info) {
         errors.push(Diagnostic::error(message, &record.location).with_optional_hint(hint.clone()));
     }
+    errors.extend(foreign_name(record, info));
     errors.extend(missing_zone(record, info));
 
     for (option, location) in &record.options.given {

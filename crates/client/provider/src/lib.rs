@@ -11,6 +11,7 @@
 
 mod account;
 mod account_settings;
+pub mod alias_hint;
 mod budgets;
 pub mod cloudflare;
 pub mod credential_source;

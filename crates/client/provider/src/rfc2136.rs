@@ -23,7 +23,7 @@ use self::connections::IdleConnections;
 use self::message::{Rfc2136Request, Rfc2136Response, WireReplacement, WireRrSet};
 use self::settings::{Rfc2136Server, Rfc2136Settings, Rfc2136SettingsError, Rfc2136Transport};
 use crate::info::{ALL_TYPES, ProviderInfo, ProviderTestEvidence};
-use crate::{ProviderZone, RrSetAdapter};
+use crate::{ProviderZone, RrSetAdapter, alias_hint};
 use async_trait::async_trait;
 use domain::base::Rtype;
 use domain::base::iana::Rcode;
@@ -240,9 +240,9 @@ fn without_alias(set: RrSet, key: &RrSetKey) -> Result<RrSet, Fault> {
             "{} has a CNAME record to {target}, which conflicts with other records",
             key.name
         );
-        return Err(
-            Fault::invalid(description).with_hint("delete the CNAME record, or use another name")
-        );
+        let hint = alias_hint::for_target(target).filter(|_| key.rtype.is_address());
+        let hint = hint.as_deref().unwrap_or("delete the CNAME record, or use another name");
+        return Err(Fault::invalid(description).with_hint(hint));
     }
     Ok(set)
 }

@@ -6,6 +6,7 @@ pub use dynflare_core::quantity::{format_duration, format_wait, pluralize};
 use dynflare_core::record::RecordAttributes;
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::suggest;
+use dynflare_provider::alias_hint;
 use itertools::Itertools;
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -224,8 +225,11 @@ pub fn refusal_hint(refusal: &PlanRefusal, desired: Option<&DesiredRrSet>) -> St
             "delete the record at the provider, or set `take_over = true` in `[discovery]`"
                 .to_owned()
         }
-        PlanRefusal::Cname(_) => {
-            "delete the alias, or update the name that it points to instead".to_owned()
+        PlanRefusal::Cname(alias) => {
+            let is_address = desired.is_none_or(|desired| desired.key.rtype.is_address());
+            alias_hint::for_target(&alias.content).filter(|_| is_address).unwrap_or_else(|| {
+                "delete the alias, or update the name that it points to instead".to_owned()
+            })
         }
         PlanRefusal::OnlyOne(observed) => {
             let content = "add its text to `content`, next to the address";

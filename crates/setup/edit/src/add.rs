@@ -3,6 +3,7 @@
 
 mod account_search;
 mod candidates;
+mod followed_name;
 mod missing_account;
 mod moves;
 mod new_entry;

@@ -12,6 +12,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey, contains_content};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_provider::alias_hint;
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::update_url;
 use dynflare_report::address_notes::text::describe_other_family;
@@ -186,9 +187,14 @@ impl Facts<'_> {
         let target = change.after.as_ref()?.sets.get(&RecordType::Cname)?.values.first()?;
         let message =
             format!("{} is an alias for {target}, so visitors may still go there", change.name());
-        let hint =
-            Some("if it has a CNAME record of its own, delete that at the provider".to_owned());
-        Some(NameConcern { kind: ConcernKind::Redirects, message, hint })
+        let configured_target = DomainName::parse(target)
+            .ok()
+            .filter(|target| self.configured.keys().any(|key| key.key.name == *target));
+        let hint = match configured_target {
+            Some(target) => alias_hint::for_configured(&target),
+            None => "if it has a CNAME record of its own, delete that at the provider".to_owned(),
+        };
+        Some(NameConcern { kind: ConcernKind::Redirects, message, hint: Some(hint) })
     }
 
     /// Whether a wildcard has the new address, or follows a name of the configuration.

@@ -238,7 +238,8 @@ pub async fn read_from_dns(
     answers.into_iter().flatten().collect()
 }
 
-async fn look_up(
+/// What a name server returns for a record. `None` if DNS cannot tell.
+pub(super) async fn look_up(
     confirmer: &Confirmer,
     key: &RrSetKey,
     deadline: Instant,

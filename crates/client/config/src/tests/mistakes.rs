@@ -297,13 +297,15 @@ const FILES: &[(&str, &str, &str, &str)] = &[
         "records = [\"duckdns:example.org:A:a\"]",
         "Duck DNS does not support names outside duckdns.org",
         "duckdns:example.org:A:a",
-        "",
+        "if a.example.org is an alias (CNAME) of your name at Duck DNS, remove it from the list, \
+         because it already follows that name; otherwise, use the provider of its domain",
     ),
     (
         "records = [\"duckdns:auto:A:a.example.org\"]",
         "Duck DNS does not support names outside duckdns.org",
         "duckdns:auto:A:a.example.org",
-        "",
+        "if a.example.org is an alias (CNAME) of your name at Duck DNS, remove it from the list, \
+         because it already follows that name; otherwise, use the provider of its domain",
     ),
     (
         "records = [\"duckdns:duckdns.org:A:@\"]",

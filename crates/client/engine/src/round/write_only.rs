@@ -151,6 +151,7 @@ async fn send_and_save(pass: &mut PushPass<'_, '_>) {
 
     let mut results = order::send(pass).await;
     aliases::accept(&pass.due, &mut results).await;
+    aliases::explain(&pass.due, &mut results).await;
     responses::note(pass, results);
     state.save_results(lock).await;
 }

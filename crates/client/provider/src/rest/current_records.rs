@@ -17,7 +17,7 @@
 use crate::info::AttributeKind;
 use crate::rest::records::{ApiRecord, RecordQuery, RecordWritability};
 use crate::rest::row::RestProvider;
-use crate::{ListedRecord, NEW_RECORD_TTL, concurrent_change_fault};
+use crate::{ListedRecord, NEW_RECORD_TTL, alias_hint, concurrent_change_fault};
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::{DEFAULT_TTL, RrSetReplacement};
 use dynflare_core::record::{RrSet, RrSetKey, comparison_form};
@@ -181,11 +181,14 @@ impl CurrentRecords {
 
         let name = self.provider.info.name;
         let target = alias.record.value.trim_end_matches('.');
+        let hint = alias_hint::for_target(target)
+            .filter(|_| self.key.rtype.is_address())
+            .unwrap_or_else(|| format!("delete it at {name} so that Dynflare can create a record"));
+
         let target =
             if target.is_empty() { String::new() } else { format!(" (it points to {target})") };
         let description =
             format!("{} is an alias or belongs to a policy at {name}{target}", self.key);
-        let hint = format!("delete it at {name} so that Dynflare can create a record");
         Err(Fault::invalid(description).with_hint(hint))
     }
 
@@ -459,6 +462,7 @@ mod tests {
             fault.what.starts_with("home.example.org A is an alias or belongs to a policy at "),
             "{fault}"
         );
+        assert!(fault.hint.is_some_and(|hint| hint.contains("already follows target.example.net")));
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! The order in which accounts are tried for new names. The user is only asked for credentials if
 //! no saved ones can work.
 
+use crate::add::followed_name::refuse_aliases;
 use crate::add::trial::{AccountTrial, TrialKind};
 use crate::add::{AddError, AddOptions, MissingAccount, NewEntry, suggest_provider};
 use crate::file_edit::{FileEdit, sibling_provider};
@@ -37,6 +38,8 @@ impl<'s> AccountSearch<'s> {
             let account = accounts::add(edit, new, self.options.base_url.as_deref())?;
             self.try_account(edit, &account, new.info, TrialKind::New, |_| true).await?;
         }
+
+        Box::pin(refuse_aliases(&self.pending, &edit.draft)).await?;
 
         let names = self.pending.iter().map(|entry| entry.name().clone()).collect();
         let Some(NewEntry { record, provider, refusals, .. }) = self.pending.into_iter().next()

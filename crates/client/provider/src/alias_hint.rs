@@ -1,0 +1,17 @@
+//! The advice for a name that cannot get an address, because it is an alias (CNAME).
+
+use dynflare_core::name::DomainName;
+
+/// The hint if Dynflare is known to update the target.
+pub fn for_configured(target: &DomainName) -> String {
+    format!("remove this name from the list, because it already follows {target}")
+}
+
+/// The hint if the target may be updated by any configuration. `None` if it is not a name.
+pub fn for_target(target: &str) -> Option<String> {
+    let target = DomainName::parse(target).ok()?;
+    Some(format!(
+        "if Dynflare updates {target}, remove this name from the list, because it already follows \
+         {target}; otherwise, delete the alias"
+    ))
+}

@@ -1,0 +1,58 @@
+//! A name that is an alias (CNAME) of a configured one is an error, and its hint says why the name
+//! is not needed.
+
+use super::home::Operation::{Cron, Daemon};
+use super::home::{CommandOutput, Home};
+use super::network::HomeNetwork::OnlyIpv4;
+use super::provider::ProviderKind::{Direct, DuckDns, NameServer, NoIp};
+use super::provider::{ALIAS, API, API_V4, DUCK_DNS_API, NAME};
+use dynflare_testkit::lab::LabHost;
+
+#[track_caller]
+fn assert_advises_removal(output: &CommandOutput, code: i32, target: &str) {
+    let hint = format!("from the list, because it already follows {target}");
+    assert!(output.code == code && output.text.contains(&hint), "{output:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn all_commands_say_that_the_alias_already_follows() {
+    for kind in [Direct, NameServer, NoIp] {
+        let Some(mut home) = Home::new(OnlyIpv4, kind, Daemon) else { return };
+        home.provider.add_alias(&home.lab, ALIAS, NAME);
+        if kind != NoIp {
+            assert_advises_removal(&home.run(&["add", ALIAS, "--yes"]), 1, NAME);
+        }
+
+        home.set_record(&format!("{NAME}\", \"{ALIAS}"));
+        assert_advises_removal(&home.run(&["update"]), 1, NAME);
+        assert_advises_removal(&home.run(&["doctor"]), 1, NAME);
+
+        home.start_daemon();
+        assert_advises_removal(&home.run(&["status"]), 0, NAME);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_alias_of_a_duck_dns_name_needs_no_other_account() {
+    const TARGET: &str = "home.duckdns.org";
+    let Some(mut home) = Home::new(OnlyIpv4, DuckDns, Cron) else { return };
+    home.lab.hosts(LabHost::HOME, &[(DUCK_DNS_API, API_V4), (API, API_V4)]);
+    home.provider.add_alias(&home.lab, ALIAS, TARGET);
+    home.provider.add_alias(&home.lab, "shop.example.org", "shop.example.net");
+    home.provider.add_alias(&home.lab, "*.lab.example.org", TARGET);
+
+    assert_advises_removal(&home.run(&["add", ALIAS]), 2, TARGET);
+    assert_advises_removal(&home.run(&["run", TARGET, ALIAS]), 2, "that name");
+
+    for name in ["shop.example.org", "app.lab.example.org"] {
+        let output = home.run(&["add", name]);
+        assert!(
+            output.text.contains("--provider") && !output.text.contains("follows"),
+            "{output:?}"
+        );
+    }
+
+    home.delete_config();
+    home.variables.push("DUCKDNS_TOKEN=secret");
+    assert_advises_removal(&home.run(&["init", TARGET, ALIAS, "--provider", "duckdns"]), 2, TARGET);
+}
