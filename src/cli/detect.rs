@@ -50,7 +50,7 @@ pub(super) async fn run(settings: &Settings, arguments: Args, output: &Output) -
     };
     let (mut reports, named, router) =
         progress::show_while("asking all services", output, tasks).await;
-    let connection = detect_nat(&reports, router.as_ref().and_then(|report| report.external)).await;
+    let connection = detect_nat(&reports, router.as_ref().and_then(|report| report.reported)).await;
     reports.extend(named);
 
     let exit = exit(settings, &reports);

@@ -168,19 +168,31 @@ fn names_the_first_of_two_broken_links_and_lists_both_as_json() {
 
 #[test]
 fn names_a_connection_without_a_public_address_unless_visitors_get_through() {
-    let Some(site) = Site::new(LabTopology::CarrierGrade) else { return };
-    let _service = site.working_service("home", 8000, &[WAN, HOME6]);
+    let Some(mut site) = Site::new(LabTopology::CarrierGrade) else { return };
+    site.publish("home", &[WAN, HOME6]);
+    let _service = site.listen("[::]:8000");
     let broken = "visitors from the Internet cannot connect: the router has no public IPv4 address";
-    site.doctor("home", "home.example.org:8000")
-        .reports(1, [broken, WORKS])
-        .hints("ask your Internet provider");
+    let result = site.doctor("home", "home.example.org:8000");
+    result.reports(1, [broken, WORKS]).hints("ask your Internet provider");
+    assert!(!result.text.contains("does not forward"), "{}", result.text);
     site.doctor("home", "home.example.org:8001").reports(1, [broken, "visitors cannot connect"]);
+
+    // NAT-PMP alone has an empty answer, too.
     site.lab.block(LabHost::ROUTER, "tcp dport 5000", PacketAction::Reject);
+    site.doctor("home", "home.example.org:8000").reports(1, [broken, WORKS]);
+
+    site.lab.block(LabHost::ROUTER, "udp dport 5351", PacketAction::Reject);
     let result = site.doctor("home", "home.example.org:8000");
     result
         .reports(1, ["cannot connect: your server", WORKS])
         .hints("does not show 11.22.33.44, you have carrier-grade NAT");
+    site.has_key = false;
+    site.doctor("home", "home.example.org:8000")
+        .hints("add this port forwarding")
+        .hints("does not show 11.22.33.44, you have carrier-grade NAT");
+    site.has_key = true;
     site.lab.unblock(LabHost::ROUTER);
+
     // DS-Lite, and a second router.
     for (outer, inner) in [("192.0.0.1", "192.0.0.2"), ("192.168.1.1", "192.168.1.2")] {
         site.lab.ip(LabHost::CARRIER, &format!("addr add {outer}/29 dev sub0"));
@@ -192,12 +204,30 @@ fn names_a_connection_without_a_public_address_unless_visitors_get_through() {
         site.lab.ip(LabHost::ROUTER, &lines);
         site.doctor("home", "home.example.org:8000")
             .reports(1, [broken, WORKS])
-            .hints("bridge mode");
+            .hints("forward the port on both");
     }
+    site.add_nat_loopback(8000, HOME);
     let rule =
         "type nat hook prerouting priority -100; iifname pub0 tcp dport 8000 dnat to 192.168.1.2;";
     site.lab.nft(LabHost::CARRIER, &format!("table ip outer {{ chain ports {{ {rule} }}; }}"));
     site.doctor("home", "home.example.org:8000").reports(0, [WORKS, WORKS]);
+}
+
+#[test]
+fn does_not_blame_the_connection_if_the_port_answers_at_the_public_address() {
+    let Some(mut site) = Site::new(LabTopology::CarrierGrade) else { return };
+    let _service = site.working_service("home", 8000, &[WAN]);
+    let answers = "the port answers at 11.22.33.44 from inside";
+
+    site.has_key = false;
+    let result = site.doctor("A:home", "home.example.org:8000");
+    result.reports(0, ["no fault was found", NO_IPV6]).shows(answers).hints("mobile data");
+
+    // The user's server shows that only the inner router forwards the port.
+    site.has_key = true;
+    let result = site.doctor("A:home", "home.example.org:8000");
+    result.reports(1, ["cannot connect: your server", NO_IPV6]).shows(answers);
+    result.hints("ask your Internet provider");
 }
 
 #[test]
@@ -282,6 +312,14 @@ async fn init_and_add_warn_only_if_the_router_has_no_public_address() {
                 .contains("may not reach the name over IPv4: the router has no public")
         };
         assert_eq!([warns(&init), warns("add nas.example.org")], [is_shared; 2]);
+
+        // The router misses the first search, and so answers after half a second.
+        if is_shared {
+            site.lab.block(LabHost::ROUTER, "udp dport 5351", PacketAction::Reject);
+            let first_search = "udp dport 1900 numgen inc mod 1000 < 4";
+            site.lab.block(LabHost::ROUTER, first_search, PacketAction::Drop);
+            assert!(warns("add slow.example.org --deadline 12s"));
+        }
     }
 }
 

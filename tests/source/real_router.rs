@@ -6,6 +6,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, Miniupnpd, PacketAction};
+use std::process::Output;
 
 /// An address that miniupnpd considers public. No packet can leave the lab, so its real owner is
 /// never contacted.
@@ -153,9 +154,13 @@ async fn a_router_decides_alone_only_if_the_user_gives_it_a_vote() {
     assert_eq!(fake.contents("example.com", "home.example.com", "A"), [WAN]);
 }
 
-/// Runs `dynflare doctor --router` at home for a record whose provider is a script. Returns the
-/// output.
+/// The output of `dynflare doctor -v --router`.
 fn doctor(lab: &Lab, seen: &str) -> String {
+    combined_output(&run_doctor(lab, seen, "", &["-v", "--router"]))
+}
+
+/// Runs `dynflare doctor` at home for a record whose provider is a script.
+fn run_doctor(lab: &Lab, seen: &str, setting: &str, arguments: &[&str]) -> Output {
     let folder = Folder::new();
     let (script, config) = (folder.path().join("provider"), folder.path().join("dynflare.toml"));
     let answers = "#!/bin/sh\n\
@@ -169,6 +174,7 @@ fn doctor(lab: &Lab, seen: &str) -> String {
          pool = [\"static:{seen}\"]\n\
          quorum = 1\n\
          allow = [\"198.51.100.0/24\"]\n\
+         {setting}\n\
          [providers.mine]\n\
          type = \"exec\"\n\
          command = [\"/bin/sh\", \"{}\"]\n",
@@ -178,11 +184,53 @@ fn doctor(lab: &Lab, seen: &str) -> String {
     std::fs::write(&config, lines).expect("the file can be written");
     let (config, state) =
         (config.display().to_string(), folder.path().join("state").display().to_string());
-    combined_output(&dynflare(
-        lab,
-        LabHost::HOME,
-        &["doctor", "-v", "--router", "--config", &config, "--state-dir", &state],
-    ))
+    let command = ["doctor", "--config", &config, "--state-dir", &state];
+    dynflare(lab, LabHost::HOME, &[&command, arguments].concat())
+}
+
+/// What the router's empty answer means.
+const NO_PUBLIC_ADDRESS: &str = "the router has no public IPv4 address";
+
+#[test]
+fn doctor_notes_a_shared_address_unless_it_must_not_ask_the_router() {
+    let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
+    let Some(router) = Miniupnpd::start(&lab) else { return };
+
+    let unasked = run_doctor(&lab, "198.51.100.200", "router_events = 'off'", &[]);
+    assert!(!combined_output(&unasked).contains("connection:"), "{}", combined_output(&unasked));
+    let log = router.process.log();
+    assert!(!log.contains("192.168.77.50"), "{log}");
+
+    let asked = run_doctor(&lab, "198.51.100.200", "", &[]);
+    let text = combined_output(&asked);
+    assert!(text.lines().next().is_some_and(|line| line.ends_with("; 1 note")), "{text}");
+    assert!(text.contains(&format!("note: connection: IPv4: {NO_PUBLIC_ADDRESS}")), "{text}");
+    assert_eq!(asked.status.code(), unasked.status.code(), "{text}");
+    let log = router.process.log();
+    assert!(log.contains("192.168.77.50") && !log.contains("PCP MAP"), "{log}");
+}
+
+#[test]
+fn the_option_router_understands_an_empty_answer() {
+    let Some(lab) = Lab::new(LabTopology::CarrierGrade) else { return };
+    let Some(_router) = Miniupnpd::start(&lab) else { return };
+    lab.block(LabHost::ROUTER, "udp dport 5351", PacketAction::Reject);
+
+    let text = doctor(&lab, "198.51.100.200");
+    assert!(text.contains(&format!("note: connection: IPv4: {NO_PUBLIC_ADDRESS}")), "{text}");
+
+    let detect = |format: &str| {
+        let command = format!("detect --router --quorum 1 -s static:{WAN} {format}");
+        combined_output(&dynflare(&lab, LabHost::HOME, &command.split(' ').collect::<Vec<_>>()))
+    };
+    let text = detect("-v");
+    assert!(text.contains(NO_PUBLIC_ADDRESS) && text.contains("ask your Internet"), "{text}");
+    assert!(!text.contains("forward their ports"), "{text}");
+
+    let value: serde_json::Value = serde_json::from_str(&detect("--json")).expect("JSON alone");
+    assert_eq!(value["nat"][0]["standing"], "no-public-address", "{value:#}");
+    let addresses = [&value["router"]["external"], &value["nat"][0]["router"]];
+    assert!(addresses.iter().all(|address| address.is_null()), "{value:#}");
 }
 
 #[test]
@@ -195,7 +243,7 @@ fn doctor_with_router_reports_nat_between_this_machine_and_the_internet() {
     let line = output_text
         .lines()
         .find(|line| line.contains("connection: ") && line.contains("carrier-grade NAT"));
-    assert!(line.is_some_and(|line| !line.starts_with("ok:")), "{output_text}");
+    assert!(line.is_some_and(|line| line.starts_with("warning:")), "{output_text}");
     assert!(!output_text.contains("behind a router (NAT)"), "{output_text}");
     assert!(
         output_text.contains("pending change: create 198.51.100.200"),

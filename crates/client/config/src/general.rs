@@ -190,7 +190,8 @@ declare_settings! {
         default: "`subscribe` if the pool contains the router, otherwise `listen`",
         description: "how the daemon learns from the router that your address has changed: \
                       `listen` only receives announcements (NAT-PMP and PCP, UDP port 5350), \
-                      `subscribe` also requests UPnP events, `off` does neither",
+                      `subscribe` also requests UPnP events, `off` does neither, and also stops \
+                      plain `doctor`, `init` and `add` from asking the router",
     }
     confirm: bool {
         parse: LocatedValue::boolean,

@@ -162,7 +162,7 @@ pub fn nat(report: &NatReport) -> Value {
         "standing": reachability.as_str(),
         "reachable": reachability.is_reachable(),
         "public": observation.public,
-        "router": observation.router,
+        "router": observation.router.filter(|address| !address.is_unspecified()),
         "interface": observation.local_addresses.iter().map(
             |(address, length)| format!("{address}/{length}")
         ).collect_vec(),

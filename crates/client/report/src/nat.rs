@@ -191,7 +191,8 @@ impl NatReport {
             }
             Reachability::Translated => {
                 "to reach services on this machine from outside, forward their ports on the \
-                 router; with `--router`, this command also detects double NAT"
+                 router; that does not help if you share the public address with others, which \
+                 `--router` can detect"
             }
             Reachability::DoubleNat => {
                 "forward the ports on both routers, or switch one of them to bridge mode; if the \
@@ -202,8 +203,8 @@ impl NatReport {
                  use a tunnel"
             }
             Reachability::NoPublicAddress => {
-                "ask your Internet provider for a public IPv4 address; if you have a second \
-                 router, switch it to bridge mode instead"
+                "ask your Internet provider for a public IPv4 address; if you have two routers, \
+                 forward the port on both instead"
             }
             Reachability::VpnOrProxy => {
                 "exclude Dynflare from the VPN or proxy (for example with an uplink for the \
@@ -240,8 +241,8 @@ impl NatReport {
             ),
             Reachability::NoPublicAddress => {
                 format!(
-                    "the router has no public {family} address, probably because your Internet \
-                     provider shares one among its customers (carrier-grade NAT or DS-Lite)"
+                    "the router has no public {family} address of its own, probably because of \
+                     carrier-grade NAT"
                 )
             }
             Reachability::VpnOrProxy => {

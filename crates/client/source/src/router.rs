@@ -82,6 +82,8 @@ pub struct RouterReport {
     pub gateway: Option<IpAddr>,
     /// The external address of the router, public or not.
     pub external: Option<IpAddr>,
+    /// The same, or `0.0.0.0` if the router reports that it has no address.
+    pub reported: Option<IpAddr>,
     /// The protocol that returned the address.
     pub protocol: Option<RouterProtocol>,
     /// The errors of the protocols that failed before an address was found.
@@ -120,13 +122,25 @@ pub async fn query_router(
         else => None,
     };
     let errors: Vec<(_, RouterError)> = errors.into_inner();
-    let found = found
-        .or_else(|| errors.iter().find_map(|(protocol, error)| Some((*protocol, error.external?))));
-    (report.protocol, report.external) =
-        found.map(|(protocol, external)| (protocol, IpAddr::V4(external))).unzip();
+    let unusable = errors.iter().filter_map(|(protocol, error)| Some((*protocol, error.external?)));
+    if let Some((protocol, address)) = best_answer(found.into_iter().chain(unusable)) {
+        report.reported = Some(address);
+        if !address.is_unspecified() {
+            report.protocol = Some(protocol);
+            report.external = Some(address);
+        }
+    }
     report.faults =
         errors.into_iter().map(|(protocol, error)| (protocol, error.failure.fault)).collect();
     report
+}
+
+/// The first answer with an address, or else the first [empty one](RouterError::empty_answer).
+fn best_answer(
+    answers: impl Iterator<Item = (RouterProtocol, Ipv4Addr)>,
+) -> Option<(RouterProtocol, IpAddr)> {
+    let (protocol, address) = answers.min_by_key(|(_, address)| address.is_unspecified())?;
+    Some((protocol, address.into()))
 }
 
 /// Why a protocol returned no usable address. `external` is the router's address if that address is
@@ -135,6 +149,14 @@ pub async fn query_router(
 struct RouterError {
     failure: Box<SourceError>,
     external: Option<Ipv4Addr>,
+}
+
+impl RouterError {
+    /// The router reports that it has no address, which counts as `0.0.0.0`. Many routers give this
+    /// answer instead of an address that is not public.
+    fn empty_answer(fault: Fault) -> Self {
+        Self { external: Some(Ipv4Addr::UNSPECIFIED), ..fault.into() }
+    }
 }
 
 impl<E: Into<SourceError>> From<E> for RouterError {
@@ -263,7 +285,7 @@ impl Engine for RouterEngine {
 
 /// Combines the answers of all protocols into the address or the most informative fault.
 fn external_address(report: RouterReport) -> Result<IpAddr, RouterError> {
-    let RouterReport { gateway, external, protocol: answered_by, faults } = report;
+    let RouterReport { gateway, external, protocol: answered_by, faults, .. } = report;
     let Some(gateway) = gateway else {
         return Err(faults
             .into_iter()
@@ -295,11 +317,14 @@ fn no_gateway() -> SourceError {
     ))
 }
 
-/// The fault of a router without an external address. `status` is the UPnP connection status, or
+/// The error of a router without an external address. `status` is the UPnP connection status, or
 /// empty.
-fn no_address(status: &str) -> Fault {
-    let fault = unavailable("the router reports no external address");
-    if status.is_empty() { fault } else { fault.with_status(format!("UPnP status {status}")) }
+fn no_address(status: &str) -> RouterError {
+    let mut fault = unavailable("the router reports no external address");
+    if !status.is_empty() {
+        fault = fault.with_status(format!("UPnP status {status}"));
+    }
+    RouterError::empty_answer(fault)
 }
 
 /// The fault of a router whose external address is not public.
@@ -393,7 +418,16 @@ mod tests {
                 .iter()
                 .map(|(protocol, description)| (*protocol, fault(description)))
                 .collect(),
+            ..RouterReport::default()
         }
+    }
+
+    #[test]
+    fn an_empty_answer_only_counts_if_no_protocol_has_an_address() {
+        let empty = (RouterProtocol::NatPmp, Ipv4Addr::UNSPECIFIED);
+        let shared = (RouterProtocol::Pcp, Ipv4Addr::new(100, 64, 9, 2));
+        assert_eq!(best_answer([empty, shared].into_iter()), Some((shared.0, shared.1.into())));
+        assert_eq!(best_answer([empty].into_iter()), Some((empty.0, empty.1.into())));
     }
 
     #[test]

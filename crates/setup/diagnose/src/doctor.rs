@@ -25,7 +25,7 @@ use dynflare_messages::problem::{Problem, ProblemLevel};
 /// The options of `dynflare doctor`.
 #[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Args {
-    /// Also ask the router for its address, to detect double NAT
+    /// Wait longer for the router, also ask it by PCP, and warn about double NAT
     #[arg(long)]
     pub router: bool,
     /// Test writing instead: create, change and delete the name dynflare-write-test at each

@@ -14,7 +14,7 @@ use crate::draft::ConfigDraft;
 use crate::entries::{ConfigEntries, ConfigEntry, list_names};
 use crate::entry_parts::{EntryEdit, EntryHead};
 use crate::file_edit::FileEdit;
-use crate::nat_warning::nat_warning;
+use crate::nat_warning::NatCheck;
 use crate::options::{self, OptionRequest};
 use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
@@ -103,6 +103,7 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Prepare
     let SortedRequests { new, existing } = sort_requests(&mut edit, options, &accounts, &before)?;
     let has_automatic_types = new.iter().any(|entry| entry.types.is_none());
     let new_names = new.iter().map(|entry| entry.name().to_string()).collect_vec();
+    let nat_check = has_automatic_types.then(|| NatCheck::start(&before));
 
     Box::pin(moves::read_previous_answers(&mut edit, &new)).await?;
     AccountSearch { options, accounts: &accounts, before: &before, pending: new }
@@ -123,8 +124,10 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Prepare
     if options.tests_writing {
         Box::pin(test_new_account(&mut edit, &events, &settings)).await?;
     }
+    if let Some(nat_check) = nat_check {
+        edit.note_all(Box::pin(nat_check.warning(&events)).await);
+    }
     if has_automatic_types {
-        edit.note_all(Box::pin(nat_warning(&settings, &events)).await);
         leave_out_unknown_ipv6(&mut edit, &events, &before)?;
     }
     Ok(edit)

@@ -1,45 +1,49 @@
-//! Warns if a new name cannot lead visitors to this machine, as far as that is known without a
-//! delay.
+//! Warns if a new name cannot lead visitors to this machine.
 
-use dynflare_command::detection::detect_nat;
+use dynflare_command::detection::{ask_router_briefly, detect_nat};
 use dynflare_config::Settings;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;
 use dynflare_net::local_address::is_in_local_network;
 use dynflare_report::nat::Reachability;
-use dynflare_round_setup::{self as round_setup, time_limit};
-use dynflare_source::router::events::RouterEventMode;
-use dynflare_source::router::query_forwarding;
+use dynflare_round_setup as round_setup;
+use std::net::IpAddr;
 use std::slice;
-use std::time::Duration;
+use tokio::task::JoinSet;
 
-/// The time for the router. Most routers that answer at all are much faster.
-const ROUTER_TIME: Duration = Duration::from_millis(300);
+/// A question to the router that runs beside the other steps of a task. Dropping it ends it.
+pub(super) struct NatCheck {
+    question: JoinSet<Option<IpAddr>>,
+}
 
-/// The warning for the results of a round with the new names.
-pub(super) async fn nat_warning(settings: &Settings, events: &[RecordEvent]) -> Option<String> {
-    let event = events
-        .iter()
-        .find(|event| event.key.rtype == RecordType::A && event.named_source.is_none())?;
-    let report = event.detections.first()?;
-
-    // Only a service on the Internet sees the address behind all routers.
-    let mut servers = report.detection.answers.iter().filter_map(|answer| answer.details.server);
-    if servers.all(is_in_local_network) {
-        return None;
+impl NatCheck {
+    pub(super) fn start(settings: &Settings) -> Self {
+        let mut question = JoinSet::new();
+        question.spawn(ask_router_briefly(settings, round_setup::network(settings)));
+        Self { question }
     }
 
-    let limit = time_limit(settings, ROUTER_TIME);
-    let router = match settings.router_events.value {
-        RouterEventMode::Off => None,
-        _ => query_forwarding(&round_setup::network(settings), None, limit).await.external,
-    };
-    let nat = detect_nat(slice::from_ref(report.as_ref()), router).await.pop()?;
+    /// The warning for the results of a round with the new names.
+    pub(super) async fn warning(mut self, events: &[RecordEvent]) -> Option<String> {
+        let event = events
+            .iter()
+            .find(|event| event.key.rtype == RecordType::A && event.named_source.is_none())?;
+        let report = event.detections.first()?;
 
-    // The round itself reports a VPN.
-    if !nat.is_obstructed() || nat.reachability == Reachability::VpnOrProxy {
-        return None;
+        // Only a service on the Internet sees the address behind all routers.
+        let answers = report.detection.answers.iter();
+        if answers.filter_map(|answer| answer.details.server).all(is_in_local_network) {
+            return None;
+        }
+
+        let router = self.question.join_next().await.and_then(Result::ok).flatten();
+        let nat = detect_nat(slice::from_ref(report.as_ref()), router).await.pop()?;
+
+        // The round itself reports a VPN.
+        if !nat.is_obstructed() || nat.reachability == Reachability::VpnOrProxy {
+            return None;
+        }
+        let advice = nat.advice()?;
+        Some(format!("visitors may not reach the name over IPv4: {}; {advice}", nat.description()))
     }
-    let advice = nat.advice()?;
-    Some(format!("visitors may not reach the name over IPv4: {}; {advice}", nat.description()))
 }

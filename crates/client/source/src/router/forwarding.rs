@@ -1,7 +1,7 @@
 //! Asks the router how connections from outside reach the home network. Nothing changes on the
 //! router, so PCP is not used: it only reports the address together with a new port mapping.
 
-use crate::router::{RouterClient, RouterEndpoint, nat_pmp, upnp};
+use crate::router::{RouterClient, RouterEndpoint, RouterProtocol, best_answer, nat_pmp, upnp};
 use dynflare_core::address::Family;
 use dynflare_net::port_probe::PortProtocol;
 use dynflare_net::{BoxFuture, ConnectionRoute, Network};
@@ -34,35 +34,26 @@ pub fn query_forwarding(
             timeout(limit, ask_upnp(gateway, port, client)),
             nat_pmp::ask(gateway, client)
         );
-        let by_upnp = by_upnp.unwrap_or_default();
-        RouterForwarding {
-            external: by_nat_pmp.ok().map(IpAddr::V4).or(by_upnp.external),
-            ..by_upnp
-        }
+        let (by_upnp, destination) = by_upnp.unwrap_or_default();
+        let by_nat_pmp = by_nat_pmp.map_or_else(|error| error.external, Some);
+
+        let answers = [(RouterProtocol::NatPmp, by_nat_pmp), (RouterProtocol::Upnp, by_upnp)];
+        let answers = answers.into_iter().filter_map(|(protocol, found)| Some((protocol, found?)));
+        RouterForwarding { external: best_answer(answers).map(|(_, address)| address), destination }
     })
 }
 
+/// The router's address, and where it forwards the port.
 async fn ask_upnp(
     gateway: Ipv4Addr,
     port: Option<(u16, PortProtocol)>,
     client: RouterClient<'_>,
-) -> RouterForwarding {
-    let mut found = RouterForwarding::default();
-    // A router can list connections that it does not use.
-    for service in
-        upnp::describe(&RouterEndpoint::Gateway(gateway), client).await.unwrap_or_default()
-    {
-        match service.reported_address(client).await {
-            Ok(Some(address)) => {
-                let destination = match port {
-                    Some(port) => service.port_mapping(port, client).await,
-                    None => None,
-                };
-                return RouterForwarding { external: Some(address.into()), destination };
-            }
-            Ok(None) => found.external = Some(Ipv4Addr::UNSPECIFIED.into()),
-            Err(_) => {}
+) -> (Option<Ipv4Addr>, Option<SocketAddr>) {
+    match (upnp::find_connection(&RouterEndpoint::Gateway(gateway), client).await, port) {
+        (Ok((service, address)), Some(port)) => {
+            (Some(address), service.port_mapping(port, client).await)
         }
+        (Ok((_, address)), None) => (Some(address), None),
+        (Err(error), _) => (error.external, None),
     }
-    found
 }

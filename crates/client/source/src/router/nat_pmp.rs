@@ -6,7 +6,7 @@
 
 use crate::failure::{unavailable, unexpected};
 use crate::router::exchange::RouterSocket;
-use crate::router::{PORT, RouterClient, RouterError};
+use crate::router::{PORT, RouterClient, RouterError, no_address};
 use dynflare_core::fault::Fault;
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -16,6 +16,9 @@ const FIRST_WAIT: Duration = Duration::from_millis(250);
 
 /// Version 0, opcode 0: external address request (RFC 6886 §3.2).
 const REQUEST: [u8; 2] = [0, 0];
+
+/// The result of a router that has no external address (RFC 6886 §3.5).
+const NETWORK_FAILURE: u16 = 3;
 
 /// Asks the router for its external address.
 pub(super) async fn ask(
@@ -37,17 +40,16 @@ fn read(message: &[u8]) -> Option<Result<Ipv4Addr, RouterError>> {
         (2, _) => 1,
         (_, _) => return None,
     };
+    if code == NETWORK_FAILURE {
+        return Some(Err(RouterError::empty_answer(refusal(code))));
+    }
     if code != 0 {
         return Some(Err(refusal(code).into()));
     }
     // The epoch in seconds, then the address, and nothing else.
     let [_, _, _, _, a, b, c, d] = rest else { return None };
     let address = Ipv4Addr::new(*a, *b, *c, *d);
-    Some(if address.is_unspecified() {
-        Err(crate::router::no_address("").into())
-    } else {
-        Ok(address)
-    })
+    Some(if address.is_unspecified() { Err(no_address("")) } else { Ok(address) })
 }
 
 /// Result codes (RFC 6886 §3.5).
@@ -55,7 +57,7 @@ fn refusal(code: u16) -> Fault {
     let fault = match code {
         1 => unavailable("the router does not support NAT-PMP version 0"),
         2 => unavailable("the router refuses NAT-PMP"),
-        3 => unavailable("the router has no public address or no connection"),
+        NETWORK_FAILURE => unavailable("the router has no public address or no connection"),
         4 => unavailable("the router is temporarily out of resources"),
         5 => unavailable("the router does not support address requests over NAT-PMP"),
         _ => unexpected("the router answered with an unknown NAT-PMP result"),

@@ -117,7 +117,7 @@ impl Mapping {
         let external =
             Ipv6Addr::from(octets).to_ipv4_mapped().filter(|address| !address.is_unspecified());
         if *result == 0 {
-            return Some(external.ok_or_else(|| crate::router::no_address("").into()));
+            return Some(external.ok_or_else(|| crate::router::no_address("")));
         }
         // Some routers add their external address to a refusal, which explains it.
         if let Some(address) = external

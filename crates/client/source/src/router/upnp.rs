@@ -38,15 +38,27 @@ pub(super) async fn ask(
     endpoint: &RouterEndpoint,
     client: RouterClient<'_>,
 ) -> Result<Ipv4Addr, RouterError> {
+    find_connection(endpoint, client).await.map(|(_, address)| address)
+}
+
+/// The first connection that has an address. A router can list connections that it does not use.
+pub(super) async fn find_connection(
+    endpoint: &RouterEndpoint,
+    client: RouterClient<'_>,
+) -> Result<(UpnpService, Ipv4Addr), RouterError> {
     let mut last = unavailable("the router's UPnP description lists no Internet connection");
+    let mut external = None;
     for service in describe(endpoint, client).await? {
         match service.external_address(client).await {
-            Ok(address) => return Ok(address),
+            Ok(address) => return Ok((service, address)),
             Err(error) if error.failure.no_route => return Err(error),
-            Err(error) => last = error.failure.fault,
+            Err(error) => {
+                external = external.or(error.external);
+                last = error.failure.fault;
+            }
         }
     }
-    Err(last.into())
+    Err(RouterError { external, ..last.into() })
 }
 
 /// Finds the description and returns its WAN connections, at most [`MAX_SERVICES`].
@@ -120,7 +132,7 @@ impl UpnpService {
     }
 
     /// The external address. `None` if the router reports that it has none.
-    pub(super) async fn reported_address(
+    async fn reported_address(
         &self,
         client: RouterClient<'_>,
     ) -> Result<Option<Ipv4Addr>, RouterError> {
@@ -151,7 +163,7 @@ impl UpnpService {
         // The connection status may explain why there is no address.
         let status = self.call("GetStatusInfo", "", client).await.ok();
         let status = status.and_then(|response| connection(&response.body)).unwrap_or_default();
-        Err(no_address(&status).into())
+        Err(no_address(&status))
     }
 }
 

@@ -11,7 +11,20 @@ use dynflare_report::nat::{NatReport, Reachability};
 
 /// The finding about an address family that a record needs, if enough is known. `quorum` reports a
 /// missing family and a missing agreement.
-pub fn judge_reachability(report: &NatReport) -> Option<Finding> {
+///
+/// `report` has all that the router says. `established` lacks an answer that the user has not asked
+/// for, and an empty one. Working homes give these answers too, so they only lead to a note.
+pub fn judge_reachability(established: &NatReport, report: &NatReport) -> Option<Finding> {
+    // The update works, but the name does not lead to this machine.
+    if established.is_obstructed() {
+        let warning = Finding::warning(FindingSubject::Connection, established.to_string());
+        return Some(warning.hint(established.advice()?));
+    }
+    if report.is_obstructed() {
+        let note = Finding::prominent_note(FindingSubject::Connection, report.to_string());
+        return Some(note.hint(format!("if visitors cannot connect, {}", report.advice()?)));
+    }
+
     let finding = |level| Finding::new(level, FindingSubject::Connection, report.to_string());
     let port_hint = Hint::command(
         "to check whether visitors can reach a service, run `dynflare doctor NAME:PORT`",
@@ -19,8 +32,6 @@ pub fn judge_reachability(report: &NatReport) -> Option<Finding> {
     );
 
     match report.reachability {
-        // The update works, but the name does not lead to this machine.
-        _ if report.is_obstructed() => Some(finding(ProblemLevel::Warning).hint(report.advice()?)),
         Reachability::Public => Some(finding(ProblemLevel::Ok)),
         Reachability::BehindNat => Some(finding(ProblemLevel::Ok).hint(port_hint)),
         Reachability::Translated => Some(finding(ProblemLevel::Note).hint(port_hint)),
@@ -63,6 +74,21 @@ mod tests {
     }
 
     #[test]
+    fn what_only_the_router_shows_is_a_prominent_note_and_hides_no_warning() {
+        let judge = |router, local_address| {
+            let [established, complete] =
+                ["", router].map(|router| report(router, local_address, "203.0.113.5"));
+            let finding = judge_reachability(&established, &complete).expect("a finding");
+            (finding.problem.level, finding.is_prominent)
+        };
+        for router in ["0.0.0.0", "100.64.9.2", "192.168.1.2", "198.51.100.9"] {
+            assert_eq!(judge(router, "192.168.77.50"), (ProblemLevel::Note, true), "{router}");
+        }
+        assert_eq!(judge("203.0.113.5", "192.168.77.50"), (ProblemLevel::Ok, false));
+        assert_eq!(judge("0.0.0.0", "100.64.9.2"), (ProblemLevel::Warning, false));
+    }
+
+    #[test]
     fn warns_if_the_public_address_does_not_lead_to_this_machine() {
         let private = "192.168.77.50";
         for (router, local_address, public, level) in [
@@ -76,7 +102,7 @@ mod tests {
             ("", "", "", None),
         ] {
             let report = report(router, local_address, public);
-            let found = judge_reachability(&report);
+            let found = judge_reachability(&report, &report);
             let lacks_hint = found.as_ref().is_some_and(|finding| {
                 finding.problem.level > ProblemLevel::Ok
                     && finding.problem.explanation.hint.is_none()

@@ -46,12 +46,21 @@ pub(super) struct PortFacts {
     pub(super) elsewhere: Option<IpAddr>,
     /// Whether the user's server could connect, or why it has not tried.
     pub(super) outside: Result<bool, String>,
+    /// Whether the port answers this machine at `address`.
+    pub(super) answers_at_address: bool,
     /// The address that devices at home use.
     pub(super) inside: IpAddr,
     /// Whether the port answers there.
     pub(super) inside_state: PortState,
     /// The interface with the address of the device, if that is this machine.
     pub(super) interface: Option<String>,
+}
+
+impl PortFacts {
+    /// The connection, if a port forwarding in the nearest router is not enough for it.
+    pub(super) fn obstruction(&self) -> Option<&NatReport> {
+        self.nat.as_ref().filter(|nat| nat.is_obstructed())
+    }
 }
 
 impl VisitorFacts {

@@ -160,12 +160,23 @@ impl Survey<'_> {
         };
         let inside = facts.home_address().unwrap_or(address);
 
-        let (device_state, elsewhere, outside, inside_state) = tokio::join!(
+        // An answer at the public address shows that further routers forward the port, too.
+        let needs_public_probe =
+            inside != address && nat.as_ref().is_some_and(NatReport::is_obstructed);
+        let public_probe = async {
+            needs_public_probe
+                && probe(self.with_port(address), self.target.protocol).await == PortState::Open
+        };
+
+        let (device_state, elsewhere, outside, inside_state, is_public_open) = tokio::join!(
             probe(device, self.target.protocol),
             self.find_other_listener(device),
             self.ask_own_server(address, is_private),
             probe(self.with_port(inside), self.target.protocol),
+            public_probe,
         );
+        let answers_at_address =
+            if inside == address { inside_state == PortState::Open } else { is_public_open };
 
         Some(PortFacts {
             address,
@@ -176,6 +187,7 @@ impl Survey<'_> {
             is_forwarded,
             elsewhere,
             outside,
+            answers_at_address,
             inside,
             inside_state,
             interface: find_interface(device.ip()),

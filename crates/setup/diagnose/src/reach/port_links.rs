@@ -41,6 +41,14 @@ fn judge_connection(port: &PortFacts) -> LinkOutcome {
         _ if port.outside == Ok(true) => {
             LinkOutcome::ok(format!("connections from outside arrive at {address}"))
         }
+        // Two routers that both forward the port and 1:1 NAT look like carrier-grade NAT. But the
+        // answer can also come from a proxy, or from a router that only forwards it at home.
+        Some((nat, _)) if nat.is_obstructed() && port.answers_at_address => {
+            LinkOutcome::not_tested(format!(
+                "the port answers at {address} from inside, although the router does not have this \
+                 address"
+            ))
+        }
         Some((nat, _)) if nat.is_obstructed() => {
             LinkOutcome::broken(nat.description(), nat.advice().unwrap_or_default())
         }
@@ -171,7 +179,12 @@ fn opening_fix(target: &ServiceTarget, port: &PortFacts) -> String {
     let device = port.device.ip();
     let port_text = target.port_text();
 
-    if port.is_forwarded {
+    if let Some(nat) = port.obstruction() {
+        format!(
+            "allow {port_text} in the firewall of {device}; if you have, {}",
+            nat.advice().unwrap_or_default()
+        )
+    } else if port.is_forwarded {
         format!("the router forwards the port, so allow it in the firewall of {device}")
     } else if device != port.address {
         format!(
@@ -214,6 +227,9 @@ fn judge_inside(target: &ServiceTarget, facts: &VisitorFacts, port: &PortFacts) 
             ),
             with_home_alternative("turn on NAT loopback in the router, or", target, port),
         ),
+        PortState::Closed if port.obstruction().is_some() => {
+            LinkOutcome::broken(closed, opening_fix(target, port))
+        }
         PortState::Closed if may_lack_forwarding(port) => missing_forwarding(target, port),
         PortState::Closed => {
             let advice = format!(
@@ -257,7 +273,11 @@ fn missing_forwarding(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
     let test = format!("test {}:{} on your phone over mobile data", target.name, target.port);
     let fix = Hint::from(format!("add this port forwarding in the router, and {test}"))
         .with_detail(format!("if the name then only fails at home, use {device} there"))
-        .with_detail("if the phone cannot connect, allow the port in this machine's firewall")
-        .with_detail(shared_address_test(port));
+        .with_detail("if the phone cannot connect, allow the port in this machine's firewall");
+
+    // Unless the router has confirmed its public address, a forwarding may be useless.
+    let has_public_address =
+        port.nat.as_ref().is_some_and(|nat| nat.reachability == Reachability::BehindNat);
+    let fix = if has_public_address { fix } else { fix.and(shared_address_test(port)) };
     LinkOutcome::broken(message, fix).concerning(LinkRelevance::AllVisitors)
 }

@@ -5,7 +5,7 @@ use crate::doctor::Args;
 use crate::doctor::gather::{CheckResults, spawn_check, value_or_report};
 use crate::findings::FindingSubject::Sources;
 use crate::findings::{Finding, connection, ipv6, offline, quorum, resolver, sources, trust};
-use dynflare_command::detection::{ask_router, detect_all, detect_nat};
+use dynflare_command::detection::{ask_router, ask_router_briefly, detect_all, detect_nat};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::Family;
 use dynflare_core::quorum::AddressPart;
@@ -21,6 +21,7 @@ use dynflare_round_setup as round_setup;
 use dynflare_source::interception::{self, InterceptionProbes};
 use dynflare_source::{AddressFilters, SourceQuestion, detection, interface};
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -31,7 +32,17 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The operators whose servers are needed for that.
 const PROBED_OPERATORS: [&str; 2] = ["google", "opendns"];
 
-/// Queries the sources, and judges what their answers show about this machine's network.
+/// What the router says about its address.
+#[derive(Default)]
+struct RouterAnswer {
+    /// Its address, if the user has asked for it. Only this can cause a warning.
+    requested: Option<IpAddr>,
+    /// Any answer, also an empty one.
+    reported: Option<IpAddr>,
+}
+
+/// Queries the sources and the router, and judges what their answers show about this machine's
+/// network.
 pub(super) async fn check_network(
     settings: &Settings,
     arguments: Args,
@@ -39,12 +50,53 @@ pub(super) async fn check_network(
     cleaner: &Cleaner,
 ) -> CheckResults {
     let needs = detection_needs(settings);
+    let has_ipv4 = needs.contains_key(&DetectionPath { family: Family::V4, uplink: None });
+    let ((mut results, reports), router) = tokio::join!(
+        check_sources(settings, &needs, network, cleaner),
+        router_answer(settings, arguments, has_ipv4, network),
+    );
+
+    let established = detect_nat(&reports, router.requested).await;
+    let complete = detect_nat(&reports, router.reported).await;
+    for (established, complete) in established.iter().zip(&complete) {
+        if let Some(report) = default_report(&reports, complete.observation.family)
+            && report.detour.is_none()
+        {
+            results.findings.extend(connection::judge_reachability(established, complete));
+        }
+    }
+    results
+}
+
+/// Without the user's request, the router is only asked if a record `has_ipv4` through it.
+async fn router_answer(
+    settings: &Settings,
+    arguments: Args,
+    has_ipv4: bool,
+    network: &Network,
+) -> RouterAnswer {
+    match ask_router(settings, arguments.router, network).await {
+        Some(report) => RouterAnswer { requested: report.external, reported: report.reported },
+        None if has_ipv4 => {
+            let reported = ask_router_briefly(settings, network.clone()).await;
+            RouterAnswer { requested: None, reported }
+        }
+        None => RouterAnswer::default(),
+    }
+}
+
+/// The checks that do not need the router, and the detections on which they are based.
+async fn check_sources(
+    settings: &Settings,
+    needs: &BTreeMap<DetectionPath, FamilyRequirement>,
+    network: &Network,
+    cleaner: &Cleaner,
+) -> (CheckResults, Vec<DetectionReport>) {
     let paths: Vec<DetectionPath> = needs.keys().cloned().collect();
     let setup = round_setup::detection_setup(settings, network, &SavedState::default());
     let history = round_setup::detection_history(settings);
-    let (detections, router, named, trust) = tokio::join!(
+    let (detections, named, trust) = tokio::join!(
         spawn_check(Sources, detect_all(settings, setup.clone(), paths, history)),
-        ask_router(settings, arguments.router, network),
         round_setup::ask_named_sources(settings, &setup),
         check_trust(settings, network, cleaner),
     );
@@ -58,20 +110,12 @@ pub(super) async fn check_network(
                 Finding::note(Sources, "skipped: no record needs an address").hint("add a record"),
             );
         }
-        return CheckResults { findings, is_offline: false };
+        return (CheckResults { findings, is_offline: false }, reports);
     }
 
     // Each report is for one of the paths in `needs`.
     for report in &reports {
         findings.extend(judge_detection(report, needs[&report.path()], &setup, cleaner));
-    }
-
-    for nat in detect_nat(&reports, router.and_then(|router| router.external)).await {
-        if let Some(report) = default_report(&reports, nat.observation.family)
-            && report.detour.is_none()
-        {
-            findings.extend(connection::judge_reachability(&nat));
-        }
     }
 
     let (ipv6_address, plain_dns) = tokio::join!(
@@ -84,7 +128,7 @@ pub(super) async fn check_network(
 
     // If a proxy is configured, the findings explain that the sources do not use it.
     let is_offline = settings.proxies.name().is_none() && offline::is_offline(&reports);
-    CheckResults { findings, is_offline }
+    (CheckResults { findings, is_offline }, reports)
 }
 
 /// The findings about the sources and the quorum of one detection.
