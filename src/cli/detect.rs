@@ -89,7 +89,7 @@ fn blocks(
     lines.extend(nat::lines(connection));
 
     let mut of_pool = reports.iter().filter(|report| report.named_source.is_none());
-    if of_pool.all(|report| report.detection.has_no_route()) {
+    if of_pool.all(DetectionReport::has_no_local_route) {
         lines.push(hint_text("connect this machine to a network"));
     }
 

@@ -1,4 +1,4 @@
-//! The twelve most common bad days of a daemon with default settings. `bad-days.txt` has what the
+//! The most common bad days of a daemon with default settings. `bad-days.txt` has what the
 //! user reads on each of them, and the guide repeats these words.
 
 use super::home::{Home, Operation};
@@ -32,7 +32,7 @@ macro_rules! bad_days {
             }
         )*}
 
-        const TITLES: [&str; 12] = [$($title),*];
+        const TITLES: &[&str] = &[$($title),*];
     };
 }
 
@@ -44,6 +44,7 @@ bad_days! {
     provider_outage: "The provider is down",
     provider_name_servers: "The provider's name servers are down",
     no_internet: "The Internet connection is down",
+    unreachable_network: "The router reports that the network is unreachable",
     own_name_server: "Your DNS server is down",
     vpn: "A VPN has started",
     container_without_ipv6: "The container has no IPv6",
@@ -108,6 +109,18 @@ fn no_internet() -> Option<String> {
     // The notifications still arrive, as they do at a server in the own network.
     let packets = format!("oifname wan0 ip daddr != {API_V4}");
     home.lab.block(LabHost::ROUTER, &packets, PacketAction::Reject);
+    Some(after_alarm(home))
+}
+
+/// The router still resolves names, as it does from its cache.
+fn unreachable_network() -> Option<String> {
+    let mut home = new_home(OnlyIpv4, Direct)?;
+    home.variables.push("DYNFLARE_IN_CONTAINER=true");
+    home.add_name();
+
+    let packets = format!("iifname lan0 ip daddr != {API_V4}");
+    let rule = format!("add rule inet lab passing {packets} reject with icmpx no-route");
+    home.lab.nft(LabHost::ROUTER, &rule);
     Some(after_alarm(home))
 }
 

@@ -113,6 +113,11 @@ impl SocketBinding {
         self.bind(&SockRef::from(&Socket::new(domain, Type::DGRAM, None)?), family)
     }
 
+    /// Why sockets of this family cannot be bound now. `None` if they can.
+    pub fn error(&self, family: Family) -> Option<NetError> {
+        Self::extract_binding_error(&self.probe(family).err()?)
+    }
+
     /// Extracts the error of [`bind`](Self::bind).
     pub(super) fn extract_binding_error(error: &io::Error) -> Option<NetError> {
         error.get_ref()?.downcast_ref::<NetError>().cloned()

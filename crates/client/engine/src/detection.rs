@@ -7,6 +7,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::pacing::millis;
 use dynflare_core::quorum::{AddressPart, Opinion, QuorumOutcome, Verdict};
 use dynflare_core::uplink::DetectionPath;
+use dynflare_net::SocketBinding;
 use dynflare_source::{AnswerDetails, Detection, Source, SourceAnswer};
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,6 +31,11 @@ pub struct DetectionReport {
     pub sources: Arc<[Source]>,
     /// The uplink. `None` stands for the default route.
     pub uplink: Option<Arc<str>>,
+    /// How the sockets were bound to the uplink.
+    pub binding: SocketBinding,
+    /// This machine's own part of the way to the Internet. `None` if a source has answered, or if
+    /// it is unknown.
+    pub local_route: Option<LocalRoute>,
     /// The source that records name. `None` if the pool was asked for the public address.
     pub named_source: Option<String>,
     /// The VPN or transparent proxy that has affected the result.
@@ -48,6 +54,18 @@ pub struct DetectionReport {
     /// Only for a record with `host_id`: an interface with another prefix, in which the devices may
     /// be as well.
     pub other_network: Option<String>,
+}
+
+/// What this machine has for a family and an uplink. A router's "network unreachable" gives the
+/// same error as a missing route, so the answers of the sources do not show this.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LocalRoute {
+    /// An address that can be used on the Internet, and a route.
+    Exists,
+    /// No such address, or no route.
+    Missing,
+    /// Sockets cannot be bound to the uplink, for example because its interface is gone.
+    BindingFailed(Fault),
 }
 
 /// A detour, and what follows from it.
@@ -101,6 +119,8 @@ impl DetectionReport {
             detection,
             sources,
             uplink,
+            binding: SocketBinding::default(),
+            local_route: None,
             named_source: None,
             detour: None,
             temporary: None,
@@ -193,6 +213,13 @@ impl DetectionReport {
     pub fn is_absent(&self) -> bool {
         let has_no_address = self.verdict().outcome == QuorumOutcome::Agreed(Opinion::NoAddress);
         (self.detection.has_no_route() || has_no_address) && !self.is_held()
+    }
+
+    /// Whether the sources cannot be reached because this machine itself has no route. This only
+    /// chooses messages: for the records, a router without a route also makes the family
+    /// [absent](Self::is_absent).
+    pub fn has_no_local_route(&self) -> bool {
+        self.detection.has_no_route() && self.local_route != Some(LocalRoute::Exists)
     }
 
     /// Whether no source returned an address, not even one without a vote.

@@ -3,7 +3,7 @@
 use crate::detection::{DetectionReport, TemporaryAddress};
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::fault_text::explain_fault;
-use crate::network_state::NetworkState;
+use crate::network_state::{NetworkState, explain_dead_line};
 use crate::words::{
     format_wait, join_and, join_some, note, pluralize, refusal_cause, refusal_hint, values,
 };
@@ -121,11 +121,19 @@ pub fn absence_reason(record: &RecordEvent, family: Family) -> String {
         no_address(record.named_source.as_deref(), family)
     } else if of_family.peek().is_none() {
         format!("no source in `pool` supports {family}")
+    } else if let Some(dead_line) = find_dead_line(record, family) {
+        dead_line.cause
     } else if of_family.any(|detection| detection.detection.has_no_route()) {
         format!("no {family} route")
     } else {
         no_address(None, family)
     }
+}
+
+/// Explains that a record has no address of a family because the Internet connection is down.
+pub fn find_dead_line(record: &RecordEvent, family: Family) -> Option<Explanation> {
+    let mut of_family = record.detections.iter().filter(|detection| detection.family() == family);
+    of_family.find_map(|detection| explain_dead_line(detection))
 }
 
 /// Says that there is no address of a family, in the source that a record names or else on this
@@ -144,10 +152,15 @@ pub fn left_over_reason(
     left_over: &[String],
     cleaner: &Cleaner,
 ) -> Explanation {
-    let cause =
-        format!("{} is outdated: {}", values(left_over, cleaner), absence_reason(record, family));
+    let left_over = values(left_over, cleaner);
     let deletion = format!("if {family} does not come back, delete the record at the provider");
+    if let Some(Explanation { cause, hint, .. }) = find_dead_line(record, family) {
+        let hint = hint.map(|hint| hint.and(deletion));
+        let cause = format!("{left_over} could not be confirmed: {cause}");
+        return Explanation { cause, short_cause: None, hint };
+    }
 
+    let cause = format!("{left_over} is outdated: {}", absence_reason(record, family));
     match container::family_hint(family).filter(|_| record.named_source.is_none()) {
         Some(hint) => Explanation::new(cause, Hint::from(hint).with_detail(deletion)),
         None => Explanation::new(cause, deletion),
@@ -179,13 +192,11 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
     if let Some(reason) = of_family().find_map(|detection| several_networks(detection)) {
         return reason;
     }
-    if let Ok(detection) = of_family().exactly_one()
-        && let Some(mut reason) = network_reason(detection)
-    {
-        if let Some(uplink) = &detection.uplink {
-            reason.cause = format!("{uplink}: {}", reason.cause);
-        }
-        return reason;
+    let of_networks: Option<Vec<_>> =
+        of_family().map(|detection| network_reason(detection)).collect();
+    if let Some(reasons @ [first, ..]) = of_networks.as_deref() {
+        let cause = reasons.iter().map(|reason| &reason.cause).unique().join("; ");
+        return Explanation { cause, ..first.clone() };
     }
     let causes = of_family().map(|detection| disagreement(detection, cleaner)).collect_vec();
     let cause = if causes.is_empty() {
@@ -208,7 +219,15 @@ fn network_reason(detection: &DetectionReport) -> Option<Explanation> {
     if !has_too_few {
         return None;
     }
-    NetworkState::of(detection).explain(detection.family())
+    NetworkState::of(detection).explain(detection)
+}
+
+/// What is wrong with the network, if no service has answered at all.
+fn outage_cause(detection: &DetectionReport) -> Option<String> {
+    if !detection.is_silent() || detection.is_held() {
+        return None;
+    }
+    Some(network_reason(detection)?.cause)
 }
 
 /// Why a detection has no result, without the answers.
@@ -370,6 +389,11 @@ fn blocked_services_hint(detection: &DetectionReport) -> Option<Hint> {
 
 /// Explains why a detection has no result, with its uplink.
 fn disagreement(detection: &DetectionReport, cleaner: &Cleaner) -> String {
+    // This cause names the uplink itself.
+    if let Some(cause) = outage_cause(detection) {
+        return cause;
+    }
+
     let prefix = detection.uplink.as_ref().map(|uplink| format!("{uplink}: ")).unwrap_or_default();
     prefix + &why_not_agreed(detection, cleaner)
 }
@@ -378,6 +402,9 @@ fn disagreement(detection: &DetectionReport, cleaner: &Cleaner) -> String {
 pub fn why_not_agreed(detection: &DetectionReport, cleaner: &Cleaner) -> String {
     if let Some(reason) = hold_reason(detection) {
         return reason.cause;
+    }
+    if let Some(cause) = outage_cause(detection) {
+        return cause;
     }
     let failures = detection.failures();
     if let (Some(source), Some((_, fault))) = (&detection.named_source, failures.first()) {

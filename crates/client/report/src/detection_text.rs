@@ -29,7 +29,7 @@ fn result_text(report: &DetectionReport, cleaner: &Cleaner) -> String {
     if report.named_source.is_some() && report.is_absent() {
         return format!("{label}: none ({})", cleaner.clean(&why_not_agreed(report, cleaner)));
     }
-    if report.detection.has_no_route() {
+    if report.has_no_local_route() {
         return format!("{label}: none (no {family} route)");
     }
     if report.verdict().outcome == QuorumOutcome::Agreed(Opinion::NoAddress) {

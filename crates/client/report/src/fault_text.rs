@@ -27,12 +27,12 @@ pub fn explain_fault(event: &RecordEvent, fault: &Fault, cleaner: &Cleaner) -> E
     }
 
     // The provider can be reached over the other family if one has no route.
-    let states = event.detections.iter().map(|report| (NetworkState::of(report), report.family()));
+    let states = event.detections.iter().map(|report| (NetworkState::of(report), report));
     let states: Vec<_> = states.filter(|(state, _)| *state != NetworkState::NoRoute).collect();
     if states.iter().any(|(state, _)| *state == NetworkState::Works) {
         return blame_provider(&event.account, fault, explanation);
     }
-    states.iter().find_map(|(state, family)| state.explain(*family)).unwrap_or(explanation)
+    states.iter().find_map(|(state, report)| state.explain(report)).unwrap_or(explanation)
 }
 
 /// Corrects the explanation for a server that does not answer although this machine's network

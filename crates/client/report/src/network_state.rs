@@ -1,7 +1,7 @@
 //! What the address services show about this machine's network. This tells a fault of the network
 //! from one of a provider, without a further request.
 
-use crate::detection::{DetectionReport, SourceOutcome, SourceReport};
+use crate::detection::{DetectionReport, LocalRoute, SourceOutcome, SourceReport};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_messages::container;
@@ -20,9 +20,11 @@ const CHECK_CONNECTION: &str = "check the router and the Internet connection";
 /// The state of the network during a detection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NetworkState {
-    /// There is no route to any service.
+    /// Sockets cannot be bound to the uplink.
+    BindingFailed,
+    /// This machine has no route to any service.
     NoRoute,
-    /// Names can be resolved, but no service answers.
+    /// Names can be resolved, but no service answers. A router may report them as unreachable.
     Offline,
     /// No name of a service can be resolved, and none is reached without one. A firewall may block
     /// those, so the resolver can be the only fault.
@@ -40,7 +42,10 @@ impl NetworkState {
         if report.named_source.is_some() {
             return Self::Unknown;
         }
-        if report.detection.has_no_route() {
+        if matches!(report.local_route, Some(LocalRoute::BindingFailed(_))) {
+            return Self::BindingFailed;
+        }
+        if report.has_no_local_route() {
             return Self::NoRoute;
         }
 
@@ -71,29 +76,39 @@ impl NetworkState {
         }
     }
 
-    /// What is wrong with the network, and what the user can do. `None` unless it is at fault.
-    pub(crate) fn explain(self, family: Family) -> Option<Explanation> {
-        let machine = container::machine();
+    /// What is wrong with the network of this detection, and what the user can do. `None` unless it
+    /// is at fault.
+    pub(crate) fn explain(self, report: &DetectionReport) -> Option<Explanation> {
+        let family = report.family();
+        let subject = subject(report);
         let (cause, hint) = match self {
+            Self::BindingFailed => return explain_binding_failure(report),
             Self::NoRoute => {
-                (format!("{machine} has no {family} connection"), missing_family_hint(family))
+                (format!("{subject} has no {family} connection"), missing_family_hint(family))
             }
             Self::Offline => (
-                format!("{machine} cannot reach the Internet over {family}"),
+                format!("{subject} cannot reach the Internet over {family}"),
                 Hint::from(CHECK_CONNECTION).with_detail(
                     "if a firewall blocks the address services, allow those that `dynflare check \
                      -v` lists",
                 ),
             ),
-            Self::Unresolved => (
-                format!("{machine} cannot reach the Internet, or its DNS server does not work"),
-                Hint::from(CHECK_CONNECTION).with_detail(format!(
-                    "if both work, check {OWN_NAME_SERVERS}{}",
-                    name_server_list()
-                )),
-            ),
+            Self::Unresolved => {
+                // An uplink has no DNS server of its own.
+                let article = if report.uplink.is_some() { "the" } else { "its" };
+                let cause = format!(
+                    "{subject} cannot reach the Internet, or {article} DNS server does not work"
+                );
+                let detail =
+                    format!("if both work, check {OWN_NAME_SERVERS}{}", name_server_list());
+                (cause, Hint::from(CHECK_CONNECTION).with_detail(detail))
+            }
             Self::NoNameServer => (
-                format!("the DNS server that {machine} uses does not work{}", name_server_list()),
+                format!(
+                    "the DNS server that {} uses does not work{}",
+                    container::machine(),
+                    name_server_list()
+                ),
                 "restart the DNS server (often your router), or use another one in /etc/resolv.conf"
                     .into(),
             ),
@@ -101,6 +116,34 @@ impl NetworkState {
         };
         Some(Explanation::new(cause, hint))
     }
+}
+
+/// Says that the Internet connection is down. `None` unless the detection shows that.
+pub fn explain_dead_line(report: &DetectionReport) -> Option<Explanation> {
+    let state = NetworkState::of(report);
+    if state != NetworkState::Offline {
+        return None;
+    }
+    state.explain(report)
+}
+
+/// Whose connection a detection has used. Other uplinks may work, so it is not the machine's then.
+fn subject(report: &DetectionReport) -> String {
+    match &report.uplink {
+        Some(uplink) => format!("the uplink `{uplink}` ({})", report.binding),
+        None => container::machine().to_owned(),
+    }
+}
+
+fn explain_binding_failure(report: &DetectionReport) -> Option<Explanation> {
+    let uplink = report.uplink.as_ref()?;
+    let Some(LocalRoute::BindingFailed(fault)) = &report.local_route else { return None };
+
+    let hint = match &fault.hint {
+        Some(hint) => hint.clone(),
+        None => format!("start this connection, or correct `[uplink.{uplink}]`"),
+    };
+    Some(Explanation::new(format!("the uplink `{uplink}` is not available: {}", fault.what), hint))
 }
 
 /// What to do if a record needs a family that this machine lacks.

@@ -8,7 +8,7 @@ use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_report::cause::{detection_hint, no_address, why_not_agreed};
 use dynflare_report::detection::DetectionReport;
-use dynflare_report::network_state::missing_family_hint;
+use dynflare_report::network_state::{explain_dead_line, missing_family_hint};
 use dynflare_report::words::pluralize;
 
 /// The finding about the agreement on one address family over one uplink.
@@ -34,6 +34,15 @@ fn judge_absent_family(
     need: FamilyRequirement,
     cleaner: &Cleaner,
 ) -> Finding {
+    if let Some(dead_line) = explain_dead_line(report) {
+        let level = match need {
+            FamilyRequirement::IfPresent => ProblemLevel::Note,
+            FamilyRequirement::Required => ProblemLevel::Error,
+        };
+        return finding(report, level, &cleaner.clean(&dead_line.cause))
+            .optional_hint(dead_line.hint);
+    }
+
     let message = if report.detection.has_no_route() {
         format!("no {} route", report.family())
     } else {
@@ -225,9 +234,9 @@ pub(super) mod tests {
     #[test]
     fn an_outage_has_the_same_description_in_any_order_of_the_answers() {
         let fails = FakeAnswer::Failure("is broken");
-        for names in [["a", "b", "c"], ["c", "b", "a"]] {
-            let report = report_of(&names.map(|name| (name, fails)), 3);
-            let cause = "no service reported an IPv4 address; 3 services failed (a: is broken)";
+        for names in [["a", "b"], ["b", "a"]] {
+            let report = report_of(&names.map(|name| (name, fails)), 2);
+            let cause = "no service reported an IPv4 address; 2 services failed (a: is broken)";
             assert_eq!(why_not_agreed(&report, &Cleaner::default()), cause);
         }
     }
@@ -283,8 +292,8 @@ pub(super) mod tests {
             (
                 vec![fails; 3],
                 FamilyRequirement::Required,
-                (ProblemLevel::Error, "IPv4: no service reported an IPv4 address; 3 services \
-                    failed (a: is broken)".to_owned()),
+                (ProblemLevel::Error, "IPv4: this machine cannot reach the Internet over \
+                    IPv4".to_owned()),
             ),
             (
                 vec![FakeAnswer::None; 3], FamilyRequirement::IfPresent,

@@ -189,6 +189,8 @@ impl DetectionSetup {
         let mut report =
             DetectionReport::new(detection?, Arc::clone(&self.sources), key.path.uplink.clone());
         report.named_source.clone_from(&key.named_source);
+        report.binding = self.network.socket_binding();
+        report.local_route = self.review.find_local_route(&report);
 
         let after = self.review.read_network().await;
         self.review.replace_temporary_address(&mut report, parts, &after, &self.filters, history);

@@ -2,10 +2,10 @@
 //! address that should not be published: that of a VPN or a transparent proxy (`detours.rs`), or a
 //! temporary IPv6 address (here).
 
-use crate::detection::{DetectionReport, TemporaryAddress};
+use crate::detection::{DetectionReport, LocalRoute, TemporaryAddress};
 use crate::round::address::detection_history::DetectionHistory;
 use dynflare_core::quorum::{AddressPart, Opinion};
-use dynflare_net::BoxFuture;
+use dynflare_net::{BoxFuture, RequestEffect, local_address};
 use dynflare_source::AddressFilters;
 use dynflare_source::interface::local_network::LocalNetwork;
 use std::net::IpAddr;
@@ -22,7 +22,7 @@ pub struct ReviewSetup {
     /// Whether a temporary IPv6 address is published instead of the permanent one.
     pub temporary_ipv6: bool,
     /// Called before and after each detection. Without it, the machine has no VPN and no temporary
-    /// addresses.
+    /// addresses, and its routes are unknown.
     pub local_network: Option<LocalNetworkReader>,
 }
 
@@ -33,6 +33,21 @@ impl ReviewSetup {
             Some(read) => read().await,
             None => LocalNetwork::default(),
         }
+    }
+
+    /// Looks up this machine's own route if no source has answered. Nothing is sent.
+    pub(super) fn find_local_route(&self, report: &DetectionReport) -> Option<LocalRoute> {
+        if self.local_network.is_none() || !report.is_silent() {
+            return None;
+        }
+
+        Some(match report.binding.error(report.family()) {
+            Some(error) => LocalRoute::BindingFailed(error.into_fault(RequestEffect::Read)),
+            None if local_address::is_available(report.family(), report.binding) => {
+                LocalRoute::Exists
+            }
+            None => LocalRoute::Missing,
+        })
     }
 
     /// If only address services have agreed on a temporary address, replaces it by the permanent

@@ -110,7 +110,27 @@ pub(crate) fn finish_outcome(record: RoundRecord, event: &mut RecordEvent, repor
         event.outcome = RecordOutcome::NotAgreed(family);
     }
 
+    add_silent_detections(record, event, reports);
     note_left_over_time(record, event);
+}
+
+/// Adds the detections to a failed request if no source has answered either. They show whether the
+/// connection is down.
+fn add_silent_detections(record: RoundRecord, event: &mut RecordEvent, reports: &Reports) {
+    if event.outcome.fault().is_none() || !event.detections.is_empty() {
+        return;
+    }
+
+    let uplinks = record.uplink_selection.names();
+    let mut own = related(record, reports);
+    own.retain(|report| match &report.uplink {
+        Some(uplink) => uplinks.contains(uplink),
+        None => uplinks.is_empty(),
+    });
+    if own.iter().all(|report| report.is_silent()) {
+        own.retain(|report| !report.has_no_local_route());
+        event.detections = own;
+    }
 }
 
 /// Whether a skipped record fails, because the machine has no address of any family. That is an
