@@ -6,6 +6,7 @@ mod blocked_sources;
 mod breaker;
 mod change_during_detection;
 mod choice;
+mod dead_line;
 mod home_ipv6;
 mod named_interfaces;
 #[cfg(unix)]

@@ -8,7 +8,7 @@ use dynflare_testkit::lab::{Lab, LabHost, LabTopology, PacketAction, echo};
 use std::process::Output;
 
 /// The second router.
-const SECOND: LabHost = LabHost("second");
+pub(super) const SECOND: LabHost = LabHost("second");
 
 /// The public addresses of both uplinks.
 const FIBRE: &str = "203.0.113.5";
@@ -17,15 +17,15 @@ const FIBRE_V6: &str = "2001:db8:1:100::50";
 const LTE_V6: &str = "2001:db8:88::50";
 
 /// A home with two routers: `fibre` is `lan0` and the default route, `lte` is `lan1`.
-struct Site {
-    lab: Lab,
+pub(super) struct Site {
+    pub(super) lab: Lab,
     folder: Folder,
     fake: FakeCloudflare,
     _servers: Vec<TestHttpServer>,
 }
 
 impl Site {
-    fn new() -> Option<Self> {
+    pub(super) fn new() -> Option<Self> {
         let mut lab = Lab::new(LabTopology::Plain)?;
         lab.add(SECOND);
         lab.cable((LabHost::HOME, "lan1"), (SECOND, "lan0"));
@@ -112,7 +112,7 @@ impl Site {
     }
 
     /// Runs the program with these records and uplinks.
-    fn run(&self, command: &str, records: &str, uplinks: &str) -> Output {
+    pub(super) fn run(&self, command: &str, records: &str, uplinks: &str) -> Output {
         let pool: Vec<String> =
             (1..=5).map(|number| format!("\"url:http://echo{number}.example.org/\"")).collect();
         let text = format!(
@@ -138,7 +138,7 @@ impl Site {
         )
     }
 
-    fn contents(&self, name: &str) -> Vec<String> {
+    pub(super) fn contents(&self, name: &str) -> Vec<String> {
         self.contents_of(name, "A")
     }
 
@@ -150,7 +150,7 @@ impl Site {
 }
 
 /// Both uplinks, selected by their interfaces.
-const BOTH: &str = "[uplink.fibre]\n\
+pub(super) const BOTH: &str = "[uplink.fibre]\n\
                     interface = \"lan0\"\n\
                     [uplink.lte]\n\
                     interface = \"lan1\"\n\

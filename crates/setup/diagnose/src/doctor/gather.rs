@@ -15,6 +15,7 @@ use dynflare_config::{Diagnostic, Settings};
 use dynflare_daemon::discovery;
 use dynflare_engine::state_file::LoadedState;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::explanation::Explanation;
 use dynflare_net::Network;
 use dynflare_net::server_clocks::ServerClocks;
 use dynflare_report::history::{self, HistoryContents};
@@ -27,6 +28,8 @@ struct CheckResults {
     findings: Vec<Finding>,
     /// Whether this machine seems to be offline.
     is_offline: bool,
+    /// What to say then, if the line is down.
+    dead_line: Option<Explanation>,
 }
 
 /// Checks the sources and this machine, and the providers if the settings `has_accounts`.
@@ -61,7 +64,11 @@ pub(super) async fn gather(
         cleaner,
     ));
 
-    if results.is_offline && servers.is_empty() { offline::summarize(findings) } else { findings }
+    if results.is_offline && servers.is_empty() {
+        offline::summarize(findings, results.dead_line)
+    } else {
+        findings
+    }
 }
 
 /// The checks of sources and providers. Adds the names of discovered services to the settings.
@@ -85,7 +92,7 @@ async fn check_with_accounts(
         ),
         spawn_check(Credential, providers::query_permissions(settings, network)),
     );
-    let CheckResults { mut findings, is_offline } = network_results;
+    let CheckResults { mut findings, is_offline, dead_line } = network_results;
     let events = value_or_report(plan, &mut findings);
     let permissions = value_or_report(permissions, &mut findings);
 
@@ -116,7 +123,8 @@ async fn check_with_accounts(
     let history = value_or_report(history, &mut findings);
     findings.extend(other_clients::judge(&events, &history.events, now, cleaner));
 
-    CheckResults { findings, is_offline: is_offline && !events.iter().any(providers::has_answered) }
+    let is_offline = is_offline && !events.iter().any(providers::has_answered);
+    CheckResults { findings, is_offline, dead_line }
 }
 
 fn read_history(settings: &Settings, cleaner: &Cleaner) -> Result<HistoryContents, Finding> {

@@ -1,6 +1,7 @@
 //! Reports a missing Internet connection once, instead of everything that fails because of it.
 
 use crate::findings::{Finding, FindingSubject, worst};
+use dynflare_messages::explanation::Explanation;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_net::OWN_NAME_SERVERS;
 use dynflare_report::detection::DetectionReport;
@@ -24,8 +25,9 @@ fn name_server_hint(hint: Option<&str>) -> Option<&str> {
     Some(hint?.split_once(OWN_NAME_SERVERS)?.1)
 }
 
-/// Replaces the problems that follow from the missing connection by a single finding.
-pub fn summarize(findings: Vec<Finding>) -> Vec<Finding> {
+/// Replaces the problems that follow from the missing connection by a single finding. `dead_line`
+/// is its text if this machine has a route, and only the line is down.
+pub fn summarize(findings: Vec<Finding>, dead_line: Option<Explanation>) -> Vec<Finding> {
     use FindingSubject::{Connection, Credential, Ipv6, Quorum, Record, Resolver, Sources};
     let is_consequence = |finding: &Finding| {
         let needs_network = [Credential, Record, Sources, Quorum, Connection, Ipv6, Resolver];
@@ -35,20 +37,26 @@ pub fn summarize(findings: Vec<Finding>) -> Vec<Finding> {
         findings.into_iter().partition(is_consequence);
 
     if !consequences.is_empty() {
-        let servers = consequences
-            .iter()
-            .find_map(|finding| name_server_hint(finding.problem.explanation.hint.as_deref()));
-        let message = match servers {
-            Some(_) => "this machine cannot reach the Internet, or its DNS server does not work",
-            None => "this machine has no public address, or cannot reach the Internet",
-        };
-        let hint = format!(
-            "check the network connection, the router and the name servers{}",
-            servers.unwrap_or_default()
-        );
-        remaining.push(Finding::new(worst(&consequences), Connection, message).hint(hint));
+        let Explanation { cause, hint, .. } = dead_line.unwrap_or_else(|| explain(&consequences));
+        remaining.push(Finding::new(worst(&consequences), Connection, cause).optional_hint(hint));
     }
     remaining
+}
+
+/// Explains these findings if the route is missing, or names cannot be resolved.
+fn explain(consequences: &[Finding]) -> Explanation {
+    let servers = consequences
+        .iter()
+        .find_map(|finding| name_server_hint(finding.problem.explanation.hint.as_deref()));
+    let cause = match servers {
+        Some(_) => "this machine cannot reach the Internet, or its DNS server does not work",
+        None => "this machine has no public address, or cannot reach the Internet",
+    };
+    let hint = format!(
+        "check the network connection, the router and the name servers{}",
+        servers.unwrap_or_default()
+    );
+    Explanation::new(cause, hint)
 }
 
 #[cfg(test)]
@@ -80,7 +88,7 @@ mod tests {
             finding(ProblemLevel::Error, FindingSubject::Quorum),
             finding(ProblemLevel::Warning, FindingSubject::Record),
         ];
-        let found = summarize([&other[..], &consequences].concat());
+        let found = summarize([&other[..], &consequences].concat(), None);
         assert_eq!(found[..3], other);
         let [connection] = &found[3..] else { panic!("{found:?}") };
         assert_eq!(
@@ -90,7 +98,7 @@ mod tests {
         assert!(connection.message().contains("cannot reach the Internet"), "{connection:?}");
         let unresolved = consequences
             .map(|finding| finding.hint(format!("check {OWN_NAME_SERVERS}: 192.0.2.53")));
-        let [connection] = &summarize(unresolved.to_vec())[..] else { panic!("one finding") };
+        let [connection] = &summarize(unresolved.to_vec(), None)[..] else { panic!("one finding") };
         assert_eq!(
             connection.message(),
             "this machine cannot reach the Internet, or its DNS server does not work"
@@ -103,6 +111,6 @@ mod tests {
                 .as_ref()
                 .is_some_and(|hint| hint.ends_with("the name servers: 192.0.2.53"))
         );
-        assert_eq!(summarize(other.to_vec()), other);
+        assert_eq!(summarize(other.to_vec(), None), other);
     }
 }

@@ -11,7 +11,7 @@ use dynflare_edit::long_ttl::{MAX_USUAL_TTL, ZONE_TTL_HINT, describe_long_ttl};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_report::cause::{guard_cause, left_over_reason};
+use dynflare_report::cause::{find_dead_line, guard_cause, left_over_reason};
 use dynflare_report::dns_text::remark;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::fault_text::explain_fault;
@@ -167,6 +167,12 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
         RecordOutcome::Grace(..) => finding(ProblemLevel::Note, outcome_text(event, cleaner)?)
             .hint("no action needed if you want this; otherwise, set `on_no_address = \"keep\"`"),
         RecordOutcome::NotAgreed(family) => {
+            // `quorum` only has a note if the record could do without this family or uplink.
+            if let Some(dead_line) = find_dead_line(event, *family) {
+                let error = finding(ProblemLevel::Error, "cannot be updated".to_owned());
+                return Some(error.explained_by(dead_line.cleaned(cleaner)));
+            }
+
             let message = format!("cannot be updated, because the {family} address is unknown");
             let is_held = event.detections.iter().any(|report| report.is_held());
             let hint = if is_held { "see `connection`" } else { "see `quorum`" };

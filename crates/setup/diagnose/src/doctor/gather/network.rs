@@ -17,6 +17,7 @@ use dynflare_engine::round::{DetectionPath, DetectionSetup};
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::{Network, RequestEffect, tls};
 use dynflare_report::detection::DetectionReport;
+use dynflare_report::network_state::explain_dead_line;
 use dynflare_round_setup as round_setup;
 use dynflare_source::interception::{self, InterceptionProbes};
 use dynflare_source::{AddressFilters, SourceQuestion, detection, interface};
@@ -110,7 +111,7 @@ async fn check_sources(
                 Finding::note(Sources, "skipped: no record needs an address").hint("add a record"),
             );
         }
-        return (CheckResults { findings, is_offline: false }, reports);
+        return (CheckResults { findings, is_offline: false, dead_line: None }, reports);
     }
 
     // Each report is for one of the paths in `needs`.
@@ -128,7 +129,8 @@ async fn check_sources(
 
     // If a proxy is configured, the findings explain that the sources do not use it.
     let is_offline = settings.proxies.name().is_none() && offline::is_offline(&reports);
-    (CheckResults { findings, is_offline }, reports)
+    let dead_line = reports.iter().find_map(explain_dead_line);
+    (CheckResults { findings, is_offline, dead_line }, reports)
 }
 
 /// The findings about the sources and the quorum of one detection.
