@@ -4,7 +4,7 @@
 //! pages and `dynflare status`. All times are in seconds since 1970-01-01 UTC.
 
 use crate::address_notes::AddressNote;
-use crate::detection::DetectionReport;
+use crate::detection::{DetectionReport, LocalRoute};
 use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::history_event::{HistoryEvent, StoredBallot, family_number};
 use crate::style::Style;
@@ -245,7 +245,8 @@ impl DaemonStatus {
         let mut records = self.records.iter().filter(|record| record.source.is_none());
         address.ballots.iter().any(StoredBallot::is_opinion)
             || records.any(|record| {
-                record.state == RecordState::NotAgreed && record.record.rtype != other_type
+                (record.state == RecordState::NotAgreed && record.record.rtype != other_type)
+                    || address.is_down_for(record)
             })
     }
 
@@ -338,6 +339,9 @@ pub struct AddressStatus {
     pub agreed_at: Option<u64>,
     /// The outcome of the last detection.
     pub verdict: AddressVerdict,
+    /// Whether no source has answered, although this machine has an address and a route.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub line_down: bool,
     /// The number of operators on the panel.
     #[serde(default)]
     pub panel: u32,
@@ -364,6 +368,7 @@ impl AddressStatus {
         self.family = family_number(report.family());
         self.uplink = report.uplink.as_deref().map(str::to_owned);
         self.verdict = AddressVerdict::from(report);
+        self.line_down = report.local_route == Some(LocalRoute::Exists);
         if !report.is_confirmation {
             self.ballots = StoredBallot::from_detection(report, cleaner);
             self.panel = to_u32(verdict.panel);
@@ -380,6 +385,16 @@ impl AddressStatus {
             }
             self.agreed_at = Some(now);
         }
+    }
+
+    /// Whether the line is down, and that explains the record's problem: its provider cannot be
+    /// read either, or its address seems to be gone.
+    pub fn is_down_for(&self, record: &RecordStatus) -> bool {
+        let rtype = if self.family == 6 { "AAAA" } else { "A" };
+        self.line_down
+            && record.record.rtype == rtype
+            && record.source.is_none()
+            && matches!(record.state, RecordState::Failed | RecordState::LeftOver)
     }
 
     /// `IPv4`, or `IPv4 over fibre` if there are several uplinks.
