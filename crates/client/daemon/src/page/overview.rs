@@ -6,7 +6,9 @@ use crate::page::vote::Vote;
 use crate::page::{PageButton, PageContent, ago, capitalize, detection, records, text, value};
 use dynflare_core::quantity::pluralize;
 use dynflare_report::address_notes::text::with_count;
-use dynflare_report::status::{AddressStatus, AddressVerdict, DaemonStatus, RecordCondition};
+use dynflare_report::status::{
+    AddressStatus, AddressVerdict, DaemonStatus, RecordCondition, RecordState,
+};
 use maud::{Markup, html};
 
 /// The state of the page, for the title.
@@ -178,6 +180,9 @@ fn summarize(
     };
     let not_up_to_date = |number| names(number, "is not up to date", "are not up to date");
     match (problems.first(), waiting, total) {
+        _ if failing > 0 && is_only_address_unknown(status) => {
+            (StatusIcon::Bad, names(failing, "cannot be checked", "cannot be checked"))
+        }
         _ if failing > 0 => (StatusIcon::Bad, not_up_to_date(failing)),
         (Some(problem), ..) => (StatusIcon::Bad, problem.title.clone()),
         (None, 0, _) if unconfirmed > 0 => (
@@ -193,6 +198,15 @@ fn summarize(
         }
         (None, ..) => (StatusIcon::Waiting, not_up_to_date(waiting)),
     }
+}
+
+/// Whether the address is unknown for all records with a problem. They may well be up to date.
+fn is_only_address_unknown(status: &DaemonStatus) -> bool {
+    let mut problems = status.records.iter().filter(|record| record.condition().is_problem());
+    problems.all(|record| {
+        record.state == RecordState::NotAgreed
+            || status.addresses.iter().any(|address| address.is_down_for(record))
+    })
 }
 
 /// The last and the next check.

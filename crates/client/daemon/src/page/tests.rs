@@ -437,6 +437,37 @@ fn a_missing_address_family_is_one_line_without_errors() {
 }
 
 #[test]
+fn a_name_is_not_called_outdated_while_its_address_is_unknown() {
+    let failure = |number: u8| StoredBallot {
+        source: format!("service-{number}"),
+        operator: format!("service-{number}"),
+        family: 4,
+        said: "no IPv4 route".into(),
+        took_ms: Some(0),
+    };
+    let unknown = AddressStatus {
+        family: 4,
+        verdict: AddressVerdict::Unknown,
+        line_down: true,
+        ballots: (0..12).map(failure).collect(),
+        ..AddressStatus::default()
+    };
+    let not_agreed = RecordStatus { state: RecordState::NotAgreed, ..failing("a") };
+
+    for record in [not_agreed.clone(), failing("a")] {
+        let status = DaemonStatus { addresses: vec![unknown.clone()], ..checked(vec![record]) };
+        let page = shown(&status, &[]);
+        assert_eq!(headline(&page).1, "The name cannot be checked");
+
+        let text = visible_text(&page);
+        assert!(text.contains("12 services failed") && !text.contains("No IPv4"), "{text}");
+    }
+
+    let with_other_problem = checked(vec![not_agreed, failing("b")]);
+    assert_eq!(headline(&shown(&with_other_problem, &[])).1, "2 names are not up to date");
+}
+
+#[test]
 fn a_machine_without_any_address_has_a_problem() {
     let address = |family| AddressStatus {
         family,

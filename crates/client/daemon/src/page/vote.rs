@@ -46,14 +46,16 @@ impl Part {
         }
     }
 
-    fn describe(self, count: usize) -> String {
+    /// With a majority, the first part already says what is counted.
+    fn describe(self, count: usize, has_majority: bool) -> String {
         let ending = if count == 1 { "s" } else { "" };
         match self {
             Self::Agreed => format!("{} agree{ending}", pluralize(count, "service")),
             Self::Disagreed => format!("{count} disagree{ending}"),
             Self::Undecided => format!("{} without agreement", pluralize(count, "answer")),
             Self::Detour => format!("{} through a VPN or proxy", pluralize(count, "answer")),
-            Self::Failed => format!("{count} failed"),
+            Self::Failed if has_majority => format!("{count} failed"),
+            Self::Failed => format!("{} failed", pluralize(count, "service")),
             Self::NotNeeded => format!("{count} not needed"),
         }
     }
@@ -81,9 +83,16 @@ impl<'a> Vote<'a> {
         Self(operators)
     }
 
+    fn has_majority(&self) -> bool {
+        self.0.contains_key(&Part::Agreed)
+    }
+
     /// The answers as a clause: `3 services agree, 1 disagrees, 1 failed`.
     pub(super) fn summary(&self) -> String {
-        self.0.iter().map(|(part, operators)| part.describe(operators.len())).join(", ")
+        self.0
+            .iter()
+            .map(|(part, operators)| part.describe(operators.len(), self.has_majority()))
+            .join(", ")
     }
 
     /// One dot for each operator. The words after each group explain its dots, also to a screen
@@ -91,7 +100,7 @@ impl<'a> Vote<'a> {
     pub(super) fn render(&self) -> Markup {
         html! {
             @if !self.0.is_empty() {
-                span.vote.majority[self.0.contains_key(&Part::Agreed)] {
+                span.vote.majority[self.has_majority()] {
                     @for (part, operators) in &self.0 {
                         span {
                             @for operator in operators {
@@ -99,7 +108,7 @@ impl<'a> Vote<'a> {
                                     (!operator.is_empty()).then(|| text(operator))
                                 ] {}
                             }
-                            (part.describe(operators.len()))
+                            (part.describe(operators.len(), self.has_majority()))
                         } " "
                     }
                 }
