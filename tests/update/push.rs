@@ -96,6 +96,22 @@ async fn sends_two_names_and_does_not_repeat_them() {
 }
 
 #[tokio::test]
+async fn a_new_address_is_in_the_history_even_if_the_router_has_sent_it_first() {
+    let world = World::new().await;
+    for address in ["203.0.113.7", "203.0.113.8"] {
+        world.says(address);
+        world.server.set_behaviour(Dyndns2Behaviour::Reply(200, format!("nochg {address}")));
+        let ran = world.run(HOME).await.exits(0);
+        assert_eq!(ran.stdout, "", "this run has changed nothing");
+    }
+
+    // The first address has replaced no known one.
+    let history = world.run_as(HOME, PASSWORD, &["history"]).await.exits(0).stdout;
+    assert!(history.ends_with("A at noip: 203.0.113.7 -> 203.0.113.8\n"), "{history}");
+    assert_eq!(history.lines().count(), 1, "{history}");
+}
+
+#[tokio::test]
 async fn names_what_an_update_removes_before_it_is_sent() {
     let world = World::new().await;
     let (base, config) =

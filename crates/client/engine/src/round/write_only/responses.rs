@@ -89,7 +89,9 @@ pub(super) fn accepted_event(push: PendingPush, outcome: PushOutcome) -> RecordE
 
     // The provider may have accepted the same update from a run that was interrupted.
     let was_unclear = previous.is_some_and(|previous| previous.outcome == PushCertainty::No);
-    if is_changed || was_unclear {
+    // Another client, such as the router, may have sent the new address first.
+    let has_new_address = !effect.removed.is_empty() && !effect.added.is_empty();
+    if is_changed || was_unclear || has_new_address {
         record.state().note_change(&target.key, &effect, record.now());
     }
 
