@@ -198,11 +198,12 @@ impl Notifications {
     }
 
     /// Why a target cannot be reached, in one line without secrets. Returned once until a delivery
-    /// succeeds or the configuration is reloaded.
-    pub(super) fn undelivered_text(&mut self, report: &TargetDeliveryReport) -> Option<String> {
+    /// succeeds, which gets a line too, or the configuration is reloaded.
+    pub(super) fn log_line(&mut self, report: &TargetDeliveryReport) -> Option<String> {
         let TargetDeliveryReport { target, kind, outcome } = report;
-        if is_delivery(outcome) {
+        if is_delivery(outcome) && self.reported.iter().any(|(name, _)| name == target) {
             self.reported.retain(|(name, _)| name != target);
+            return Some(format!("notifications reach {target} ({}) again", kind.title));
         }
 
         let fault = delivery_fault(outcome)?;
@@ -388,7 +389,7 @@ mod tests {
         let mut notifications = Notifications::new(&settings, &round_setup::network(&settings));
 
         let mut report = |outcome| {
-            notifications.undelivered_text(&TargetDeliveryReport {
+            notifications.log_line(&TargetDeliveryReport {
                 target: "phone".into(),
                 kind: dynflare_targets::kinds::find("ntfy").expect("a kind"),
                 outcome,
@@ -399,7 +400,9 @@ mod tests {
         assert_eq!(report(failed()), None);
         assert_eq!(report(DeliveryOutcome::Delivered(NotificationJobKind::StartPing)), None);
         assert_eq!(report(failed()), None, "this message may not have been sent");
-        assert_eq!(report(DeliveryOutcome::Delivered(NotificationJobKind::Message)), None);
+        let delivered = || DeliveryOutcome::Delivered(NotificationJobKind::Message);
+        assert_eq!(report(delivered()).as_deref(), Some("notifications reach phone (ntfy) again"));
+        assert_eq!(report(delivered()), None);
         assert_eq!(report(failed()), locked);
         let dropped =
             "cannot notify phone (ntfy): 14 messages dropped, because the target was too slow";

@@ -131,7 +131,7 @@ pub(super) async fn follow_deliveries(services: &RefCell<RunServices>) {
             poll_fn(|context| services.borrow_mut().notifications.poll_report(context)).await;
         let mut services = services.borrow_mut();
 
-        if let Some(text) = services.notifications.undelivered_text(&report) {
+        if let Some(text) = services.notifications.log_line(&report) {
             // The text contains no secrets.
             services.log_notice(text, &Cleaner::default());
         }

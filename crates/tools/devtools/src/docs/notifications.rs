@@ -64,7 +64,7 @@ oldest are dropped.
 * Waiting messages are kept when the configuration is reloaded. If their target was changed or \
 removed, there is only one more attempt.
 * Targets do not delay each other, or the updates. The daemon logs once which target it cannot \
-reach.
+reach, and when it reaches it again.
 * A target that has lost a message is a warning in `status`, `doctor`, `notify list` and on the \
 page, until a message or `dynflare notify test` succeeds. After a temporary fault, the warning \
 also ends within a day. A lasting refusal is sent once to the other targets for people as the \
