@@ -75,6 +75,8 @@ pub(super) struct RecordTracker {
     /// its fault class, and whether the record waits. The message is not compared, because it may
     /// name a different server each time.
     reported: Option<(&'static str, Option<FaultClass>, bool)>,
+    /// Since when the log has a problem of this record without its end.
+    logged_problem_since: Option<u64>,
     /// The answers of the sources when the record was last found not to be up to date. Empty while
     /// it is.
     ballots: Vec<StoredBallot>,
@@ -222,7 +224,15 @@ impl RecordTracker {
         let failure = status.cause.as_ref().map(|_| (event.outcome.as_str(), class, is_waiting));
         let is_new = failure.is_none() || self.reported != failure;
         self.reported = failure;
+        if failure.is_some() {
+            self.logged_problem_since.get_or_insert(now);
+        }
         is_new
+    }
+
+    /// When the logged problem has started, if it is over. Returns this only once.
+    pub(super) fn take_ended_problem(&mut self) -> Option<u64> {
+        self.logged_problem_since.take_if(|_| self.status.cause.is_none())
     }
 
     /// Saves what the status shows about the record in addition to its outcome. Returns the new

@@ -1,6 +1,7 @@
 //! Turns the results of rounds into the status, and into events for the history and the
 //! notifications. The daemon and single runs both use this, so they report the same.
 
+mod log_notes;
 mod waits;
 
 use crate::clock::DaemonClock;
@@ -65,6 +66,7 @@ pub(super) struct Recorder {
     /// The parts of the status that do not follow from the other fields.
     pub(super) daemon: DaemonStatus,
     is_single_run: bool,
+    has_logged_first_check: bool,
 }
 
 impl Recorder {
@@ -91,6 +93,7 @@ impl Recorder {
             triggers: BTreeMap::new(),
             daemon: DaemonStatus { version, pid, started: now.wall, ..DaemonStatus::default() },
             is_single_run: false,
+            has_logged_first_check: false,
         };
         recorder.configure(settings, setup, state, now.wall);
         recorder

@@ -15,6 +15,10 @@ impl Daemon {
             && self.recorder.is_complete()
         {
             let status = self.snapshot.borrow().clone();
+            if let Some(result) = self.recorder.take_first_result(&status) {
+                self.log_lifecycle(result);
+            }
+
             let ended =
                 if self.was_standby { RoundEvent::EndedOnStandby } else { RoundEvent::Ended };
             self.dependencies.host.borrow_mut().notify_round(&ended(status));

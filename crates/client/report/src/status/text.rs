@@ -130,6 +130,14 @@ fn headline(status: &DaemonStatus, now: u64) -> String {
     format!("{state} · {}", last.into_iter().chain([next]).join(", "))
 }
 
+/// The result of the last check in one line: `up to date: 2 names · IPv4 203.0.113.7`.
+pub fn result_text(status: &DaemonStatus, now: u64) -> String {
+    let mut parts = vec![summary(status, now)];
+    let known = status.addresses.iter().filter(|address| address.address.is_some());
+    parts.extend(known.map(|address| address_text(status, address)));
+    parts.join(" · ")
+}
+
 /// Whether the names are up to date, and how many have other addresses.
 fn summary(status: &DaemonStatus, now: u64) -> String {
     address_notes::text::with_count(&condition_summary(status, now), &status.other_addresses)
