@@ -8,6 +8,8 @@ mod discovery;
 #[cfg(target_os = "linux")]
 mod idle;
 mod killed;
+#[cfg(unix)]
+mod log;
 #[cfg(target_os = "linux")]
 mod memory_use;
 #[cfg(unix)]

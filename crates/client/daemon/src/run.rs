@@ -259,6 +259,9 @@ impl Daemon {
             }
             self.report_records();
             self.notify_incidents(&incidents);
+            for end in self.recorder.take_problem_ends(&incidents, now.wall) {
+                self.log_lifecycle(end);
+            }
             if reported || is_kick || is_new_config || is_empty_check {
                 self.report_other_addresses();
             }
