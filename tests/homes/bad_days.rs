@@ -3,7 +3,7 @@
 
 use super::home::{Home, Operation};
 use super::name_servers::{Reaction, ScriptedServer};
-use super::network::HomeNetwork::{self, CarrierGradeNat, OnlyIpv4};
+use super::network::HomeNetwork::{self, BothFamilies, CarrierGradeNat, OnlyIpv4};
 use super::provider::ProviderKind::{self, Direct, DuckDns, NoIp, WriteOnly};
 use super::provider::{API, API_V4, DUCK_DNS_API};
 use dynflare_testkit::lab::{LabHost, Miniupnpd, PacketAction};
@@ -50,6 +50,7 @@ bad_days! {
     container_without_ipv6: "The container has no IPv6",
     carrier_grade_nat: "Your Internet provider uses carrier-grade NAT",
     expired_domain: "The domain has expired",
+    dead_ipv6_record: "An old AAAA record is left",
 }
 
 fn revoked_token() -> Option<String> {
@@ -174,6 +175,15 @@ fn expired_domain() -> Option<String> {
     home.check();
     home.provider.publish_other_address(&home.lab);
     Some(after_alarms(home, 2))
+}
+
+/// The user has limited the name to IPv4 by hand.
+fn dead_ipv6_record() -> Option<String> {
+    let mut home = working_home(BothFamilies, Direct)?;
+    home.stop_daemon();
+    home.set_record("cloudflare:auto:A:home.example.org");
+    home.start_daemon();
+    Some(after_alarms(home, 0))
 }
 
 fn new_home(network: HomeNetwork, provider: ProviderKind) -> Option<Home> {
