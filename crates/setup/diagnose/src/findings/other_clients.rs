@@ -275,9 +275,8 @@ mod tests {
                 .is_some_and(|hint| hint.contains("update --force")),
             "{found:?}"
         );
-        let message = "home.example.org A at cf: the domain or name has expired, another device \
-                       updates it, or DNS is slow: DNS returns 198.51.100.4 instead of \
-                       203.0.113.7";
+        let message = "home.example.org A at cf: the domain or name may have expired: DNS returns \
+                       198.51.100.4 instead of 203.0.113.7";
         assert_eq!(of_findings(found), [(ProblemLevel::Error, message.to_owned())]);
     }
 }
