@@ -176,7 +176,9 @@ impl<'a> NameRow<'a> {
         let is_partly_paused =
             self.0.iter().any(|record| record.condition() == RecordCondition::Paused);
         let worst = self.worst();
+        let is_line_down = page.status.addresses.iter().any(|address| address.is_down_for(worst));
         let (icon, state) = match worst.condition() {
+            RecordCondition::Outdated if is_line_down => (StatusIcon::Bad, "Not confirmed"),
             RecordCondition::UpToDate if is_partly_paused => (StatusIcon::Waiting, "Partly paused"),
             RecordCondition::UpToDate => (StatusIcon::Good, describe_state(worst)),
             condition if condition.is_problem() => (StatusIcon::Bad, describe_state(worst)),

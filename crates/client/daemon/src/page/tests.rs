@@ -463,6 +463,11 @@ fn a_name_is_not_called_outdated_while_its_address_is_unknown() {
         assert!(text.contains("12 services failed") && !text.contains("No IPv4"), "{text}");
     }
 
+    let left_over = RecordStatus { state: RecordState::LeftOver, ..failing("a") };
+    let status = DaemonStatus { addresses: vec![unknown], ..checked(vec![left_over]) };
+    let text = visible_text(&shown(&status, &[]));
+    assert!(text.contains("Not confirmed") && !text.contains("Outdated"), "{text}");
+
     let with_other_problem = checked(vec![not_agreed, failing("b")]);
     assert_eq!(headline(&shown(&with_other_problem, &[])).1, "2 names are not up to date");
 }
