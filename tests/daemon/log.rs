@@ -36,6 +36,22 @@ async fn has_the_result_of_the_first_check_only() {
 }
 
 #[tokio::test]
+async fn has_a_new_address_that_the_provider_already_had() {
+    let mut daemon = start(correct_record().await, "");
+    daemon.shows("up to date: 1 name").await;
+
+    let cloudflare = &daemon.lab.cloudflare;
+    cloudflare.remove_record(&cloudflare.records("example.org")[0].id);
+    let record = FakeRecord::new("A", "home.example.org", "203.0.113.8").comment("dynflare");
+    cloudflare.add_record("example.org", record);
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+    daemon.signal(Signal::USR1);
+
+    daemon.says("203.0.113.7 -> 203.0.113.8").await;
+    assert!(daemon.lab.cloudflare.writes().is_empty());
+}
+
+#[tokio::test]
 async fn has_the_end_of_a_brief_error_that_the_history_lacks() {
     let lab = correct_record().await;
     lab.cloudflare.fail_next(RequestFilter::Read, ScriptedFailure::html(502, "Bad Gateway"));

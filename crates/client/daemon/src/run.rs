@@ -564,6 +564,11 @@ impl Daemon {
             {
                 self.recorder.note_confirmation(&event.account_rrset_key(), result);
             }
+            // The outcome does not show a new address that the provider already had.
+            if event.outcome.is_unchanged() {
+                let log_event = |change| (record, LogEvent::Incident(Box::new(change)));
+                self.unreported.extend(changes.iter().cloned().map(log_event));
+            }
             news.extend(changes.into_iter().chain(warnings.iter().cloned()));
             // The replica that makes a pending change logs it.
             if outcome != AttemptOutcome::LeftToWriter {
