@@ -243,7 +243,10 @@ fn reports(home: &Home) -> String {
 }
 
 fn transcript(home: &Home, arguments: &[&str]) -> String {
-    format!("$ dynflare {}\n{}", arguments.join(" "), home.run_at_terminal(COLUMNS, arguments))
+    // Most users have their configuration at a default path.
+    let option = Regex::new(r"\s+--config\s+[^`]+").expect("a pattern");
+    let output = home.run_at_terminal(COLUMNS, arguments);
+    format!("$ dynflare {}\n{}", arguments.join(" "), option.replace_all(&output, ""))
 }
 
 fn written_output(title: &str) -> &'static str {

@@ -197,6 +197,8 @@ impl User {
     fn follow(&self, command: &str) {
         let words: Vec<&str> = command.split(' ').collect();
         assert_eq!(words[0], "dynflare");
+        // Otherwise, it would change the default configuration, which may have the same name.
+        assert!(words.contains(&"--config"), "{command}");
 
         let output = self.home.run(&words[1..]);
         assert_eq!(output.code, 0, "{command}: {}", output.text);

@@ -147,6 +147,11 @@ impl Settings {
         self.config_file.as_deref()
     }
 
+    /// The configuration file, unless it is at a default path.
+    pub fn chosen_config_file(&self) -> Option<&Path> {
+        self.config_file().filter(|file| !self.default_paths.iter().any(|path| path == file))
+    }
+
     /// The files with the addresses of sources that records or labels name.
     pub fn source_files(&self) -> Vec<PathBuf> {
         let file = |resource| if let Resource::File(path) = resource { Some(path) } else { None };

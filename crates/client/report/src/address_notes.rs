@@ -220,7 +220,7 @@ impl<'a> ConfiguredKeys<'a> {
             values,
             proxied: self.is_name_proxied(key),
             written: entry.written,
-            hint: advice::for_removed_record(&key.key, can_delete),
+            hint: advice::for_removed_record(&key.key, can_delete, self.settings),
         }
     }
 

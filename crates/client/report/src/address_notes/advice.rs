@@ -5,8 +5,9 @@ use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_notation::split_options;
-use dynflare_messages::shell::quote;
+use dynflare_messages::shell::{quote, quote_path};
 use itertools::Itertools;
+use std::path::Path;
 
 const DELETE: &str = "delete it at the provider";
 const IGNORE: &str = "if you need it, ignore this note";
@@ -33,20 +34,42 @@ pub(super) fn for_unmanaged_value(owner: Option<&OwnerMark>) -> String {
 }
 
 /// The hint for a record that the configuration no longer has.
-pub(super) fn for_removed_record(key: &RrSetKey, can_delete: bool) -> String {
-    let remove = remove_command(key.name.as_str(), key.rtype.as_str());
-    let keep = format!("to keep it, run `{remove} --keep-records`");
+pub(super) fn for_removed_record(key: &RrSetKey, can_delete: bool, settings: &Settings) -> String {
+    let (name, rtype) = (key.name.as_str(), key.rtype.as_str());
+    let keep = format!("to keep it, {}", remove_step(name, rtype, "--keep-records", settings));
 
     if can_delete {
-        format!("unless another job updates it, run `{remove} --delete-records`; {keep}")
+        let delete = remove_step(name, rtype, "--delete-records", settings);
+        format!("unless another job updates it, {delete}; {keep}")
     } else {
         format!("unless another job updates it, {DELETE}; afterwards, or {keep}")
     }
 }
 
-/// The command for such a record, without the option that decides about its values.
-pub fn remove_command(name: &str, rtype: &str) -> String {
-    format!("dynflare remove {}", quote(&format!("{name}:{rtype}")))
+/// The step for such a record. `option` decides about its values.
+pub fn remove_step(name: &str, rtype: &str, option: &str, settings: &Settings) -> String {
+    command_step(&format!("remove {} {option}", quote(&format!("{name}:{rtype}"))), settings)
+}
+
+/// The step that runs a command with this configuration. With another one, the command could
+/// remove a name that this one does not have, and that is still in use.
+fn command_step(arguments: &str, settings: &Settings) -> String {
+    let option = |name: &str, path: &Path| {
+        let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+        format!("{name} {}", quote_path(&absolute))
+    };
+
+    let mut words = vec![format!("dynflare {arguments}")];
+    words.extend(settings.chosen_config_file().map(|file| option("--config", file)));
+    if matches!(settings.state_dir.origin, Origin::Argument(_)) {
+        words.extend(settings.state_dir.value.iter().map(|folder| option("--state-dir", folder)));
+    }
+
+    let command = words.join(" ");
+    match settings.records_origin {
+        Origin::Variable(_) => format!("run `{command}` with the same variables"),
+        Origin::File { .. } | Origin::Default | Origin::Argument(_) => format!("run `{command}`"),
+    }
 }
 
 /// The hint for the values of a record that is skipped.
@@ -57,7 +80,7 @@ pub fn for_skipped_record(record: &RecordSettings, settings: &Settings) -> Strin
     let staying = RecordType::from(family.other());
 
     let step = match settings.records_origin {
-        Origin::File { .. } | Origin::Default => set_step(record, staying),
+        Origin::File { .. } | Origin::Default => set_step(record, staying, settings),
         Origin::Variable(_) | Origin::Argument(_) => {
             format!("write the record as `{}`", with_only_type(record, staying))
         }
@@ -72,7 +95,7 @@ pub(super) fn for_missing_family(
     settings: &Settings,
 ) -> String {
     let step = match settings.records_origin {
-        Origin::File { .. } | Origin::Default => set_step(record, record.key().rtype),
+        Origin::File { .. } | Origin::Default => set_step(record, record.key().rtype, settings),
         Origin::Variable(_) | Origin::Argument(_) => {
             format!("add the record `{}?paused=true`", notation(record, missing))
         }
@@ -80,8 +103,9 @@ pub(super) fn for_missing_family(
     format!("{DELETE}; to keep it, {step}")
 }
 
-fn set_step(record: &RecordSettings, staying: RecordType) -> String {
-    format!("run `dynflare set {} type={staying} --keep-records`", quote(record.name().as_str()))
+fn set_step(record: &RecordSettings, staying: RecordType, settings: &Settings) -> String {
+    let name = quote(record.name().as_str());
+    command_step(&format!("set {name} type={staying} --keep-records"), settings)
 }
 
 /// The text of a record with its options, for one type.

@@ -1,3 +1,5 @@
+//! Which records get a note, and what it advises.
+
 use super::*;
 use crate::history::History;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
@@ -112,6 +114,12 @@ fn the_new_spelling_keeps_the_options_that_the_other_family_can_have() {
         "delete it at the provider; to keep it, write the record as \
          `cloudflare:example.org:A:@?ttl=60&proxied=true`"
     );
+}
+
+#[test]
+fn the_advice_says_that_its_commands_need_the_variables() {
+    let notes = notes(&written(&["home"]), &in_variable(IPV4));
+    assert!(notes[0].hint.ends_with("--keep-records` with the same variables"), "{notes:?}");
 }
 
 #[test]

@@ -47,7 +47,7 @@ pub(super) async fn check(
     }
 
     let remembered = address_notes::find(&state, Some(settings), &LookedUpRecords::new());
-    findings.extend(outdated_notes(&remembered, &notes));
+    findings.extend(outdated_notes(&remembered, &notes, settings));
     findings
 }
 
@@ -86,7 +86,11 @@ async fn check_skipped_families(
 }
 
 /// Explains why `status` has a note about a removed record, and `doctor` has not.
-fn outdated_notes(remembered: &[AddressNote], current: &[AddressNote]) -> Vec<Finding> {
+fn outdated_notes(
+    remembered: &[AddressNote],
+    current: &[AddressNote],
+    settings: &Settings,
+) -> Vec<Finding> {
     let removed_records = |notes: &[AddressNote]| -> BTreeSet<RecordIdentity> {
         let removed = notes.iter().filter(|note| note.kind == AddressNoteKind::Removed);
         removed.map(|note| note.record.clone()).collect()
@@ -95,8 +99,8 @@ fn outdated_notes(remembered: &[AddressNote], current: &[AddressNote]) -> Vec<Fi
     let mut findings = Vec::new();
     for record in &removed_records(remembered) - &removed_records(current) {
         let message = format!("{record} no longer has the value that Dynflare last wrote");
-        let remove = advice::remove_command(&record.name, &record.rtype);
-        let hint = format!("to take it out of the status, run `{remove} --keep-records`");
+        let remove = advice::remove_step(&record.name, &record.rtype, "--keep-records", settings);
+        let hint = format!("to take it out of the status, {remove}");
         findings.push(Finding::note(Record, message).hint(hint));
     }
     findings
