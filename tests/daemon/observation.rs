@@ -141,9 +141,10 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
         .await
         .expect("the daemon uses the new configuration");
     let output = daemon.stop().await;
-    let notice = "nas.example.org A is no longer updated, and was last written as 203.0.113.7";
+    let notice =
+        "nas.example.org A is not in this configuration, and was last written as 203.0.113.7";
     assert_eq!(output.matches(notice).count(), 1, "{output}");
-    assert!(!output.contains("home.example.org A is no longer"), "{output}");
+    assert!(!output.contains("home.example.org A is not in"), "{output}");
 }
 
 #[tokio::test]

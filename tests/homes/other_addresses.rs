@@ -326,6 +326,6 @@ async fn a_task_that_removes_a_record_causes_no_note_in_the_log() {
     assert_eq!(removed.code, 0, "{}", removed.text);
     home.check_now();
 
-    assert!(!home.log().contains("no longer updated"), "{}", home.log());
+    assert!(!home.log().contains("last written"), "{}", home.log());
     assert!(home.run(&["status"]).text.starts_with("up to date: 1 name"));
 }

@@ -249,7 +249,10 @@ impl NatReport {
                 let own = own_address(AddressScope::Global).filter(|own| Some(*own) != *public);
                 let own =
                     own.map(|own| format!(", but the connection has {own}")).unwrap_or_default();
-                format!("through a VPN or proxy: external services see {}{own}", describe(*public))
+                format!(
+                    "probably through a VPN or proxy: external services see {}{own}",
+                    describe(*public)
+                )
             }
             Reachability::Unknown => "connected, but the public address is unknown".to_owned(),
             Reachability::None => "none".to_owned(),

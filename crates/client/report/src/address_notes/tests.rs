@@ -134,7 +134,7 @@ fn a_short_report_explains_the_first_notes_and_counts_the_others() {
     let short = text::problems(&notes, DetailLevel::All);
 
     assert_eq!(short.len(), 4);
-    assert_eq!(short[3].title, "2 more records are not updated; `-v` shows all");
+    assert_eq!(short[3].title, "2 more records have notes; `-v` shows all");
     assert_eq!(text::problems(&notes, DetailLevel::Verbose).len(), 5);
     assert_eq!(text::with_count("up to date", &notes), "up to date; 5 names have other addresses");
 }

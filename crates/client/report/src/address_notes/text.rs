@@ -21,7 +21,9 @@ impl AddressNote {
 
         let message = match self.kind {
             AddressNoteKind::Removed => {
-                format!("{name} {rtype} is no longer updated, and was last written as {values}")
+                format!(
+                    "{name} {rtype} is not in this configuration, and was last written as {values}"
+                )
             }
             AddressNoteKind::Unmanaged => {
                 let effect = if self.proxied { PROXY_EFFECT } else { "some visitors go there" };
@@ -86,7 +88,7 @@ pub(crate) fn problems(notes: &[AddressNote], detail: DetailLevel) -> Vec<Proble
     let mut problems = shown.iter().map(AddressNote::problem).collect_vec();
     if !hidden.is_empty() {
         let count = pluralize(hidden.len(), "more record");
-        problems.push(Problem::note(format!("{count} are not updated; `-v` shows all")));
+        problems.push(Problem::note(format!("{count} have notes; `-v` shows all")));
     }
     problems
 }
