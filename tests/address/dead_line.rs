@@ -52,6 +52,21 @@ async fn all_commands_blame_the_line_and_not_this_machine() {
     assert_eq!(site.contents("home"), ["203.0.113.5"]);
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_address_is_not_called_gone_if_the_router_only_rejects_its_family() {
+    let Some(site) = Site::new() else { return };
+    output(&site, "update", HOME, "", 0);
+
+    reject(&site, LabHost::ROUTER, &format!("iifname lan0 ip daddr != {PROVIDER}"));
+    site.lab.nft(LabHost::ROUTER, "add rule inet lab passing meta nfproto ipv6 drop");
+
+    for (command, code) in [("update", 3), ("status", 0)] {
+        let text = output(&site, command, HOME, "", code);
+        assert!(text.contains("this machine cannot reach the Internet over IPv4"), "{text}");
+        assert!(!text.contains("is gone"), "{text}");
+    }
+}
+
 /// It fails before it needs an address, because it must look up the zone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_first_run_blames_the_line_too() {

@@ -16,7 +16,7 @@
 //!
 //! Records that are deleted without an address take another way, see `target.rs`.
 
-use crate::detection::DetectionReport;
+use crate::detection::{DetectionReport, LocalRoute};
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use crate::round::context::RoundContext;
 use crate::round::desired::target::cancel_deletion;
@@ -141,8 +141,7 @@ fn must_report_offline(
     event: &RecordEvent,
     reports: &Reports,
 ) -> bool {
-    let is_offline = related(record, reports).iter().all(|report| report.is_absent());
-    if !is_offline {
+    if !is_offline(record, family, reports) {
         return false;
     }
 
@@ -163,6 +162,16 @@ fn must_report_offline(
         return !only_other_has_values && !is_ipv4_in_other_round(record, reports);
     }
     true
+}
+
+/// Whether the machine has no address at all. A router can reject one family of a dead line, and
+/// ignore the other, for example because it limits its error messages.
+fn is_offline(record: RoundRecord, family: Family, reports: &Reports) -> bool {
+    let related = related(record, reports);
+    let has_own_route = related
+        .iter()
+        .any(|report| report.family() == family && report.local_route == Some(LocalRoute::Exists));
+    related.iter().all(|report| report.is_absent() || (has_own_route && report.is_silent()))
 }
 
 /// Saves since when values are left over, and adds to the outcome whether `grace` has passed.
