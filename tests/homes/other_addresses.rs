@@ -329,3 +329,16 @@ async fn a_task_that_removes_a_record_causes_no_note_in_the_log() {
     assert!(!home.log().contains("last written"), "{}", home.log());
     assert!(home.run(&["status"]).text.starts_with("up to date: 1 name"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_skipped_family_of_a_removed_name_has_no_row() {
+    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    home.add_name();
+    home.set_records(&[NAME, "old.example.org"]);
+    home.check_and_publish();
+
+    home.set_records(&[NAME]);
+    home.check_and_publish();
+    let status = home.run(&["status"]).text;
+    assert!(status.contains("old.example.org  ") && !status.contains("skipped"), "{status}");
+}

@@ -221,7 +221,7 @@ pub async fn run(
             }
             match arguments.select(last_run.status(), output) {
                 Ok(mut status) => {
-                    leave_removed_records_to_notes(&mut status);
+                    leave_removed_records_to_notes(&mut status, &last_run.records);
                     output.blocks(&text::last_run_blocks(&status, now, output.detail, &reason));
                 }
                 Err(exit) => return exit,
@@ -259,11 +259,12 @@ pub async fn run(
     Exit::Success
 }
 
-/// Takes the records out of the list that have the row of a note instead.
-fn leave_removed_records_to_notes(status: &mut DaemonStatus) {
+/// Takes the records out of the list that have the row of a note instead, or nothing to show.
+fn leave_removed_records_to_notes(status: &mut DaemonStatus, known: &LastRunRecords) {
     let notes = status.other_addresses.iter().filter(|note| note.kind == AddressNoteKind::Removed);
     let removed: BTreeSet<&RecordIdentity> = notes.map(|note| &note.record).collect();
     status.records.retain(|record| !removed.contains(&record.record));
+    status.records.retain(|record| !known.was_skipped_and_removed(&record.record));
 }
 
 /// What to do if Dynflare has never run. `configured` are the configured records, unless the

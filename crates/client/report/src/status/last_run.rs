@@ -133,6 +133,12 @@ impl LastRunRecords {
         }
     }
 
+    /// Whether a record had no address when it left the configuration.
+    pub fn was_skipped_and_removed(&self, record: &RecordIdentity) -> bool {
+        let known = self.0.get(record);
+        known.is_some_and(|known| known.usage == RecordUsage::Removed && known.details.skipped)
+    }
+
     /// The included records for `--json`.
     pub fn to_json(&self, is_included: impl Fn(&RecordIdentity) -> bool) -> Value {
         let records = self.0.iter().filter(|(record, _)| is_included(record));
