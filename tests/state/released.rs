@@ -88,7 +88,8 @@ async fn commands_show_the_stored_records_and_events() {
         assert!(status.contains(text), "{text}: {status}");
     }
     // This record was removed from the configuration after it had failed.
-    assert!(!status.contains("www.example.org AAAA"), "{status}");
+    assert!(status.contains("note: www.example.org AAAA is not in this"), "{status}");
+    assert_eq!(status.matches("www.example.org AAAA").count(), 1, "{status}");
     let Ran { stdout: history, .. } = run("history").await;
     for text in [
         "existing.example.org A at cloudflare: 192.0.2.3 -> 203.0.113.7",

@@ -90,6 +90,11 @@ impl<'a> ListedZone<'a> {
             return None;
         }
 
+        // Nobody sets up failover or weights by mistake.
+        if record.dns_facts(&[], None).has_routing_lines {
+            return Some(OtherAddresses::default());
+        }
+
         let listed = self.listing.addresses(record.name());
         Some(OtherAddresses {
             values: other_addresses::in_listing(record, event, &listed)?,
