@@ -12,11 +12,17 @@ pub(super) enum Account {
     EasyDns,
 }
 
-/// A name with an A record.
+/// A name that can have address records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Name {
     pub(super) account: Account,
     pub(super) label: &'static str,
+}
+
+impl Name {
+    pub(super) fn find(text: &str) -> Option<Self> {
+        all_names().find(|name| name.to_string() == text)
+    }
 }
 
 impl std::fmt::Display for Name {

@@ -69,6 +69,7 @@ struct WaitReport {
 pub(super) struct SteppedProcess {
     child: Child,
     socket: UnixStream,
+    work_count: u64,
 }
 
 impl SteppedProcess {
@@ -79,7 +80,7 @@ impl SteppedProcess {
         // It has a copy of the input, which would hide the end of the process.
         drop(command);
 
-        let mut process = Self { child, socket };
+        let mut process = Self { child, socket, work_count: 0 };
         process.read_report();
         process
     }
@@ -94,6 +95,7 @@ impl SteppedProcess {
             let has_served = serve();
             self.socket.write_all(&(START + now).to_ne_bytes()).ok()?;
             let report = self.read_report()?;
+            self.work_count += u64::from(report.has_worked);
 
             if !has_served && !report.has_worked {
                 if !has_busy_thread {
@@ -103,6 +105,11 @@ impl SteppedProcess {
             }
             assert!(Instant::now() < end, "the program never rests at {}", format_time(now));
         }
+    }
+
+    /// How often it has had something to do. Its work can give another process work, too.
+    pub(super) fn work_count(&self) -> u64 {
+        self.work_count
     }
 
     /// Asks it to end, as a service manager does.

@@ -1,24 +1,25 @@
 //! Runs the program through a day, and shows the referee its requests and reports.
 
 use super::accounts::{Account, all_names};
-use super::clock::{ClockLibrary, HOUR, MINUTE, SECOND, SteppedProcess, Time, format_time};
-use super::providers::Providers;
+use super::clock::{HOUR, MINUTE, SECOND, SteppedProcess, Time, format_time};
+use super::program::{Installation, Operation, TestedProgram, send_get};
+use super::providers::{AddressRecord, Providers};
 use super::referee::Referee;
 use super::reports::{is_busy, parse_time};
-use super::script::{DayEvent, DayScript};
-use super::servers::{NAME_SERVER, Servers, WebService};
+use super::script::{DayEvent, DayScript, OLD_ADDRESS};
+use super::servers::{ServerEvent, Servers};
 use super::timeline::{DayOutcome, Promise};
+use dynflare_core::address::Family;
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::lab::{Lab, LabHost, LabTopology};
+use dynflare_testkit::lab::{Lab, LabHost};
 use serde_json::Value;
 use std::collections::VecDeque;
-use std::fs::{self, File, Permissions};
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
-use std::os::unix::fs::PermissionsExt as _;
+use std::io::Read as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::rc::Rc;
 
 const CRON_INTERVAL: Time = 5 * MINUTE;
+const MACHINE: &str = "home";
 const STATUS_ADDRESS: &str = "127.0.0.1:9153";
 
 /// How long before an event all timers of the daemon run again, so that it finds them running.
@@ -27,23 +28,8 @@ const LEAD_TIME: Time = 40 * SECOND;
 /// How long the day goes on after its last event, at least.
 const EVENING: Time = 10 * MINUTE;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Operation {
-    Daemon,
-    Cron,
-}
-
-/// A machine for one day at a time. `None` if it cannot be created here.
-pub(super) fn new_lab() -> Option<Lab> {
-    let lab = Lab::new(LabTopology::Direct)?;
-    lab.ip(LabHost::HOME, &format!("addr add {NAME_SERVER} dev lo"));
-    lab.resolver(LabHost::HOME, &NAME_SERVER.to_string());
-    Some(lab)
-}
-
 pub(super) struct Day<'a> {
-    pub(super) program: &'a str,
-    pub(super) clock: &'a ClockLibrary,
+    pub(super) program: &'a TestedProgram,
     pub(super) seed: u64,
     pub(super) operation: Operation,
 }
@@ -78,17 +64,19 @@ struct Home<'a> {
     end: Time,
     servers: Servers,
     referee: Referee,
-    folder: Folder,
+    installation: Installation,
 }
 
 impl<'a> Home<'a> {
     fn new(day: &'a Day<'a>, lab: &'a Lab) -> Self {
         let script = DayScript::new(day.seed);
-        let servers = Servers::start(lab, Providers::new(script.faults.clone()));
+        let mut providers = Providers::new(script.faults.clone());
+        for name in all_names() {
+            providers.add(AddressRecord { name, address: OLD_ADDRESS.into(), comment: None });
+        }
 
-        let folder = Folder::new();
-        let config = folder.file("dynflare.toml", &config(&servers));
-        fs::set_permissions(config, Permissions::from_mode(0o600)).expect("a new file");
+        let servers = Servers::start(lab, providers);
+        let installation = Installation::new(&config(&servers), Rc::new(Folder::new()));
 
         Self {
             day,
@@ -98,7 +86,7 @@ impl<'a> Home<'a> {
             events: script.events.into(),
             servers,
             referee: Referee::new(day.operation, script.faults),
-            folder,
+            installation,
         }
     }
 
@@ -189,53 +177,45 @@ impl<'a> Home<'a> {
     }
 
     fn start(&self, arguments: &[&str]) -> SteppedProcess {
-        let folder = self.folder.path();
-        let output = |name| File::create(folder.join(name)).expect("the file can be created");
-
-        let mut command = self.lab.command_in(LabHost::HOME, "env");
-        command.arg("-i").args(self.day.clock.variables(self.now, self.day.seed));
-        command.arg(format!("DYNFLARE_CONFIG={}/dynflare.toml", folder.display()));
-        command.arg(format!("STATE_DIRECTORY={}/state", folder.display()));
-        command.arg(self.day.program).args(arguments);
-        command.stdout(output("output")).stderr(output("errors"));
-        SteppedProcess::start(command)
+        self.day.program.start(self.lab, &self.installation, arguments, self.now, self.day.seed)
     }
 
     /// Returns the time of the process's next timer, or `None` if it has ended.
     fn work(&mut self, process: &mut SteppedProcess) -> Option<Time> {
         let Self { now, servers, referee, .. } = self;
+        servers.set_address(MACHINE, referee.address().into());
         process.work(*now, || {
-            servers.serve(*now, referee.address(), |request, providers| {
-                referee.note_request(request, providers);
+            servers.serve(*now, |event, providers| {
+                if let ServerEvent::Provider(request) = event {
+                    referee.note_request(request, providers);
+                }
             })
         })
     }
 
     fn work_as_daemon(&mut self, daemon: &mut SteppedProcess) -> Time {
-        self.work(daemon).unwrap_or_else(|| panic!("the daemon has ended: {}", self.read("errors")))
+        self.work(daemon).unwrap_or_else(|| panic!("the daemon has ended: {}", self.errors()))
     }
 
     fn wait_for_end(&mut self, mut process: SteppedProcess) {
         let limit = self.now + CRON_INTERVAL;
         while let Some(next_timer) = self.work(&mut process) {
-            assert!(next_timer < limit, "the program does not end: {}", self.read("errors"));
+            assert!(next_timer < limit, "the program does not end: {}", self.errors());
             self.now = next_timer;
         }
 
         let status = process.exit_status();
-        assert!(status.code().is_some(), "{status}: {}", self.read("errors"));
+        assert!(status.code().is_some(), "{status}: {}", self.errors());
     }
 
     fn run_to_end(&mut self, arguments: &[&str]) -> Value {
         self.wait_for_end(self.start(arguments));
-        let output = self.read("output");
-        serde_json::from_str(&output).unwrap_or_else(|_| panic!("{output}{}", self.read("errors")))
+        let output = self.installation.output();
+        serde_json::from_str(&output).unwrap_or_else(|_| panic!("{output}{}", self.errors()))
     }
 
     fn read_status(&mut self, daemon: &mut SteppedProcess) -> Value {
-        let mut stream = TcpStream::connect(STATUS_ADDRESS).expect("the daemon listens");
-        let request = format!("GET /status HTTP/1.0\r\nhost: {STATUS_ADDRESS}\r\n\r\n");
-        stream.write_all(request.as_bytes()).expect("the daemon gets the request");
+        let mut stream = send_get(STATUS_ADDRESS, "/status");
         self.work_as_daemon(daemon);
 
         let mut response = String::new();
@@ -245,8 +225,8 @@ impl<'a> Home<'a> {
         report.get_mut("status").map(Value::take).unwrap_or(report)
     }
 
-    fn read(&self, file: &str) -> String {
-        fs::read_to_string(self.folder.path().join(file)).expect("the file was created")
+    fn errors(&self) -> String {
+        self.installation.errors()
     }
 }
 
@@ -258,20 +238,13 @@ fn config(servers: &Servers) -> String {
     let mut tables = vec![format!(
         "version = 1\n\
          records = {records:?}\n\
-         pool = [\"url:http://{}/\"]\n\
+         pool = [\"url:{}\"]\n\
          quorum = 1\n\
          allow = [\"203.0.113.0/24\"]\n\
          listen = \"{STATUS_ADDRESS}\"",
-        servers.address_of(WebService::Address)
+        servers.address_url(MACHINE, Family::V4)
     )];
 
-    for account in Account::ALL {
-        tables.push(format!(
-            "[providers.{}]\nbase_url = \"http://{}\"\n{}",
-            account.provider(),
-            servers.address_of(WebService::Provider(account)),
-            account.credentials()
-        ));
-    }
+    tables.extend(Account::ALL.map(|account| servers.account_table(account)));
     tables.join("\n")
 }

@@ -14,10 +14,14 @@
 //!
 //! `DYNFLARE_TEST_SEEDS=0..50` selects other days, and `DYNFLARE_TEST_PROGRAM` is the path of
 //! another build to test.
+//!
+//! [`wanted`] has days of another kind, with the same clock and servers.
 
 mod accounts;
 mod clock;
 mod home;
+mod labs;
+mod program;
 mod providers;
 mod referee;
 mod reports;
@@ -25,39 +29,29 @@ mod script;
 mod servers;
 mod table;
 mod timeline;
+mod wanted;
 
-use clock::{ClockLibrary, SECOND, Time};
-use dynflare_testkit::lab::Lab;
+use clock::{SECOND, Time};
 use dynflare_testkit::length::length;
-use home::{Day, Operation};
+use home::Day;
+use labs::DayLabs;
+use program::{Operation, TestedProgram};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::Mutex;
-use std::thread;
 use timeline::{DayOutcome, Promise};
-
-const OPERATIONS: [Operation; 2] = [Operation::Daemon, Operation::Cron];
-
-/// How many days run side by side.
-const LABS: usize = 3;
 
 #[test]
 #[expect(clippy::print_stdout, reason = "the numbers are compared between versions")]
 fn the_program_keeps_its_promises_in_random_days() {
-    let labs: Option<Vec<Lab>> = (0..LABS).map(|_| home::new_lab()).collect();
-    let Some(labs) = labs else { return };
-    let Some(clock) = ClockLibrary::new() else { return };
+    let Some(labs) = DayLabs::new() else { return };
+    let Some(program) = &TestedProgram::new() else { return };
 
     let seeds = seeds();
-    let program = variable("DYNFLARE_TEST_PROGRAM");
-    let program = program.as_deref().unwrap_or(env!("CARGO_BIN_EXE_dynflare"));
     let days: Vec<Day<'_>> = seeds
         .clone()
-        .flat_map(|seed| {
-            OPERATIONS.map(|operation| Day { program, clock: &clock, seed, operation })
-        })
+        .flat_map(|seed| Operation::ALL.map(|operation| Day { program, seed, operation }))
         .collect();
-    let outcomes = run_all(&days, &labs);
+    let outcomes = labs.run_all(&days, Day::run);
 
     let mut failed_seeds = BTreeSet::new();
     for (Day { seed, operation, .. }, outcome) in &outcomes {
@@ -66,7 +60,7 @@ fn the_program_keeps_its_promises_in_random_days() {
             failed_seeds.insert(seed);
         }
     }
-    for operation in OPERATIONS {
+    for operation in Operation::ALL {
         let own = outcomes.iter().filter(|(day, _)| day.operation == operation);
         let own: Vec<&DayOutcome> = own.map(|(_, outcome)| outcome).collect();
         println!("{operation:?}: {}", summary(&own));
@@ -89,20 +83,6 @@ fn seeds() -> Range<u64> {
         Some(start.parse().ok()?..end.parse().ok()?)
     };
     parse().expect("DYNFLARE_TEST_SEEDS is a range, such as 0..50")
-}
-
-fn run_all<'a>(days: &'a [Day<'a>], labs: &[Lab]) -> Vec<(&'a Day<'a>, DayOutcome)> {
-    let queue = Mutex::new(days.iter());
-    let next_day = || queue.lock().expect("the mutex is not poisoned").next();
-    let run_days = |lab| std::iter::from_fn(next_day).map(|day| (day, day.run(lab))).collect();
-
-    let mut outcomes: Vec<_> = thread::scope(|scope| {
-        let workers: Vec<_> = labs.iter().map(|lab| scope.spawn(|| run_days(lab))).collect();
-        let join = |worker: thread::ScopedJoinHandle<'_, Vec<_>>| worker.join().expect("no panic");
-        workers.into_iter().flat_map(join).collect()
-    });
-    outcomes.sort_by_key(|(day, _)| (day.seed, day.operation == Operation::Cron));
-    outcomes
 }
 
 fn summary(outcomes: &[&DayOutcome]) -> String {

@@ -1,8 +1,8 @@
 //! The records at the providers, and their replies with and without faults.
 
-use super::accounts::{Account, Name, TOKEN, all_names};
+use super::accounts::{Account, Name, TOKEN};
 use super::clock::{SECOND, Time};
-use super::script::{FaultKind, OLD_ADDRESS, ProviderFault};
+use super::script::{FaultKind, ProviderFault};
 use dynflare_testkit::cloudflare::{
     FakeCloudflare, FakePermissions, FakeRecord, FakeResponse, FakeZone, RequestFilter,
     ScriptedFailure,
@@ -10,7 +10,23 @@ use dynflare_testkit::cloudflare::{
 use dynflare_testkit::http_server::reply;
 use hyper::body::Bytes;
 use hyper::{Method, Request, Response};
-use std::net::Ipv4Addr;
+use serde_json::json;
+use std::net::{IpAddr, Ipv4Addr};
+
+/// An A or AAAA record. A name can have several of each type.
+#[derive(Clone, Debug)]
+pub(super) struct AddressRecord {
+    pub(super) name: Name,
+    pub(super) address: IpAddr,
+    /// Only Cloudflare has comments.
+    pub(super) comment: Option<String>,
+}
+
+impl AddressRecord {
+    pub(super) fn record_type(&self) -> &'static str {
+        if self.address.is_ipv4() { "A" } else { "AAAA" }
+    }
+}
 
 /// A request that a provider has received.
 #[derive(Clone, Debug)]
@@ -19,42 +35,89 @@ pub(super) struct ProviderRequest {
     pub(super) account: Account,
     /// The names to update. A read has none.
     pub(super) names: Vec<Name>,
-    /// Their new address. A read has none.
-    pub(super) address: Option<Ipv4Addr>,
+    /// Their new addresses. A read has none.
+    pub(super) addresses: Vec<IpAddr>,
     /// The fault that it has met.
     pub(super) fault: Option<ProviderFault>,
+}
+
+impl ProviderRequest {
+    pub(super) fn ipv4(&self) -> Option<Ipv4Addr> {
+        self.addresses.iter().find_map(|address| match address {
+            IpAddr::V4(address) => Some(*address),
+            IpAddr::V6(_) => None,
+        })
+    }
 }
 
 pub(super) struct Providers {
     faults: Vec<ProviderFault>,
     cloudflare: FakeCloudflare,
+    zone_id: String,
     /// The records of the write-only providers.
-    records: Vec<(Name, Ipv4Addr)>,
+    records: Vec<AddressRecord>,
 }
 
 impl Providers {
+    /// Providers without records.
     pub(super) fn new(faults: Vec<ProviderFault>) -> Self {
         let cloudflare = FakeCloudflare::new();
-        let zone = Account::Cloudflare.zone();
         cloudflare.add_token(TOKEN, FakePermissions::all());
-        cloudflare.add_zone(FakeZone::new(zone));
-        for name in Account::Cloudflare.names() {
-            let record = FakeRecord::new("A", &name.to_string(), &OLD_ADDRESS.to_string());
-            cloudflare.add_record(zone, record);
-        }
-
-        let write_only = all_names().filter(|name| !name.account.is_readable());
-        Self { faults, cloudflare, records: write_only.map(|name| (name, OLD_ADDRESS)).collect() }
+        let zone_id = cloudflare.add_zone(FakeZone::new(Account::Cloudflare.zone()));
+        Self { faults, cloudflare, zone_id, records: Vec::new() }
     }
 
-    pub(super) fn address_of(&self, name: Name) -> Ipv4Addr {
-        if let Some((_, address)) = self.records.iter().find(|(other, _)| *other == name) {
-            return *address;
+    /// Adds a record, like the user in the provider's dashboard.
+    pub(super) fn add(&mut self, record: AddressRecord) {
+        let AddressRecord { name, address, .. } = record;
+        if name.account.is_readable() {
+            let plain =
+                FakeRecord::new(record.record_type(), &name.to_string(), &address.to_string());
+            let fake = FakeRecord { comment: record.comment, ..plain };
+            self.cloudflare.add_record(name.account.zone(), fake);
+        } else {
+            self.records.push(record);
+        }
+    }
+
+    /// Gives the records with one address another one, like another client. At Cloudflare, they
+    /// keep their identifiers.
+    pub(super) fn replace(&mut self, old: IpAddr, new: IpAddr) {
+        for record in self.records.iter_mut().filter(|record| record.address == old) {
+            record.address = new;
         }
 
-        let contents = self.cloudflare.contents(name.account.zone(), &name.to_string(), "A");
-        assert_eq!(contents.len(), 1, "{name} has {contents:?}");
-        contents[0].parse().expect("an address")
+        let mut records = self.cloudflare.records(Account::Cloudflare.zone());
+        records.retain(|record| record.content == old.to_string());
+        for FakeRecord { id, .. } in records {
+            let request = Request::patch(format!("/zones/{}/dns_records/{id}", self.zone_id))
+                .header("authorization", format!("Bearer {TOKEN}"))
+                .header("content-type", "application/json")
+                .body(json!({ "content": new }).to_string().into())
+                .expect("a valid request");
+            let response = self.answer_as_cloudflare(&request, None);
+            assert!(response.status().is_success(), "{response:?}");
+        }
+    }
+
+    /// The records of a name, in the order of their creation.
+    pub(super) fn records_of(&self, name: Name) -> Vec<AddressRecord> {
+        if !name.account.is_readable() {
+            return self.records.iter().filter(|record| record.name == name).cloned().collect();
+        }
+
+        let mut records = self.cloudflare.records(name.account.zone());
+        records.retain(|record| record.name == name.to_string());
+        let convert = |record: FakeRecord| AddressRecord {
+            name,
+            address: record.content.parse().expect("an address"),
+            comment: record.comment,
+        };
+        records.into_iter().map(convert).collect()
+    }
+
+    pub(super) fn addresses_of(&self, name: Name) -> Vec<IpAddr> {
+        self.records_of(name).iter().map(|record| record.address).collect()
     }
 
     /// Processes a request. The response is `None` if it does not come in time.
@@ -64,7 +127,7 @@ impl Providers {
         http: &Request<Bytes>,
         at: Time,
     ) -> (ProviderRequest, Option<Response<Bytes>>) {
-        let (names, address) = if account.is_readable() {
+        let (names, addresses) = if account.is_readable() {
             self.parse_cloudflare(http)
         } else {
             parse_update(account, http)
@@ -76,7 +139,7 @@ impl Providers {
             fault.account == account && fault.is_active(at) && (has_update || !needs_update)
         };
         let fault = self.faults.iter().find(is_met).copied();
-        let request = ProviderRequest { at, account, names, address, fault };
+        let request = ProviderRequest { at, account, names, addresses, fault };
 
         let kind = fault.map(|fault| fault.kind);
         let own_reply = match kind {
@@ -94,18 +157,21 @@ impl Providers {
         (request, response)
     }
 
-    fn parse_cloudflare(&self, http: &Request<Bytes>) -> (Vec<Name>, Option<Ipv4Addr>) {
+    fn parse_cloudflare(&self, http: &Request<Bytes>) -> (Vec<Name>, Vec<IpAddr>) {
         if http.method() == Method::GET {
-            return (Vec::new(), None);
+            return (Vec::new(), Vec::new());
         }
 
         let text = format!("{} {}", http.uri(), String::from_utf8_lossy(http.body()));
         let mut records = self.cloudflare.records(Account::Cloudflare.zone());
         records.retain(|record| text.contains(&record.id));
-        let is_written = |name: &Name| records.iter().any(|record| record.name == name.to_string());
+        let is_written = |name: &Name| {
+            let is_created = text.contains(&format!("\"{name}\""));
+            is_created || records.iter().any(|record| record.name == name.to_string())
+        };
 
         let names = Account::Cloudflare.names().filter(is_written).collect();
-        (names, text.split('"').find_map(|word| word.parse().ok()))
+        (names, text.split('"').filter_map(|word| word.parse().ok()).collect())
     }
 
     fn answer_as_cloudflare(
@@ -137,7 +203,7 @@ impl Providers {
     }
 
     fn answer_update(&mut self, request: &ProviderRequest) -> Response<Bytes> {
-        let address = request.address.expect("an update has an address");
+        assert!(!request.addresses.is_empty(), "an update has no address: {request:?}");
         let refusal = request.fault.filter(|fault| !applies_updates(fault.kind));
         let is_refused = |name: Name| refusal.is_some_and(|fault| fault.affects(name));
         if let Some(response) = refusal.and_then(refuse_request) {
@@ -145,21 +211,27 @@ impl Providers {
         }
 
         let mut changes = Vec::new();
-        for (name, own) in &mut self.records {
-            if request.names.contains(name) && !is_refused(*name) && *own != address {
-                *own = address;
-                changes.push(*name);
+        for name in request.names.iter().copied().filter(|name| !is_refused(*name)) {
+            for address in &request.addresses {
+                if self.update(name, *address) {
+                    changes.push(name);
+                }
             }
         }
 
+        let [ipv4, ipv6] = [IpAddr::is_ipv4, IpAddr::is_ipv6].map(|is_family| {
+            let address = request.addresses.iter().find(|address| is_family(address));
+            address.map(IpAddr::to_string).unwrap_or_default()
+        });
+        let both = format!("{ipv4},{ipv6}");
         let line = |name: &Name| match (is_refused(*name), changes.contains(name)) {
             (true, _) => "nohost".to_owned(),
-            (false, true) => format!("good {address}"),
-            (false, false) => format!("nochg {address}"),
+            (false, true) => format!("good {}", both.trim_matches(',')),
+            (false, false) => format!("nochg {}", both.trim_matches(',')),
         };
         let body = match (request.account, changes.is_empty()) {
-            (Account::DuckDns, false) => format!("OK\n{address}\n\nUPDATED"),
-            (Account::DuckDns, true) => format!("OK\n{address}\n\nNOCHANGE"),
+            (Account::DuckDns, false) => format!("OK\n{ipv4}\n{ipv6}\nUPDATED"),
+            (Account::DuckDns, true) => format!("OK\n{ipv4}\n{ipv6}\nNOCHANGE"),
             (Account::Dynv6, false) => "addresses updated".to_owned(),
             (Account::Dynv6, true) => "addresses unchanged".to_owned(),
             (Account::EasyDns, _) => "NO_ERROR".to_owned(),
@@ -167,20 +239,33 @@ impl Providers {
         };
         reply(200, body)
     }
+
+    /// Sets the first value of the address's family at a write-only provider, and returns whether
+    /// it has changed. The other values stay.
+    fn update(&mut self, name: Name, address: IpAddr) -> bool {
+        let is_updated = |record: &&mut AddressRecord| {
+            record.name == name && record.address.is_ipv4() == address.is_ipv4()
+        };
+        let Some(record) = self.records.iter_mut().find(is_updated) else {
+            self.add(AddressRecord { name, address, comment: None });
+            return true;
+        };
+        std::mem::replace(&mut record.address, address) != address
+    }
 }
 
 fn applies_updates(kind: FaultKind) -> bool {
     matches!(kind, FaultKind::Slow | FaultKind::NewWording)
 }
 
-fn parse_update(account: Account, http: &Request<Bytes>) -> (Vec<Name>, Option<Ipv4Addr>) {
+fn parse_update(account: Account, http: &Request<Bytes>) -> (Vec<Name>, Vec<IpAddr>) {
     let query: Vec<_> =
         form_urlencoded::parse(http.uri().query().unwrap_or_default().as_bytes()).collect();
     let words = || query.iter().flat_map(|(_, value)| value.split(','));
     let name_of =
         |word: &str| account.names().find(|name| word == name.label || word == name.to_string());
 
-    (words().filter_map(name_of).collect(), words().find_map(|word| word.parse().ok()))
+    (words().filter_map(name_of).collect(), words().filter_map(|word| word.parse().ok()).collect())
 }
 
 /// The reply of a write-only provider that rejects a whole request. `None` if it has a line for

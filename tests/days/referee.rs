@@ -3,14 +3,14 @@
 
 use super::accounts::{Account, Name, all_names};
 use super::clock::{HOUR, MINUTE, SECOND, Time, format_time};
-use super::home::Operation;
+use super::program::Operation;
 use super::providers::{ProviderRequest, Providers};
 use super::reports::{Claim, find_record, is_busy, waits_for_user};
 use super::script::{FaultKind, OLD_ADDRESS, ProviderFault};
 use super::table::{RequestHistory, TIMEOUT, has_failed_for, is_outage, is_outage_fault};
 use super::timeline::{DayOutcome, Promise, Timeline};
 use serde_json::Value;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Range;
 
 /// The time in which the daemon follows a new address.
@@ -167,7 +167,7 @@ impl Referee {
             if has_failed_for(&request, name) || is_outage(&request) {
                 self.names[index].announcement = None;
             }
-            self.note_record(index, providers.address_of(name), &request);
+            self.note_record(index, only_address(providers, name), &request);
         }
         self.history.note_request(request, self.address);
     }
@@ -379,7 +379,7 @@ impl Referee {
         }
 
         let state = &mut self.names[index];
-        let is_repeat = state.was_unclear && request.address == Some(state.address);
+        let is_repeat = state.was_unclear && request.ipv4() == Some(state.address);
         if is_repeat && self.history.has_worked(name) {
             state.repeats.retain(|time| now < time + HOUR);
             state.repeats.push(now);
@@ -427,6 +427,12 @@ impl Referee {
             self.note_breach(index, now, Promise::NoFalseSuccess, &text);
         }
     }
+}
+
+fn only_address(providers: &Providers, name: Name) -> Ipv4Addr {
+    let addresses = providers.addresses_of(name);
+    let [IpAddr::V4(address)] = addresses[..] else { panic!("{name} has {addresses:?}") };
+    address
 }
 
 fn is_too_early(next: Announcement, now: Time) -> bool {

@@ -1,18 +1,21 @@
-//! The sockets of the providers, the address service and DNS. They have no threads of their own,
-//! because the clock may only move once it is certain that they have nothing to do.
+//! The sockets of the providers, the address service, DNS and the notification targets. They have
+//! no threads of their own, because the clock may only move once it is certain that they have
+//! nothing to do.
 
-use super::accounts::{Account, all_names};
+use super::accounts::{Account, Name};
 use super::clock::Time;
 use super::providers::{ProviderRequest, Providers};
 use domain::base::iana::Rcode;
-use domain::base::{Message, MessageBuilder, Name, Rtype};
-use domain::rdata::{A, Ns};
+use domain::base::{Message, MessageBuilder, Name as DnsName, Rtype};
+use domain::rdata::{A, Aaaa, Ns};
+use dynflare_core::address::Family;
 use dynflare_testkit::http_server::reply;
 use dynflare_testkit::lab::{Lab, LabHost};
 use hyper::body::Bytes;
 use hyper::{Request, Response};
+use std::collections::BTreeMap;
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, TcpStream, UdpSocket};
 
 /// The resolver, which is also the name server of all zones.
 pub(super) const NAME_SERVER: Ipv4Addr = Ipv4Addr::new(198, 51, 100, 53);
@@ -20,8 +23,23 @@ const NAME_SERVER_NAME: &str = "ns.example.com";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum WebService {
-    Address,
+    /// Answers with the address of the machine whose name is the path.
+    Address(Family),
     Provider(Account),
+    Webhook,
+    /// Receives pings.
+    Monitor,
+}
+
+/// What the servers have received from the program.
+pub(super) enum ServerEvent {
+    Provider(ProviderRequest),
+    /// The name and the type.
+    DnsQuery(String, Rtype),
+    /// The body.
+    Notification(String),
+    /// The path.
+    Ping(String),
 }
 
 struct Connection {
@@ -32,6 +50,8 @@ struct Connection {
 
 pub(super) struct Servers {
     pub(super) providers: Providers,
+    /// The public addresses of each machine.
+    addresses: BTreeMap<(String, Family), IpAddr>,
     listeners: Vec<(WebService, TcpListener)>,
     connections: Vec<Connection>,
     dns: UdpSocket,
@@ -40,10 +60,13 @@ pub(super) struct Servers {
 impl Servers {
     /// Must be called on the lab's home machine.
     pub(super) fn start(lab: &Lab, providers: Providers) -> Self {
-        let mut services = vec![WebService::Address];
+        let mut services = vec![WebService::Webhook, WebService::Monitor];
+        services.extend([Family::V4, Family::V6].map(WebService::Address));
         services.extend(Account::ALL.map(WebService::Provider));
         let listen = |service| {
-            let listener = TcpListener::bind("127.0.0.1:0").expect("loopback has free ports");
+            let is_ipv6 = service == WebService::Address(Family::V6);
+            let address = if is_ipv6 { "[::1]:0" } else { "127.0.0.1:0" };
+            let listener = TcpListener::bind(address).expect("loopback has free ports");
             listener.set_nonblocking(true).expect("a socket can be set up");
             (service, listener)
         };
@@ -51,7 +74,7 @@ impl Servers {
 
         let dns = lab.udp(LabHost::HOME, &format!("{NAME_SERVER}:53"));
         dns.set_nonblocking(true).expect("a socket can be set up");
-        Self { providers, listeners, connections: Vec::new(), dns }
+        Self { providers, addresses: BTreeMap::new(), listeners, connections: Vec::new(), dns }
     }
 
     pub(super) fn address_of(&self, service: WebService) -> SocketAddr {
@@ -60,30 +83,62 @@ impl Servers {
         listener.local_addr().expect("a bound listener has an address")
     }
 
+    /// The table of an account in the configuration.
+    pub(super) fn account_table(&self, account: Account) -> String {
+        format!(
+            "[providers.{}]\nbase_url = \"http://{}\"\n{}",
+            account.provider(),
+            self.address_of(WebService::Provider(account)),
+            account.credentials()
+        )
+    }
+
+    /// The URL at which a machine learns its public address.
+    pub(super) fn address_url(&self, machine: &str, family: Family) -> String {
+        format!("http://{}/{machine}", self.address_of(WebService::Address(family)))
+    }
+
+    /// Replaces a machine's public address of this family. Its interfaces do not change.
+    pub(super) fn set_address(&mut self, machine: &str, address: IpAddr) {
+        let family = if address.is_ipv4() { Family::V4 } else { Family::V6 };
+        self.addresses.insert((machine.to_owned(), family), address);
+    }
+
     /// Answers all that has arrived, and returns whether there was anything. `note` gets each
-    /// request to a provider, and the records afterwards.
+    /// event, and the records afterwards.
     pub(super) fn serve(
         &mut self,
         now: Time,
-        home_address: Ipv4Addr,
-        mut note: impl FnMut(ProviderRequest, &Providers),
+        mut note: impl FnMut(ServerEvent, &Providers),
     ) -> bool {
-        let mut has_served = self.serve_dns();
+        let mut has_served = self.serve_dns(&mut note);
         has_served |= self.accept();
 
-        let providers = &mut self.providers;
-        self.connections.retain_mut(|Connection { service, stream, input }| {
+        let Self { providers, addresses, connections, .. } = self;
+        connections.retain_mut(|Connection { service, stream, input }| {
             let known = input.len();
             let result = stream.read_to_end(input);
             has_served |= input.len() > known;
 
             while let Some(http) = take_request(input) {
                 let response = match *service {
-                    WebService::Address => Some(reply(200, home_address.to_string())),
+                    WebService::Address(family) => {
+                        let machine = http.uri().path().trim_start_matches('/');
+                        Some(reply(200, addresses[&(machine.to_owned(), family)].to_string()))
+                    }
                     WebService::Provider(account) => {
                         let (request, response) = providers.answer(account, &http, now);
-                        note(request, providers);
+                        note(ServerEvent::Provider(request), providers);
                         response
+                    }
+                    WebService::Webhook => {
+                        let body = String::from_utf8_lossy(http.body()).into_owned();
+                        note(ServerEvent::Notification(body), providers);
+                        Some(reply(200, "OK"))
+                    }
+                    WebService::Monitor => {
+                        note(ServerEvent::Ping(http.uri().path().to_owned()), providers);
+                        Some(reply(200, "OK"))
                     }
                 };
                 if let Some(response) = response {
@@ -108,13 +163,17 @@ impl Servers {
         self.connections.len() > known
     }
 
-    fn serve_dns(&self) -> bool {
+    fn serve_dns(&self, mut note: impl FnMut(ServerEvent, &Providers)) -> bool {
         let mut has_served = false;
         let mut buffer = [0; 1500];
         while let Ok((length, peer)) = self.dns.recv_from(&mut buffer) {
             let query = Message::from_octets(&buffer[..length]).expect("a DNS message");
             self.dns.send_to(&self.answer_query(&query), peer).ok();
             has_served = true;
+
+            let question = query.sole_question().expect("one question");
+            let name = question.qname().to_string().to_lowercase();
+            note(ServerEvent::DnsQuery(name, question.qtype()), &self.providers);
         }
         has_served
     }
@@ -132,16 +191,24 @@ impl Servers {
 
         let is_zone = Account::ALL.iter().any(|account| account.zone() == text);
         if question.qtype() == Rtype::NS && is_zone {
-            let server = Name::vec_from_str(NAME_SERVER_NAME).expect("a name");
+            let server = DnsName::vec_from_str(NAME_SERVER_NAME).expect("a name");
             response.push((owner, 60, Ns::new(server))).expect("a short message");
         }
 
-        let address = match all_names().find(|name| name.to_string() == text) {
-            Some(name) => Some(self.providers.address_of(name)),
-            None => (text == NAME_SERVER_NAME).then_some(NAME_SERVER),
+        let addresses = match Name::find(&text) {
+            Some(name) => self.providers.addresses_of(name),
+            None if text == NAME_SERVER_NAME => vec![NAME_SERVER.into()],
+            None => Vec::new(),
         };
-        if let Some(address) = address.filter(|_| question.qtype() == Rtype::A) {
-            response.push((owner, 60, A::new(address))).expect("a short message");
+        for address in addresses {
+            let result = match (address, question.qtype()) {
+                (IpAddr::V4(address), Rtype::A) => response.push((owner, 60, A::new(address))),
+                (IpAddr::V6(address), Rtype::AAAA) => {
+                    response.push((owner, 60, Aaaa::new(address)))
+                }
+                _ => Ok(()),
+            };
+            result.expect("a short message");
         }
         response.finish()
     }

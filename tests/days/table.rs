@@ -3,7 +3,7 @@
 
 use super::accounts::{Account, Name};
 use super::clock::{HOUR, MINUTE, SECOND, Time};
-use super::home::Operation;
+use super::program::Operation;
 use super::providers::ProviderRequest;
 use super::script::{FaultKind, ProviderFault};
 use std::net::Ipv4Addr;
@@ -43,7 +43,7 @@ impl RequestHistory {
         let is_first = !self
             .requests()
             .any(|other| other.fault == request.fault && earlier.contains(&other.at));
-        let address = request.address.unwrap_or(home_address);
+        let address = request.ipv4().unwrap_or(home_address);
         self.entries.push(Entry { request, address, is_first });
     }
 

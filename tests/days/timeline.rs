@@ -55,7 +55,7 @@ impl Timeline {
 
     pub(super) fn note_request(&mut self, request: &ProviderRequest) {
         let labels: Vec<&str> = request.names.iter().map(|name| name.label).collect();
-        let action = match request.address {
+        let action = match request.ipv4() {
             Some(address) => format!("set {} to {address}", labels.join(" and ")),
             None => "read".to_owned(),
         };
