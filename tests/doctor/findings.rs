@@ -577,7 +577,7 @@ async fn reports_an_unusable_state_directory_and_unreadable_state_without_changi
 }
 
 #[tokio::test]
-async fn detects_another_client_by_its_record_and_by_its_changes() {
+async fn detects_another_client_by_its_changes_and_not_by_its_own_record() {
     let lab = right().await;
     let ran = lab.run(RECORD, &["doctor", "-v"]).await;
     let none = "ok: other-clients: no sign of another client that changes these records";
@@ -586,9 +586,12 @@ async fn detects_another_client_by_its_record_and_by_its_changes() {
     let theirs = FakeRecord::new("A", "home.example.org", "198.51.100.9").comment("dynflare:other");
     let id = lab.cloudflare.add_record("example.org", theirs);
     let ran = exits(lab.run(RECORD, &["doctor", "-v"]).await, 0);
-    let said = "note: other-clients: home.example.org A at cloudflare: the name also has the value \
-                198.51.100.9, which";
-    assert!(about(&ran, "other-clients")[0].starts_with(said), "{}", ran.stdout);
+    assert_eq!(about(&ran, "other-clients"), [none]);
+    assert!(
+        !ran.stdout.contains("198.51.100.9"),
+        "another owner's value is wanted: {}",
+        ran.stdout
+    );
     lab.cloudflare.remove_record(&id);
 
     // The other client repeatedly sets its own address, and each update restores the correct one.

@@ -86,7 +86,8 @@ fn a_record_stays_kept_while_only_another_configuration_updates_it() {
     saving::note_configuration(&mut state, &in_variable(IPV6));
     assert_eq!(notes(&state, &in_file(&[IPV4])), []);
 
-    saving::note_configuration(&mut state, &in_file(&[IPV4, IPV6]));
+    state.note_kept(&key("home"), saving::kept_record(None));
+    saving::note_configuration(&mut state, &in_variable(IPV6));
     assert_eq!(notes(&state, &in_file(&[IPV4])).len(), 1);
 }
 
