@@ -184,6 +184,17 @@ impl SavedState {
         }
     }
 
+    /// Notes that a record no longer has the values that were sent. The time of that write stays,
+    /// so the record is known to be empty, and not new.
+    #[doc(hidden)]
+    pub fn note_record_gone(&mut self, key: &AccountRrSetKey) {
+        if let Some(entry) = self.places.get_mut(key) {
+            entry.published.clear();
+            entry.left_over = None;
+        }
+        self.other_addresses.remove(key);
+    }
+
     /// The last request for a record set.
     pub fn last_push(&self, key: &AccountRrSetKey) -> Option<LastPush> {
         self.places.get(key)?.sent

@@ -7,17 +7,19 @@
 //! 2. [`plan`] decides which records need an update.
 //! 3. [`hold_back`] removes the updates that must wait. [`waits`] says which these are, and until
 //!    when.
-//! 4. [`order`] sends the others.
+//! 4. [`order`] sends the others. [`gone_records`] keeps deleted addresses out of them.
 //! 5. [`responses`] saves the results, and [`refusals`] the failures. Step 3 of later passes and
 //!    rounds reads them.
 //!
-//! The first pass does not wait for DNS, so that a new address goes out at once. DNS can then give
-//! a record a second pass: see [`unclear_updates`], [`restored_names`] and [`corrections`].
+//! Apart from that step, the first pass does not wait for DNS, so that a new address goes out at
+//! once. A record can then get a second pass: see [`unclear_updates`], [`restored_names`] and
+//! [`corrections`].
 
 mod account;
 mod aliases;
 mod corrections;
 mod failure_events;
+mod gone_records;
 mod hold_back;
 mod order;
 mod outdated_failures;
@@ -39,8 +41,11 @@ use crate::round::input::Round;
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::batch::UpdateBatch;
 use account::WriteOnlyAccount;
+use dynflare_core::desired::DesiredRrSet;
+use dynflare_core::record::RrSetKey;
 use dynflare_provider::push::PushAdapter;
 use pass::{PassInput, PushPass};
+use std::collections::BTreeSet;
 
 /// Updates the records of one account.
 pub(super) async fn update<'a>(
@@ -51,17 +56,18 @@ pub(super) async fn update<'a>(
     let mut events = first_pass(account, records).await;
 
     let unclear = unclear_updates::find(account, &events).await;
-    second_pass(account, &unclear, &mut events).await;
+    second_pass(account, unclear, &mut events).await;
 
     let restored = restored_names::find(account, &mut events).await;
-    second_pass(account, &restored, &mut events).await;
+    second_pass(account, restored, &mut events).await;
 
     let mut unchanged = look_at_unchanged(&events).await;
     let lost = corrections::find(account, &mut events, &unchanged);
-    second_pass(account, &lost, &mut events).await;
+    second_pass(account, lost, &mut events).await;
     corrections::look_for_effects(account, &events, &mut unchanged).await;
 
     judge_looks(&mut events, &unchanged);
+    gone_records::end_warnings(account, &mut events).await;
     events
 }
 
@@ -83,7 +89,9 @@ async fn first_pass<'a>(
 
         let batch = UpdateBatch::new(ready, |basis| Ok(plan::decide(account, basis, None)));
         let undecided = batch.undecided.clone();
-        let input = PassInput { targets: batch.targets(), undecided, ..PassInput::default() };
+        let targets = batch.targets();
+        let with_address = keys_with_values(targets.iter().map(|target| &target.desired));
+        let input = PassInput { targets, undecided, with_address, ..PassInput::default() };
         events.extend(batch.finish(run_pass(account, &input).await));
     }
     events
@@ -92,14 +100,15 @@ async fn first_pass<'a>(
 /// Decides again about records that have an event, and replaces what that says about the update.
 async fn second_pass<'a>(
     account: WriteOnlyAccount<'a>,
-    input: &PassInput<'a>,
+    mut input: PassInput<'a>,
     events: &mut RecordEvents<'a>,
 ) {
     if input.targets.is_empty() {
         return;
     }
 
-    for (record, mut second) in run_pass(account, input).await {
+    input.with_address = keys_with_values(events.values().flat_map(|event| &event.desired));
+    for (record, mut second) in run_pass(account, &input).await {
         let Some(first) = events.remove(&record) else { continue };
         // Without a change, what the first pass and DNS have shown about the record still applies.
         if first.outcome.is_unchanged() && second.outcome.is_unchanged() {
@@ -111,6 +120,10 @@ async fn second_pass<'a>(
     }
 }
 
+fn keys_with_values<'d>(desired: impl Iterator<Item = &'d DesiredRrSet>) -> BTreeSet<RrSetKey> {
+    desired.filter(|set| !set.values.is_empty()).map(|set| set.key.clone()).collect()
+}
+
 /// The steps at the top of this file.
 async fn run_pass<'a>(account: WriteOnlyAccount<'a>, input: &PassInput<'a>) -> RecordEvents<'a> {
     outdated_failures::forget(account);
@@ -119,6 +132,7 @@ async fn run_pass<'a>(account: WriteOnlyAccount<'a>, input: &PassInput<'a>) -> R
     plan::plan_updates(&mut pass);
     hold_back::hold_back(&mut pass);
     if !pass.due.is_empty() {
+        gone_records::forget_before_requests(&mut pass).await;
         send_and_save(&mut pass).await;
     }
 

@@ -90,6 +90,17 @@ impl RoundRecord<'_> {
         Ok(answers)
     }
 
+    /// Asks them once for any record of this name at a write-only provider.
+    pub(crate) async fn look_at_name(
+        self,
+        key: &RrSetKey,
+        expected: &[String],
+        deadline: Instant,
+    ) -> DnsAnswers {
+        let access = self.round().dns.as_ref().ok_or(DnsObstacle::NotAsked)?;
+        access.name_servers.look_up(DnsQuestion { zone: None, key, expected, deadline }).await
+    }
+
     /// Whether the provider's proxy answered for the record when it was last read.
     pub(super) fn was_proxied(self) -> bool {
         self.state().details(&self.account_rrset_key()).is_some_and(|details| details.proxied)

@@ -17,6 +17,8 @@ pub(super) struct PassInput<'a> {
     pub(super) targets: Vec<RecordTarget<'a>>,
     /// The other records, whose address is unknown for now.
     pub(super) undecided: BTreeSet<RrSetKey>,
+    /// The records that have a current address, whether they are among the targets or not.
+    pub(super) with_address: BTreeSet<RrSetKey>,
     /// Whether the unclear updates among the targets have been looked up in DNS.
     pub(super) has_looked_up_unclear: bool,
     /// The records whose unclear update DNS shows.

@@ -1,0 +1,187 @@
+//! Forgets the saved address of a family that has no current one, once no name server returns it.
+//! The user has deleted or changed the record then. Without this, a request for the other family
+//! would bring the address back, and the warning about it would never end.
+//!
+//! A wrong decision loses the record, so [`guards`] must allow it. DNS only ever makes Dynflare
+//! forget an address. It never supplies one, because an answer can be forged.
+
+mod guards;
+
+use crate::event::{RecordEvent, RecordOutcome};
+use crate::round::dns::look::{TIME_LIMIT, run_lookups};
+use crate::round::record::{RecordEvents, RoundRecord};
+use crate::round::write_only::account::{WriteOnlyAccount, other_family};
+use crate::round::write_only::pass::PushPass;
+use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
+use dynflare_core::plan::PlanNote;
+use dynflare_core::record::{AccountRrSetKey, RrSetKey};
+use dynflare_provider::push::PushFamilyScope;
+use guards::LookFacts;
+use std::collections::{BTreeMap, BTreeSet};
+use tokio::time::Instant;
+
+/// A record with a saved address, and without a current one.
+struct SavedRecord<'a> {
+    key: AccountRrSetKey,
+    values: Vec<String>,
+    /// What this round has already seen of it in DNS.
+    known_answers: Option<DnsAnswers>,
+    /// The record of the other family, which shows whether DNS follows the provider.
+    witness: RoundRecord<'a>,
+    /// The current address of that record.
+    witness_values: Vec<String>,
+}
+
+/// What DNS has instead of the saved address.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Replacement {
+    Nothing,
+    OtherAddress,
+}
+
+/// Forgets the gone addresses that the due requests for whole names would contain.
+pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
+    let account = pass.account;
+    if account.adapter.limits().per_call != PushFamilyScope::WholeName {
+        return;
+    }
+
+    let due: BTreeSet<&RrSetKey> = pass.due.iter().map(|push| &push.step.key).collect();
+    let mut saved = Vec::new();
+    for push in &pass.due {
+        let Some((_, key)) = other_family(&push.target.key) else { continue };
+        if due.contains(&key.key) || pass.input.with_address.contains(&key.key) {
+            continue;
+        }
+
+        let values = account.accepted_values(&key, &account.state()).unwrap_or_default().to_vec();
+        saved.push(SavedRecord {
+            key,
+            values,
+            known_answers: None,
+            witness: push.target.record,
+            witness_values: push.target.values.clone(),
+        });
+    }
+
+    // An interrupt does not end this wait, because the request goes out in any case.
+    let gone = forget_gone(account, &saved).await;
+    for push in &mut pass.due {
+        if let Some((family, key)) = other_family(&push.target.key)
+            && gone.get(&key) == Some(&Replacement::OtherAddress)
+            && !push.notes.contains(&PlanNote::Replaces(family))
+        {
+            push.notes.push(PlanNote::Replaces(family));
+        }
+    }
+}
+
+/// Ends the warnings about leftover records that are gone.
+pub(super) async fn end_warnings<'a>(account: WriteOnlyAccount<'a>, events: &mut RecordEvents<'a>) {
+    if !events.values().any(|event| event.outcome.is_left_over()) {
+        return;
+    }
+
+    let by_key: BTreeMap<_, _> = events.iter().map(|entry| (entry.0.key(), entry)).collect();
+    let saved: Vec<SavedRecord> =
+        events.iter().filter_map(|(record, event)| left_over(*record, event, &by_key)).collect();
+    let gone = account.context.wait_for_dns(forget_gone(account, &saved)).await;
+
+    for event in events.values_mut() {
+        let RecordOutcome::LeftOver(family, ..) = event.outcome else { continue };
+        let key = event.account_rrset_key();
+        let was_forgotten_earlier = account.state().managed_values(&key).is_empty();
+        if gone.contains_key(&key) || was_forgotten_earlier {
+            event.outcome = RecordOutcome::Absent(family);
+            event.notes.clear();
+        }
+    }
+}
+
+/// The record of an event, if it is left over and the other family can be its witness.
+fn left_over<'a>(
+    record: RoundRecord<'a>,
+    event: &RecordEvent,
+    by_key: &BTreeMap<&RrSetKey, (&RoundRecord<'a>, &RecordEvent)>,
+) -> Option<SavedRecord<'a>> {
+    if !event.outcome.is_left_over() || record.dns_view().is_err() {
+        return None;
+    }
+
+    // DNS needs time for a change. And without any address, this machine is probably offline.
+    let key = event.account_rrset_key();
+    let (witness, witness_event) = by_key.get(&other_family(&key)?.1.key)?;
+    if witness_event.outcome.is_changed() || witness_event.desired_values().is_empty() {
+        return None;
+    }
+
+    let first_looks = record.context.first_look.looks.get(&record.index);
+    let values = record.state().managed_values(&key);
+    Some(SavedRecord {
+        key,
+        values,
+        known_answers: first_looks.and_then(|looks| looks.first()).cloned(),
+        witness: **witness,
+        witness_values: witness_event.desired_values().to_vec(),
+    })
+}
+
+/// Looks up these records as far as the guards allow, and forgets those that are gone.
+async fn forget_gone(
+    account: WriteOnlyAccount<'_>,
+    records: &[SavedRecord<'_>],
+) -> BTreeMap<AccountRrSetKey, Replacement> {
+    let deadline = Instant::now() + TIME_LIMIT;
+    let mut lookups = Vec::new();
+    for record in records {
+        if !record.values.is_empty() && guards::may_look(&look_facts(account, record)) {
+            lookups.push((record.key.clone(), look_up(account, record, deadline)));
+        }
+    }
+
+    let gone = run_lookups(lookups, deadline).await;
+    for key in gone.keys() {
+        account.context.note(|state| state.note_record_gone(key));
+    }
+    gone
+}
+
+fn look_facts(account: WriteOnlyAccount, record: &SavedRecord) -> LookFacts {
+    let has_met_obstacle =
+        matches!(record.witness.dns_state().finding(), Some(DnsFinding::Unknown { .. }));
+
+    let state = account.state();
+    let last_request = state.last_push(&record.key).map(|push| push.at);
+    LookFacts {
+        last_request: last_request.max(state.last_written(&record.key)),
+        publication_time: account.adapter.publication_time().unwrap_or_default().as_secs(),
+        can_see_witness: record.witness.dns_view().is_ok() && !has_met_obstacle,
+        now: account.now(),
+    }
+}
+
+/// `None` unless the record is gone. The witness is only asked then, which is rare.
+async fn look_up(
+    account: WriteOnlyAccount<'_>,
+    record: &SavedRecord<'_>,
+    deadline: Instant,
+) -> Option<Replacement> {
+    let SavedRecord { key, values, known_answers, witness, witness_values } = record;
+    let answers = match known_answers {
+        Some(answers) => answers.clone().ok()?,
+        None => witness.look_at_name(&key.key, values, deadline).await.ok()?,
+    };
+    if !guards::is_missing_everywhere(values, &answers) {
+        return None;
+    }
+
+    let witness_key = witness.account_rrset_key();
+    let accepted = account.accepted_values(&witness_key, &account.state())?.to_vec();
+    let witness_answers = witness.look_at_name(witness.key(), &accepted, deadline).await.ok()?;
+    if !guards::follows_provider(&accepted, witness_values, &witness_answers) {
+        return None;
+    }
+
+    let is_empty = answers.iter().all(|answer| answer.values.is_empty());
+    Some(if is_empty { Replacement::Nothing } else { Replacement::OtherAddress })
+}

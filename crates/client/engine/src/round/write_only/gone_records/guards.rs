@@ -1,0 +1,116 @@
+//! Decides whether DNS proves that a record is gone. Its *witness* is the record of the other
+//! family.
+//!
+//! | guard | without it |
+//! |---|---|
+//! | Its last request is an hour old, plus the provider's time to publish. | Slow DNS looks like a deletion. |
+//! | All answers have the address of the witness. | Private zones and parked domains lose records. |
+//! | The last look at the witness met no obstacle. | Behind a firewall, each update waits for DNS. |
+
+use dynflare_core::record::RrSet;
+use std::slice;
+
+/// How long DNS may lack the values of a request, in seconds.
+const MAX_DNS_LAG: u64 = 60 * 60;
+
+/// What is known before a lookup. Times are in seconds.
+pub(super) struct LookFacts {
+    /// When the record was last sent.
+    pub(super) last_request: Option<u64>,
+    /// The unusually long time that the provider needs to publish, or 0.
+    pub(super) publication_time: u64,
+    /// Whether the witness is compared with DNS, and its last look met no obstacle.
+    pub(super) can_see_witness: bool,
+    pub(super) now: u64,
+}
+
+/// Whether a lookup can prove anything.
+pub(super) fn may_look(facts: &LookFacts) -> bool {
+    let age = facts.last_request.map_or(0, |at| facts.now.saturating_sub(at));
+    facts.can_see_witness && age >= MAX_DNS_LAG + facts.publication_time
+}
+
+/// Whether there are answers, and none of them has a saved value.
+pub(super) fn is_missing_everywhere(saved: &[String], answers: &[RrSet]) -> bool {
+    let is_returned =
+        |value: &String| answers.iter().any(|answer| answer.contains_all(slice::from_ref(value)));
+    !answers.is_empty() && !saved.iter().any(is_returned)
+}
+
+/// Whether all answers have the witness's `accepted` address. Its `current` one proves the same,
+/// and is there first if the router has sent it, or a run that could not save its state.
+pub(super) fn follows_provider(accepted: &[String], current: &[String], answers: &[RrSet]) -> bool {
+    let has = |answer: &RrSet, values: &[String]| !values.is_empty() && answer.contains_all(values);
+    !answers.is_empty()
+        && answers.iter().all(|answer| has(answer, accepted) || has(answer, current))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use dynflare_core::name::DomainName;
+    use dynflare_core::record::{RecordType, RrSetKey};
+
+    const NOW: u64 = 1_800_000_000;
+
+    /// The addresses whose last numbers are these digits.
+    fn values(hosts: &str) -> Vec<String> {
+        hosts.chars().map(|host| format!("192.0.2.{host}")).collect()
+    }
+
+    fn answers(servers: &[&str]) -> Vec<RrSet> {
+        let name = DomainName::parse("home.example.org").expect("a name");
+        let key = RrSetKey { name, rtype: RecordType::A };
+        let answer = |hosts: &&str| RrSet { key: key.clone(), ttl: None, values: values(hosts) };
+        servers.iter().map(answer).collect()
+    }
+
+    #[test]
+    fn a_lookup_needs_an_old_request_and_a_visible_witness() {
+        for (last_request, publication_time, can_see_witness, expected) in [
+            (Some(NOW - 3600), 0, true, true),
+            (Some(NOW - 3599), 0, true, false),
+            (Some(NOW - 3600), 0, false, false),
+            (Some(NOW - 5399), 1800, true, false),
+            (Some(NOW - 5400), 1800, true, true),
+            // The clock was set back.
+            (Some(NOW + 7200), 0, true, false),
+            (None, 0, true, false),
+        ] {
+            let facts = LookFacts { last_request, publication_time, can_see_witness, now: NOW };
+            assert_eq!(may_look(&facts), expected, "{last_request:?}, {publication_time}");
+        }
+    }
+
+    #[test]
+    fn one_server_with_the_saved_address_keeps_it() {
+        for (servers, expected) in [
+            (&["", ""][..], true),
+            (&["2", ""], true),
+            (&["", "1"], false),
+            (&["21"], false),
+            (&[], false),
+        ] {
+            assert_eq!(
+                is_missing_everywhere(&values("1"), &answers(servers)),
+                expected,
+                "{servers:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn each_server_must_have_an_address_of_the_witness() {
+        for (accepted, current, servers, expected) in [
+            ("1", "2", &["1", "1"][..], true),
+            ("1", "2", &["1", "2"], true),
+            ("1", "2", &["1", ""], false),
+            ("1", "2", &["9", "9"], false),
+            ("1", "2", &[], false),
+            ("", "", &["9"], false),
+        ] {
+            let follows = follows_provider(&values(accepted), &values(current), &answers(servers));
+            assert_eq!(follows, expected, "{accepted}, {current}, {servers:?}");
+        }
+    }
+}
