@@ -4,7 +4,7 @@ use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::write_only::pass::{
     PendingPush, PushPass, PushResult, PushTarget, from_saved_state,
 };
-use crate::round::write_only::{failure_events, refusals};
+use crate::round::write_only::{failure_events, refusals, restored_names};
 use dynflare_core::plan::{PushReason, Steps};
 use dynflare_core::saved_state::{FailureSubject, PushCertainty};
 use dynflare_provider::push::{PushOutcome, PushUpdateError};
@@ -56,6 +56,7 @@ pub(super) fn note_accepted(push: &PendingPush) {
     }
 
     state.lift_refusal(key);
+    restored_names::resume_other_family(*account, key, &mut state);
     state.retain_failed_updates(|other, failure| match failure.subject {
         FailureSubject::Account => other.account != key.account,
         FailureSubject::Name => other.account != key.account || other.key.name != key.key.name,

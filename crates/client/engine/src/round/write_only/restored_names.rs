@@ -1,21 +1,36 @@
-//! Resumes the updates of a name that a write-only provider did not know, once DNS has lacked it
-//! and has it again. Free names expire, and their owners confirm them at the provider without
-//! thinking of Dynflare.
+//! Resumes the updates of a name that a write-only provider did not know: once DNS has lacked it
+//! and has it again, or once the provider has accepted its other family. Free names expire, and
+//! their owners confirm them at the provider without thinking of Dynflare.
 
 use crate::event::RecordEvent;
 use crate::round::desired::target::RecordTarget;
 use crate::round::dns::look::look_once_at;
 use crate::round::record::{RecordEvents, RoundRecord};
-use crate::round::write_only::account::WriteOnlyAccount;
+use crate::round::write_only::account::{WriteOnlyAccount, other_family};
 use crate::round::write_only::pass::PassInput;
 use dynflare_core::dns_finding::DnsAnswers;
 use dynflare_core::dns_rule::DnsObservation;
 use dynflare_core::fault::FaultClass;
-use dynflare_core::saved_state::MIN_REPEAT_INTERVAL;
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::saved_state::{MIN_REPEAT_INTERVAL, SavedState};
 use std::collections::BTreeSet;
 
+/// Ends the pause of the other family after an accepted update. Requests for the name would
+/// otherwise keep its old address. A family that has never worked may be the cause of its refusal.
+pub(super) fn resume_other_family(
+    account: WriteOnlyAccount,
+    accepted: &AccountRrSetKey,
+    state: &mut SavedState,
+) {
+    let Some((_, other)) = other_family(accepted) else { return };
+    if account.joins_families() && has_unknown_name(&other, state) && !account.is_new(&other, state)
+    {
+        state.lift_refusal(&other);
+    }
+}
+
 /// Looks up the records whose names the provider has not known. Ends the pauses of those that are
-/// back, and returns them for a second pass.
+/// back, and returns them for a second pass, with those that this round has already resumed.
 pub(super) async fn find<'a>(
     account: WriteOnlyAccount<'a>,
     events: &mut RecordEvents<'a>,
@@ -40,11 +55,11 @@ pub(super) async fn find<'a>(
 
     let mut input = PassInput::default();
     for (&record, event) in &*events {
-        if let Some(desired) = &event.desired
-            && restored.contains(record.name())
-            && is_unknown_name(record, event)
-        {
+        let Some(desired) = &event.desired else { continue };
+        if restored.contains(record.name()) && is_unknown_name(record, event) {
             account.state().lift_refusal(&record.account_rrset_key());
+        }
+        if is_resumed(record, event) {
             input.targets.push(RecordTarget::new(record, desired.clone()));
         }
     }
@@ -74,8 +89,18 @@ fn note_presence(record: RoundRecord, event: &mut RecordEvent, answers: DnsAnswe
 }
 
 fn is_unknown_name(record: RoundRecord, event: &RecordEvent) -> bool {
-    let state = record.state();
-    let refusal = state.refusal(&event.account_rrset_key());
+    event.is_suspended && has_unknown_name(&event.account_rrset_key(), &record.state())
+}
+
+fn has_unknown_name(key: &AccountRrSetKey, state: &SavedState) -> bool {
+    state.refusal(key).is_some_and(|refusal| refusal.suspension.class == FaultClass::NoSuchName)
+}
+
+/// Whether the event reports an unknown name, and that pause has ended since.
+fn is_resumed(record: RoundRecord, event: &RecordEvent) -> bool {
+    let is_for_unknown_name =
+        event.outcome.fault().is_some_and(|fault| fault.class == FaultClass::NoSuchName);
     event.is_suspended
-        && refusal.is_some_and(|refusal| refusal.suspension.class == FaultClass::NoSuchName)
+        && is_for_unknown_name
+        && record.state().refusal(&event.account_rrset_key()).is_none()
 }
