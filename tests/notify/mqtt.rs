@@ -104,7 +104,10 @@ async fn publishes_the_start_and_end_of_a_problem_and_no_unchanged_state() {
     assert_eq!(expect(2), ["news \"failing\"".to_owned(), format!("{below}/problem ON")]);
     notifier.notify_record_health(&[stands(true)]);
     crate::notify::ended(&mut outcomes).await.expect("an unchanged state needs no message");
-    notifier.notify(&[event(HistoryEventDetails::Recovered { since: crate::notify::THEN })]);
+    notifier.notify(&[event(HistoryEventDetails::Recovered {
+        since: crate::notify::THEN,
+        skipped: false,
+    })]);
     crate::notify::ended(&mut outcomes).await.expect("delivered");
     assert_eq!(expect(2), ["news \"recovered\"".to_owned(), format!("{below}/problem OFF")]);
     notifier.stop().await;

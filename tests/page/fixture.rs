@@ -373,7 +373,7 @@ pub(crate) fn past(now: u64) -> Vec<HistoryEvent> {
     ));
     news.push(about(
         3 * DAY - 1_900,
-        HistoryEventDetails::Recovered { since: now - 3 * DAY - 720 },
+        HistoryEventDetails::Recovered { since: now - 3 * DAY - 720, skipped: false },
     ));
     news.sort_by_key(|one| one.at);
     news
@@ -394,7 +394,7 @@ pub(crate) fn all_months(now: u64) -> Vec<(&'static str, DaemonStatus, Vec<Histo
     let daily = (0..=35).rev().map(|days| change(days, 35)).collect();
 
     let mut outage = past(now);
-    let recovery = HistoryEventDetails::Recovered { since: now - 14 * DAY };
+    let recovery = HistoryEventDetails::Recovered { since: now - 14 * DAY, skipped: false };
     outage.push(HistoryEvent::new(
         now - 12 * DAY,
         Some(subject("home.example.org", "A")),

@@ -8,7 +8,7 @@ pub enum HistoryEventKind {
     Changed,
     /// A record is failing.
     Failing,
-    /// A record is up to date again.
+    /// A record no longer fails.
     Recovered,
     /// The user must take action.
     Refused,

@@ -341,11 +341,16 @@ impl RecordTracker {
 
     /// The event for the end of an incident.
     pub(super) fn recovery_event(&self, at: u64, since: u64) -> HistoryEvent {
+        let skipped = matches!(
+            self.status.state,
+            RecordState::Absent | RecordState::LeftOver | RecordState::Grace
+        );
+
         // A warning about DNS is the first one.
         let is_difference =
-            |warning: &RecordWarning| warning.differs || self.dns.warning().is_some();
+            |warning: &RecordWarning| !skipped && (warning.differs || self.dns.warning().is_some());
         let details = match self.complete_status().warnings.into_iter().find(is_difference) {
-            None => HistoryEventDetails::Recovered { since },
+            None => HistoryEventDetails::Recovered { since, skipped },
             Some(warning) => HistoryEventDetails::Warning {
                 cause: format!("updates work again, but {}", warning.cause),
                 hint: warning.hint,

@@ -184,6 +184,7 @@ impl NotificationMessage {
 fn cause_key(event: &HistoryEvent) -> (HistoryEventKind, String) {
     let cause = match &event.details {
         HistoryEventDetails::Options { change, .. } => change,
+        HistoryEventDetails::Recovered { skipped: true, .. } => "skipped",
         details => details.cause().unwrap_or_default(),
     };
     (event.details.kind(), cause.to_owned())

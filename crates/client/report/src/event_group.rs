@@ -97,7 +97,7 @@ mod tests {
     fn recovered(name: &str) -> LogEvent {
         let record =
             RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: "A".into() };
-        let details = HistoryEventDetails::Recovered { since: 1 };
+        let details = HistoryEventDetails::Recovered { since: 1, skipped: false };
         LogEvent::Incident(Box::new(HistoryEvent {
             at: 601,
             record: Some(record),

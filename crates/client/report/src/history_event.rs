@@ -141,10 +141,13 @@ pub enum HistoryEventDetails {
         #[serde(skip)]
         hint: Option<String>,
     },
-    /// The record is up to date again after an incident.
+    /// An incident has ended.
     Recovered {
         /// The start of the incident, in seconds since 1970-01-01 UTC.
         since: u64,
+        /// Whether there is no address for the record now. Otherwise it is up to date again.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        skipped: bool,
     },
     /// The changed configuration is invalid, and the previous one stays active.
     Config {
@@ -193,7 +196,12 @@ impl HistoryEventDetails {
                 format!("failing for {} ({times} in a row): {cause}", duration(since))
             }
             Self::Refused { cause, .. } => format!("not updated: {cause}"),
-            Self::Recovered { since } => format!("up to date again after {}", duration(since)),
+            Self::Recovered { since, skipped: false } => {
+                format!("up to date again after {}", duration(since))
+            }
+            Self::Recovered { since, skipped: true } => {
+                format!("skipped after failing for {}: there is no address for it", duration(since))
+            }
             Self::Config { cause } => {
                 format!("the new configuration is invalid; the previous one stays active: {cause}")
             }

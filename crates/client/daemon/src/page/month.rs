@@ -149,9 +149,8 @@ fn find_problems(page: PageContent<'_>, month: &Range<u64>) -> Vec<Range<u64>> {
 
 fn problem_time(event: &HistoryEvent) -> Option<Range<u64>> {
     match event.details {
-        HistoryEventDetails::Failing { since, .. } | HistoryEventDetails::Recovered { since } => {
-            Some(since..event.at)
-        }
+        HistoryEventDetails::Failing { since, .. }
+        | HistoryEventDetails::Recovered { since, .. } => Some(since..event.at),
         HistoryEventDetails::Refused { .. } | HistoryEventDetails::Config { .. } => {
             Some(event.at..event.at)
         }

@@ -74,7 +74,9 @@ fn take_news(
                 hint: problem.hint.map(|hint| hint.steps().to_owned()),
             })
         }
-        Some(DnsNews::Recovered { since }) => Some(HistoryEventDetails::Recovered { since }),
+        Some(DnsNews::Recovered { since }) => {
+            Some(HistoryEventDetails::Recovered { since, skipped: false })
+        }
         // For other records, a repeat is part of their error or warning.
         None if dns.is_working() && dns.warning().is_none() => {
             let correction =

@@ -88,11 +88,28 @@ fn a_difference_is_notified_once_and_lasts_until_a_server_is_right() {
     ));
     assert_eq!(run(&partly_wrong), (RecordCondition::AwaitsDns, true, 1, None));
 
-    let recovery = HistoryEventDetails::Recovered { since: 1_000 };
+    let recovery = HistoryEventDetails::Recovered { since: 1_000, skipped: false };
     assert_eq!(
         run(&answers(&["203.0.113.7"])),
         (RecordCondition::UpToDate, true, 0, Some(recovery))
     );
+}
+
+#[test]
+fn an_incident_that_ends_with_the_address_is_no_success() {
+    for (state, skipped) in [
+        (RecordState::Changed, false),
+        (RecordState::Unchanged, false),
+        (RecordState::Absent, true),
+        (RecordState::LeftOver, true),
+        (RecordState::Grace, true),
+    ] {
+        let mut tracker = RecordTracker::default();
+        tracker.status.state = state;
+
+        let expected = HistoryEventDetails::Recovered { since: 5, skipped };
+        assert_eq!(tracker.recovery_event(9, 5).details, expected);
+    }
 }
 
 #[test]

@@ -89,7 +89,7 @@ impl Daemon {
                     self.publish_events(&[HistoryEvent::new(
                         now,
                         None,
-                        HistoryEventDetails::Recovered { since },
+                        HistoryEventDetails::Recovered { since, skipped: false },
                     )]);
                 }
             }

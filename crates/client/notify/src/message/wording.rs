@@ -71,7 +71,15 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
         HistoryEventDetails::Refused { cause, .. } => {
             (attention, format!("{full} {was} not updated and {needs} your attention: {cause}"))
         }
-        HistoryEventDetails::Recovered { .. } => {
+        HistoryEventDetails::Recovered { skipped: true, .. } => {
+            let text = format!(
+                "{full} {is} skipped after failing for {}: there is no address for {}",
+                outage(&events),
+                subject.verb("it", "them")
+            );
+            (format!("{short} {is} skipped now"), text)
+        }
+        HistoryEventDetails::Recovered { skipped: false, .. } => {
             let text = format!("{full} {is} up to date again after {}", outage(&events));
             (format!("{short} {is} up to date again"), text)
         }
@@ -134,7 +142,7 @@ fn first_failure(events: &[&HistoryEvent]) -> String {
 /// than a tenth.
 fn outage(events: &[&HistoryEvent]) -> String {
     let durations = events.iter().filter_map(|event| match &event.details {
-        HistoryEventDetails::Recovered { since } => Some(event.at.saturating_sub(*since)),
+        HistoryEventDetails::Recovered { since, .. } => Some(event.at.saturating_sub(*since)),
         _ => None,
     });
     let durations: Vec<u64> = durations.collect();

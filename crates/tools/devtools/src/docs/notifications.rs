@@ -47,7 +47,7 @@ const DELIVERY: &str = "
 
 * A failing record is reported once: after several failures in a row (`failing_after`), or \
 immediately if trying again cannot help. If a reported outage turns into a problem that you have \
-to solve, another message says so. The last message follows when the record is up to date again. \
+to solve, another message says so. The last message follows when the record is up to date again, or skipped. \
 Runs from cron count together.
 * Records that fail for the same reason within five seconds share a message. So do records that \
 have changed, or are up to date again. Programs, MQTT brokers and [some webhooks](#placeholders) \
@@ -150,6 +150,7 @@ Some fields depend on the event:
 | `cause` | for `failing` and `refused`, and for `config` if the configuration is invalid |
 | `hint` | if there is something that you can do |
 | `since` | for `failing` and `recovered` |
+| `skipped` | `true` for `recovered`, if there is no address for the record now |
 | `times` | for `failing` |
 | `what` | `options` for changed options, `warning` for a warning, and `config-right` if the \
 configuration is valid again |
@@ -272,7 +273,7 @@ fn examples() -> Vec<HistoryEvent> {
             cause: "Cloudflare is temporarily unavailable (HTTP 502)".into(),
             hint: Some("wait; Dynflare tries again in 30 s".into()),
         }),
-        news(HistoryEventDetails::Recovered { since: EXAMPLE_TIME }),
+        news(HistoryEventDetails::Recovered { since: EXAMPLE_TIME, skipped: false }),
         news(HistoryEventDetails::Refused {
             cause: "it would remove 3 values, and the limit is 1".into(),
             hint: None,

@@ -44,7 +44,7 @@ fn complete() -> Vec<HistoryEvent> {
             HistoryEventDetails::Failing { times: u32::MAX, since: 1, cause: cause(), hint: None },
         ),
         record_event(4, HistoryEventDetails::Refused { cause: cause(), hint: None }),
-        record_event(5, HistoryEventDetails::Recovered { since: 0 }),
+        record_event(5, HistoryEventDetails::Recovered { since: 0, skipped: false }),
         program_event(6, HistoryEventDetails::Config { cause: cause() }),
         program_event(u64::MAX, HistoryEventDetails::ConfigRight),
     ]
