@@ -384,8 +384,7 @@ impl<'a> RoundWriter<'a> {
     /// replaced.
     fn shows_note(&self, record: &RecordEvent, note: &PlanNote) -> bool {
         let is_useful = match OutcomeKind::of(record) {
-            OutcomeKind::Pending => !matches!(note, PlanNote::Adopted(_)),
-            OutcomeKind::Updated => !matches!(note, PlanNote::Adopted(_) | PlanNote::Replaces(_)),
+            OutcomeKind::Pending | OutcomeKind::Updated => !matches!(note, PlanNote::Adopted(_)),
             OutcomeKind::Outdated => self.detail >= min_detail(&record.outcome),
             OutcomeKind::UpToDate
             | OutcomeKind::Different

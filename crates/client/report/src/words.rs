@@ -134,8 +134,8 @@ pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
             content(observed)
         ),
         PlanNote::Replaces(family) => format!(
-            "each update replaces all addresses of the name, so an {family} address from another \
-             client is deleted"
+            "each update replaces all addresses of the name, so the provider deletes an {family} \
+             address that Dynflare does not update"
         ),
         PlanNote::Delegated(part) => format!(
             "the zone delegates {part} to other name servers, so this record has no effect; update \

@@ -150,6 +150,8 @@ error: cannot update a.example.org A at cloudflare
 the record was not changed
 c.example.org A and d.example.org A: up to date (203.0.113.7)
 note: b.example.org A: the existing record 198.51.100.9 is kept, because it belongs to another owner
+note: b.example.org A: each update replaces all addresses of the name, so the provider deletes an \
+IPv6 address that Dynflare does not update
 note: everyone can read the token
 1 record updated, 1 failed, 2 up to date · IPv4 203.0.113.7 (3 of 4 services agree)";
     assert_eq!(text(update_blocks, &records, &notes, DetailLevel::All), expected);
