@@ -4,7 +4,8 @@
 //! Each [`pass`] takes these steps:
 //!
 //! 1. [`outdated_failures`] forgets the failures that no longer apply.
-//! 2. [`plan`] decides which records need an update.
+//! 2. [`plan`] decides which records need an update. [`other_family`] says what their requests do
+//!    to the other address of the name.
 //! 3. [`hold_back`] removes the updates that must wait. [`waits`] says which these are, and until
 //!    when.
 //! 4. [`order`] sends the others. [`gone_records`] keeps deleted addresses out of them.
@@ -22,6 +23,7 @@ mod failure_events;
 mod gone_records;
 mod hold_back;
 mod order;
+mod other_family;
 mod outdated_failures;
 mod pass;
 mod pauses;

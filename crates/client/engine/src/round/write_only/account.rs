@@ -6,6 +6,7 @@
 use crate::round::context::RoundContext;
 use crate::round::input::Round;
 use crate::round::record::RoundRecord;
+use crate::round::write_only::other_family::{FamilyAddress, OtherFamily};
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -63,6 +64,22 @@ impl<'a> WriteOnlyAccount<'a> {
     /// Whether the provider has accepted no update of this record with the current settings.
     pub(super) fn is_new(self, key: &AccountRrSetKey, state: &SavedState) -> bool {
         self.accepted_values(key, state).is_none()
+    }
+
+    /// The facts about a record, if the other family of its name gets a request.
+    pub(super) fn family_facts<'s>(
+        self,
+        key: &AccountRrSetKey,
+        address: FamilyAddress,
+        state: &'s SavedState,
+    ) -> OtherFamily<'s> {
+        OtherFamily {
+            scope: self.adapter.limits().per_call,
+            address,
+            saved: state.published(key),
+            has_same_settings: !self.is_new(key, state),
+            is_unclear: state.has_unclear_push(key),
+        }
     }
 
     /// Whether the provider has accepted an update of any record with the current settings.

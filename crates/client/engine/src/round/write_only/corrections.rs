@@ -7,11 +7,11 @@ use crate::round::dns::check::{UnchangedRecord, UnchangedRecords};
 use crate::round::dns::look::{TIME_LIMIT, run_lookups};
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
+use crate::round::write_only::other_family::FamilyAddress;
 use crate::round::write_only::pass::PassInput;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding, DnsObstacle};
 use dynflare_core::dns_rule::DnsObservation;
 use dynflare_core::record::{RrSet, RrSetKey};
-use dynflare_provider::push::PushFamilyScope;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -47,7 +47,12 @@ pub(super) fn find<'a>(
             && record.needs_correction(&seen.values, &seen.looks)
         {
             input.in_dns.insert(record, answer.clone());
-            if included_family(account, record).is_some_and(|other| !confirmed.contains(&other)) {
+            if let Some((_, other)) = other_family(&event.account_rrset_key())
+                && !confirmed.contains(&other.key)
+                && account
+                    .family_facts(&other, FamilyAddress::Missing, &account.state())
+                    .is_in_request()
+            {
                 input.with_unconfirmed_family.insert(record);
             }
         }
@@ -58,17 +63,6 @@ pub(super) fn find<'a>(
         }
     }
     input
-}
-
-/// The other address record of the name, if a request for this one contains its saved values.
-fn included_family(account: WriteOnlyAccount, record: RoundRecord) -> Option<RrSetKey> {
-    if account.adapter.limits().per_call != PushFamilyScope::WholeName {
-        return None;
-    }
-
-    let (_, other) = other_family(&record.account_rrset_key())?;
-    let has_values = !account.accepted_values(&other, &record.state())?.is_empty();
-    has_values.then_some(other.key)
 }
 
 /// Whether `update --force` has a reason to send a record again: DNS lacks it, or cannot tell.

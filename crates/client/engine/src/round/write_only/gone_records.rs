@@ -15,7 +15,6 @@ use crate::round::write_only::pass::PushPass;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
-use dynflare_provider::push::PushFamilyScope;
 use guards::LookFacts;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::time::Instant;
@@ -42,10 +41,6 @@ enum Replacement {
 /// Forgets the gone addresses that the due requests for whole names would contain.
 pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
     let account = pass.account;
-    if account.adapter.limits().per_call != PushFamilyScope::WholeName {
-        return;
-    }
-
     let due: BTreeSet<&RrSetKey> = pass.due.iter().map(|push| &push.step.key).collect();
     let mut saved = Vec::new();
     for push in &pass.due {
@@ -54,14 +49,17 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
             continue;
         }
 
-        let values = account.accepted_values(&key, &account.state()).unwrap_or_default().to_vec();
-        saved.push(SavedRecord {
-            key,
-            values,
-            known_answers: None,
-            witness: push.target.record,
-            witness_values: push.target.values.clone(),
-        });
+        let state = account.state();
+        let other = pass.family_facts(&key, &state);
+        if other.is_in_request() {
+            saved.push(SavedRecord {
+                key,
+                values: other.values_to_keep(None).to_vec(),
+                known_answers: None,
+                witness: push.target.record,
+                witness_values: push.target.values.clone(),
+            });
+        }
     }
 
     // An interrupt does not end this wait, because the request goes out in any case.

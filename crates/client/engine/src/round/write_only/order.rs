@@ -88,12 +88,9 @@ fn to_update(
     sent: &BTreeMap<&RrSetKey, &[String]>,
 ) -> PushUpdate {
     let state = pass.account.state();
-    let other_values =
-        other_family(&push.target.key).and_then(|(_, other)| match sent.get(&other.key) {
-            Some(values) => Some(*values),
-            None if pass.blocked.contains(&other.key) => state.published(&other),
-            None => pass.account.accepted_values(&other, &state),
-        });
+    let other_values = other_family(&push.target.key).map(|(_, other)| {
+        pass.family_facts(&other, &state).values_to_keep(sent.get(&other.key).copied())
+    });
 
     PushUpdate {
         zone: push.target.record.zone.clone(),

@@ -4,9 +4,10 @@ use crate::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use crate::round::desired::target::RecordTarget;
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::WriteOnlyAccount;
+use crate::round::write_only::other_family::{FamilyAddress, OtherFamily};
 use dynflare_core::plan::{PlanEffect, PlanNote, PushStep};
 use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
-use dynflare_core::saved_state::{FailedUpdate, LastPush, PushCertainty};
+use dynflare_core::saved_state::{FailedUpdate, LastPush, PushCertainty, SavedState};
 use dynflare_core::waits::{FailedAttempt, FailureKind};
 use dynflare_provider::push::{PushOutcome, PushUpdateError};
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,8 +40,8 @@ pub(super) struct PushPass<'a, 'i> {
     pub(super) due: Vec<PendingPush<'a>>,
     /// The records that are finished.
     pub(super) events: RecordEvents<'a>,
-    /// The records that keep their previous values, because a safety check blocks the new ones.
-    pub(super) blocked: BTreeSet<RrSetKey>,
+    /// What planning has found out about the addresses of the targets.
+    pub(super) addresses: BTreeMap<RrSetKey, FamilyAddress>,
 }
 
 impl<'a, 'i> PushPass<'a, 'i> {
@@ -50,8 +51,22 @@ impl<'a, 'i> PushPass<'a, 'i> {
             input,
             due: Vec::new(),
             events: RecordEvents::new(),
-            blocked: BTreeSet::new(),
+            addresses: BTreeMap::new(),
         }
+    }
+
+    /// The facts about a record, if the other family of its name gets a request in this pass.
+    pub(super) fn family_facts<'s>(
+        &self,
+        key: &AccountRrSetKey,
+        state: &'s SavedState,
+    ) -> OtherFamily<'s> {
+        let address = match self.addresses.get(&key.key) {
+            Some(address) => *address,
+            None if self.input.undecided.contains(&key.key) => FamilyAddress::Undecided,
+            None => FamilyAddress::Missing,
+        };
+        self.account.family_facts(key, address, state)
     }
 
     /// Finishes the due updates without sending them.

@@ -5,17 +5,15 @@ use crate::event::RecordOutcome;
 use crate::round::desired::target::RecordTarget;
 use crate::round::shared::decision::{DecisionBasis, event_without_write, update_or_fault};
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
+use crate::round::write_only::other_family::{FamilyAddress, FamilyRisk};
 use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
 use crate::round::write_only::{failure_events, waits};
-use dynflare_core::address::Family;
 use dynflare_core::decision::{RecordDecision, UpdateDecision, decide_record};
 use dynflare_core::plan::{
     ObservedRecords, PlanNote, PlannedChange, PushReason, RepeatCause, Steps, plan_forced_push,
 };
-use dynflare_core::record::{RrSet, RrSetKey};
+use dynflare_core::record::RrSet;
 use dynflare_core::waits::Wait;
-use dynflare_provider::push::PushFamilyScope;
-use std::collections::BTreeSet;
 
 /// Asks core about a record. `in_dns` is what the name servers return instead of its values.
 pub(super) fn decide(
@@ -30,30 +28,26 @@ pub(super) fn decide(
 
 /// Puts each target of a pass into `due` if it needs an update, and otherwise into `events`.
 pub(super) fn plan_updates(pass: &mut PushPass) {
-    // The records whose values a request for the other family of their name would include.
-    let mut included = BTreeSet::new();
     for target in &pass.input.targets {
         let basis = DecisionBasis::new(target);
         let decision = decide(pass.account, &basis, pass.input.in_dns.get(&target.record));
         let decision =
             update_or_fault(decision).expect("invariant: only a listing needs more checks");
 
-        let is_included = match decision {
-            UpdateDecision::Keep(_) | UpdateDecision::Change(_) | UpdateDecision::Refuse(_) => true,
-            UpdateDecision::DeleteLater(_) => false,
-            // It keeps its previous value, if it has one.
-            UpdateDecision::Block(_) => {
-                pass.blocked.insert(target.desired.key.clone());
-                pass.account.state().published(&basis.key).is_some()
+        let address = match decision {
+            UpdateDecision::Keep(_) | UpdateDecision::Change(_) | UpdateDecision::Refuse(_) => {
+                FamilyAddress::Planned
             }
+            UpdateDecision::Block(_) => FamilyAddress::Blocked,
+            UpdateDecision::DeleteLater(_) => FamilyAddress::Missing,
         };
-        if is_included {
-            included.insert(&target.desired.key);
-        }
+        pass.addresses.insert(target.desired.key.clone(), address);
         queue_or_finish(pass, target, decision);
     }
 
-    protect_other_families(pass, &included);
+    for push in std::mem::take(&mut pass.due) {
+        check_other_family(pass, push);
+    }
 }
 
 /// Creates the update of a record, or else its event. `--force` turns "keep" into an update.
@@ -108,39 +102,25 @@ fn waits_for_user(target: &PushTarget) -> bool {
         && waits::find_wait(target) == Some(Wait::ForUser)
 }
 
-/// At some providers, a request deletes the other family of its name unless that is `included`. If
-/// that family's address may still be detected, the update is not sent. Otherwise, it gets a note.
-fn protect_other_families(pass: &mut PushPass, included: &BTreeSet<&RrSetKey>) {
-    for mut push in std::mem::take(&mut pass.due) {
-        match endangered_family(&push).filter(|(_, other)| !included.contains(other)) {
-            Some((family, other)) if pass.input.undecided.contains(&other) => {
-                // A refusal is the more important news, and lasts longer.
-                let event = match waits::find_wait(&push.target) {
-                    wait @ Some(Wait::ForUser) => failure_events::held_event(&push.target, wait),
-                    _ => push.target.record.event(RecordOutcome::NotAgreed(family)),
-                };
-                pass.events.insert(push.target.record, event);
-            }
-            Some((family, _)) => {
-                push.notes.push(PlanNote::Replaces(family));
-                pass.due.push(push);
-            }
-            None => pass.due.push(push),
+/// Makes an update due again, unless it must wait for the other family of its name.
+fn check_other_family<'a>(pass: &mut PushPass<'a, '_>, mut push: PendingPush<'a>) {
+    let Some((family, other)) = other_family(&push.target.key) else { return pass.due.push(push) };
+    let is_first = push.step.reason == PushReason::First;
+    let risk = pass.family_facts(&other, &pass.account.state()).risk(is_first);
+
+    match risk {
+        FamilyRisk::None => pass.due.push(push),
+        FamilyRisk::MayBeDeleted => {
+            push.notes.push(PlanNote::Replaces(family));
+            pass.due.push(push);
+        }
+        FamilyRisk::AwaitsDetection => {
+            // A refusal is the more important news, and lasts longer.
+            let event = match waits::find_wait(&push.target) {
+                wait @ Some(Wait::ForUser) => failure_events::held_event(&push.target, wait),
+                _ => push.target.record.event(RecordOutcome::NotAgreed(family)),
+            };
+            pass.events.insert(push.target.record, event);
         }
     }
-}
-
-/// The other address record of the name, if this update may delete a value of it that the saved
-/// state does not know.
-fn endangered_family(push: &PendingPush) -> Option<(Family, RrSetKey)> {
-    let account = push.target.account;
-    if account.adapter.limits().per_call != PushFamilyScope::WholeName {
-        return None;
-    }
-    let (family, other) = other_family(&push.target.key)?;
-
-    // After the first request for the name, its values are known unless a result was unclear.
-    let state = account.state();
-    let is_first_request = push.step.reason == PushReason::First && account.is_new(&other, &state);
-    (is_first_request || state.has_unclear_push(&other)).then_some((family, other.key))
 }

@@ -1,0 +1,103 @@
+//! Decides what a request says about the other address family of its name. The engine plans
+//! records, but a request is for a name, and a *whole-name* provider deletes a family that is left
+//! out.
+//!
+//! The first row that applies counts:
+//!
+//! | | the family | the request has |
+//! |---|---|---|
+//! | 1 | has a current address that was not itself refused | that address; if unchanged, only at whole-name providers |
+//! | 2 | is at a provider that keeps what is left out | nothing |
+//! | 3 | is still being detected, and the provider's value is unknown | it waits |
+//! | 4 | has no saved address | nothing |
+//! | 5 | otherwise | the saved address |
+//!
+//! A new address of row 1 is an update of its own, which `hold_back.rs` lets join the request. An
+//! unchanged one equals the saved address. Two rules keep these facts fresh: `gone_records.rs`
+//! forgets an address that the user has deleted, and `restored_names.rs` ends an outdated refusal.
+
+#[cfg(test)]
+mod tests;
+
+use dynflare_provider::push::PushFamilyScope;
+
+/// What a pass knows about the address of the other family.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum FamilyAddress {
+    /// The pass has decided about its values.
+    Planned,
+    /// It has a new address, but a safety check keeps the previous one.
+    Blocked,
+    /// It is still being detected.
+    Undecided,
+    /// It is absent, paused, removed, or not in this pass.
+    Missing,
+}
+
+/// The other family of a name that gets a request.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct OtherFamily<'a> {
+    pub(super) scope: PushFamilyScope,
+    pub(super) address: FamilyAddress,
+    /// The values that the provider has last accepted, with any settings.
+    pub(super) saved: Option<&'a [String]>,
+    /// Whether it has accepted them with the current settings.
+    pub(super) has_same_settings: bool,
+    /// Whether the result of its last request is unclear.
+    pub(super) is_unclear: bool,
+}
+
+/// What a request can do to the other family.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum FamilyRisk {
+    /// It keeps or gets its address.
+    None,
+    /// Row 3: the request waits.
+    AwaitsDetection,
+    /// The request goes out, and deletes an address that the saved state does not know.
+    MayBeDeleted,
+}
+
+impl<'a> OtherFamily<'a> {
+    /// The risk of a request. `is_first` is whether the record that gets it was never accepted.
+    pub(super) fn risk(&self, is_first: bool) -> FamilyRisk {
+        // After the first request for the name, its values are known unless a result was unclear.
+        let is_value_unknown = self.is_unclear || (is_first && self.accepted().is_none());
+        if self.scope != PushFamilyScope::WholeName || !is_value_unknown {
+            return FamilyRisk::None;
+        }
+
+        match self.address {
+            FamilyAddress::Planned => FamilyRisk::None,
+            FamilyAddress::Blocked if self.saved.is_some() => FamilyRisk::None,
+            FamilyAddress::Undecided => FamilyRisk::AwaitsDetection,
+            FamilyAddress::Blocked | FamilyAddress::Missing => FamilyRisk::MayBeDeleted,
+        }
+    }
+
+    /// The values that the family must keep. `just_sent` are those of an earlier request of this
+    /// pass, which the state does not have yet.
+    ///
+    /// Every adapter gets them, because some can only remove both families at once. Only a
+    /// whole-name request contains them.
+    pub(super) fn values_to_keep(&self, just_sent: Option<&'a [String]>) -> &'a [String] {
+        let saved = match self.address {
+            // The safety check has compared the new address with these values.
+            FamilyAddress::Blocked => self.saved,
+            FamilyAddress::Planned | FamilyAddress::Undecided | FamilyAddress::Missing => {
+                self.accepted()
+            }
+        };
+        just_sent.or(saved).unwrap_or_default()
+    }
+
+    /// Whether a request contains the saved address.
+    pub(super) fn is_in_request(&self) -> bool {
+        self.scope == PushFamilyScope::WholeName && !self.values_to_keep(None).is_empty()
+    }
+
+    /// Values from other settings may belong to another account.
+    fn accepted(&self) -> Option<&'a [String]> {
+        if self.has_same_settings { self.saved } else { None }
+    }
+}
