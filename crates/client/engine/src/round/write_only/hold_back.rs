@@ -1,13 +1,7 @@
-//! Removes the updates from a pass that are not sent now:
-//!
-//! | update | then |
-//! |---|---|
-//! | its last result was unclear, and DNS shows it | it counts as accepted |
-//! | its last result was unclear, and DNS may show it | it is left to the second pass |
-//! | it has a wait (`waits.rs`) | it repeats its failure |
-//! | it is one of these two, but the other family of its name is due | see [`joins_other_family`] |
-//! | the round is only a plan | it is shown as pending |
-//! | it was refused, and would share a request with a record that was not | it waits a round |
+//! Removes the updates from a pass that are not sent now. This file gathers the facts about each
+//! update, and [`turn`] decides.
+
+mod turn;
 
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
@@ -16,76 +10,82 @@ use dynflare_core::plan::Steps;
 use dynflare_core::saved_state::FailureSubject;
 use dynflare_core::waits::{Wait, WaitReason};
 use dynflare_provider::push::PushOutcome;
-use std::collections::BTreeSet;
+use itertools::Itertools;
+use turn::{LastFailure, RequestRules, UpdateFacts, UpdateTurn};
 
-/// Applies the table above to the due updates.
+/// Finishes the due updates that DNS already shows, those that must wait, and all in a plan.
 pub(super) fn hold_back(pass: &mut PushPass) {
-    let mut held = Vec::new();
+    let mut updates = Vec::new();
     for push in std::mem::take(&mut pass.due) {
-        let wait = waits::find_wait(&push.target);
-        let awaits_look =
-            !pass.input.has_looked_up_unclear && unclear_updates::can_settle_in_dns(&push.target);
-
         if pass.input.applied.contains(&push.target.record) {
             pass.events.insert(push.target.record, applied_event(push));
-        } else if wait.is_some() || awaits_look {
-            held.push((push, wait));
         } else {
-            pass.due.push(push);
+            updates.push((update_facts(pass, &push), push));
         }
     }
 
-    let due_names: BTreeSet<_> = pass.due.iter().map(|push| push.target.record.name()).collect();
-    for (push, wait) in held {
-        if due_names.contains(push.target.record.name()) && joins_other_family(&push, wait) {
-            pass.due.push(push);
-        } else {
-            pass.events.insert(push.target.record, waiting_event(pass, push, wait));
-        }
+    let rules = request_rules(pass);
+    let by_name =
+        updates.iter().map(|(facts, push)| (push.target.record.name(), *facts)).into_group_map();
+
+    // An update that only joins a request comes after those that cause one.
+    updates.sort_by_key(|(facts, _)| !facts.is_ready());
+    for (facts, push) in updates {
+        let record = push.target.record;
+        let event = match turn::decide(&facts, &by_name[record.name()], rules) {
+            UpdateTurn::Now => {
+                pass.due.push(push);
+                continue;
+            }
+            UpdateTurn::AfterWait => waiting_event(pass, push, facts.wait),
+            UpdateTurn::NextRound => failure_events::held_event(&push.target, None),
+        };
+        pass.events.insert(record, event);
     }
 
-    if pass.account.round().mode.writes() {
-        postpone_retries(pass);
-    } else {
+    if !pass.account.round().mode.writes() {
         pass.finish_all(pending_event);
     }
 }
 
-/// Whether a held update is sent after all, in the request for the other family of its name. That
-/// request might otherwise bring back the old address.
-fn joins_other_family(push: &PendingPush, wait: Option<Wait>) -> bool {
-    let PushTarget { account, key, .. } = &push.target;
-    let is_harmless = push.last_failure.is_some() && !may_be_refused(push);
-    account.joins_families()
-        && (is_harmless || account.state().has_unclear_push(key))
-        && wait.is_none_or(|wait| wait.reason() == Some(WaitReason::Failure))
+fn request_rules(pass: &PushPass) -> RequestRules {
+    let account = pass.account;
+    let has_minimum_interval = !account.adapter.limits().cooldown.is_zero();
+
+    // A plan sends nothing, so no request of it can come too soon.
+    if !account.joins_families() {
+        RequestRules::EachFamilyAlone
+    } else if has_minimum_interval && account.round().mode.writes() {
+        RequestRules::OneRequestPerName
+    } else {
+        RequestRules::FamiliesTogether
+    }
 }
 
-/// Whether the record itself may have caused its last failure.
-fn may_be_refused(push: &PendingPush) -> bool {
-    let Some(failure) = &push.last_failure else { return false };
-    let PushTarget { account, key, .. } = &push.target;
-    if account.is_new(key, &account.state()) {
-        return !failure.is_outage();
+fn update_facts(pass: &PushPass, push: &PendingPush) -> UpdateFacts {
+    let target = &push.target;
+    let is_unclear = target.account.state().has_unclear_push(&target.key);
+    UpdateFacts {
+        wait: waits::find_wait(target),
+        awaits_look: !pass.input.has_looked_up_unclear
+            && unclear_updates::can_settle_in_dns(target),
+        last_failure: last_failure(push),
+        is_unclear,
     }
-    failure.is_known_refusal() && failure.subject != FailureSubject::Account
 }
 
-/// Removes the retries that could make the request for the other family of their name fail. With a
-/// minimum interval, they cannot get a request of their own.
-fn postpone_retries(pass: &mut PushPass) {
-    if !pass.account.joins_families() || pass.account.adapter.limits().cooldown.is_zero() {
-        return;
-    }
+/// A record that has never worked is suspected of every failure except an outage. Any other record
+/// is only suspected of a known refusal that is not about the account.
+fn last_failure(push: &PendingPush) -> LastFailure {
+    let Some(failure) = &push.last_failure else { return LastFailure::None };
+    let PushTarget { account, key, .. } = &push.target;
 
-    let unrefused = pass.due.iter().filter(|push| !may_be_refused(push));
-    let names: BTreeSet<_> = unrefused.map(|push| push.target.record.name()).collect();
-
-    let is_postponed =
-        |push: &mut PendingPush| may_be_refused(push) && names.contains(push.target.record.name());
-    for PendingPush { target, .. } in pass.due.extract_if(.., is_postponed) {
-        pass.events.insert(target.record, failure_events::held_event(&target, None));
-    }
+    let is_suspected = if account.is_new(key, &account.state()) {
+        !failure.is_outage()
+    } else {
+        failure.is_known_refusal() && failure.subject != FailureSubject::Account
+    };
+    if is_suspected { LastFailure::MayBeOwnFault } else { LastFailure::OtherCause }
 }
 
 /// The event of an update that is not sent now. A minimum interval is no failure for a plan, nor

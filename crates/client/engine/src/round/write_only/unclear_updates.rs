@@ -3,6 +3,8 @@
 //!
 //! The first pass of a round holds such an update back, so that no new address waits for the look.
 
+mod value_history;
+
 use crate::round::desired::target::RecordTarget;
 use crate::round::dns::look::look_once_at;
 use crate::round::record::{RecordEvents, RoundRecord};
@@ -10,10 +12,7 @@ use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::pass::{PassInput, PushTarget};
 use dynflare_core::record::RrSet;
 use std::collections::BTreeSet;
-
-/// How long DNS may show old values after an update, in seconds. It is generous, because a false
-/// success is worse than a repeat.
-const MAX_DNS_LAG: u64 = 60 * 60;
+use value_history::ValueHistory;
 
 /// Looks up the unclear updates that the first pass has held back. The second one takes those for
 /// accepted that all answers show, and sends the others if they are due.
@@ -80,25 +79,20 @@ pub(super) fn can_settle_in_dns(PushTarget { account, record, key, values }: &Pu
 
 /// Whether DNS may have these values from an earlier time. The answers prove nothing then.
 fn may_be_stale(record: RoundRecord, values: &[String], answers: &[RrSet]) -> bool {
-    let key = record.account_rrset_key();
-    let delay = MAX_DNS_LAG + record.dns_facts(values, None).publication_time.unwrap_or(0);
+    let publication_time = record.dns_facts(values, None).publication_time.unwrap_or(0);
 
+    let key = record.account_rrset_key();
     let state = record.state();
     let attempt = state.failed_update(&key).and_then(|update| update.attempt.as_ref());
     let Some(attempt) = attempt else { return true };
-    let changes = state.changes(&key);
 
-    let have_returned = changes.iter().any(|change| change.from == values)
-        || values.iter().all(|value| attempt.other_values.contains(value))
-        || (attempt.other_values_at.is_some() && state.published(&key) == Some(values));
-    if have_returned && answers.len() == 1 {
-        // This server may never have got the values in between.
-        return true;
-    }
-
-    // A repeat adds no values, but may have replaced those of an unclear update.
-    let follows_repeat = changes.last().is_some_and(|change| change.to.is_empty());
-    let previous_update = attempt.other_values_at.max(state.last_written(&key));
-    let may_lag = previous_update.is_some_and(|at| at.abs_diff(record.now()) < delay);
-    may_lag && (have_returned || follows_repeat)
+    let history = ValueHistory {
+        values,
+        accepted: state.published(&key),
+        accepted_at: state.last_written(&key),
+        accepted_changes: state.changes(&key),
+        other_failed_values: &attempt.other_values,
+        other_failure_at: attempt.other_values_at,
+    };
+    history.may_be_stale(answers.len(), publication_time, record.now())
 }
