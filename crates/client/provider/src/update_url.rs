@@ -2,72 +2,63 @@
 //!
 //! A provider is a TOML file in this folder. `docs/reference/own-provider.md` describes the
 //! format, and `docs/development/providers.md` the additional keys.
-//! `adapter` turns updates into requests according to such a definition.
 //! The caller decides which updates are needed.
+//!
+//! Each step only uses those above it, and the files form no cycle:
+//!
+//! | step | files |
+//! |---|---|
+//! | the definition, as data | `definition`, `stored_definition`, `stored_values`, `request_variant`, `reply_rule`, `template` |
+//! | reading a reply | `reply`, `dyndns2`, `parsed_reply` |
+//! | checking and loading | `load`, `check`, `definition_error` |
+//! | the built-in providers | `info`, `builtins` |
+//! | building a request | `account`, `call_plan`, `request`, `call` |
+//! | sending updates | `adapter`, `settings_text` |
 
+mod account;
 mod adapter;
+mod builtins;
 mod call;
+mod call_plan;
 mod check;
 mod definition;
+mod definition_error;
 mod dyndns2;
 mod info;
+mod load;
+mod parsed_reply;
 mod reply;
+mod reply_rule;
+mod request;
+mod request_variant;
 mod settings_text;
 mod stored_definition;
+mod stored_values;
 mod template;
 #[cfg(test)]
 mod tests;
 
-pub(super) use adapter::servers;
-pub use adapter::{UpdateUrlAccountError, UpdateUrlAdapter, check_account};
-pub use definition::{
-    CredentialReach, DefinitionError, ReplyMeaning, UpdateUrlDefinition, UpdateUrlField,
-};
+pub(super) use account::servers;
+pub use account::{UpdateUrlAccountError, check_account};
+pub use adapter::UpdateUrlAdapter;
+pub(super) use builtins::builtin;
+pub use definition::UpdateUrlDefinition;
+pub use definition_error::DefinitionError;
 pub use info::OWN;
 pub(super) use info::{all as infos, find as info, with_variables};
+pub use reply_rule::ReplyMeaning;
+pub use stored_definition::{CredentialReach, UpdateUrlField};
 
 use crate::{Adapter, ProviderAccount};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_net::Network;
-use std::sync::{Arc, OnceLock};
-
-/// The ID and the TOML text of each built-in definition, sorted by ID. `build.rs` lists them.
-const ROWS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/update_urls.rs"));
-
-/// The built-in definitions. They are parsed on demand, because most runs need only one.
-static DEFINITIONS: [OnceLock<UpdateUrlDefinition>; ROWS.len()] =
-    [const { OnceLock::new() }; ROWS.len()];
-
-fn definition_at(index: usize) -> &'static UpdateUrlDefinition {
-    let parse = || UpdateUrlDefinition::parse(ROWS[index].1);
-    DEFINITIONS[index]
-        .get_or_init(|| parse().expect("invariant: tests parse every built-in definition"))
-}
-
-/// The built-in definition with this ID.
-pub(super) fn builtin(id: &str) -> Option<&'static UpdateUrlDefinition> {
-    ROWS.iter().position(|(row_id, _)| *row_id == id).map(definition_at)
-}
+use std::sync::Arc;
 
 /// A copy of the built-in definition with this ID.
 pub fn find(id: &str) -> Option<UpdateUrlDefinition> {
     builtin(id).cloned()
-}
-
-/// The built-in definition for this server, if it supports dyndns2 at the usual path.
-fn definition_of_server(server: &str) -> Option<&'static UpdateUrlDefinition> {
-    if server.is_empty() {
-        return None;
-    }
-
-    // Searching the text avoids parsing every definition.
-    let url = format!("\nurl = \"https://{server}/nic/update\"\n");
-    let index = ROWS.iter().position(|(_, text)| text.contains(&url))?;
-
-    let definition = definition_at(index);
-    if definition.stored.closed.is_some() { None } else { Some(definition) }
 }
 
 /// What one set of credentials of this provider can update.

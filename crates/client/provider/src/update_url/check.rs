@@ -1,12 +1,13 @@
 //! Checks the content of a definition: it must be complete, and every part of it must be used.
 
 use crate::push::PushFamilyScope;
-use crate::update_url::adapter::{CONTACT, GRANULARITY};
-use crate::update_url::definition::{
-    CredentialReach, DefinitionError, DefinitionErrors, PerFamily, QueryParameterValue,
-    RequestVariant, UpdateUrlDefinition, UrlBase, duration,
-};
-use crate::update_url::reply::{ProviderReply, ReplyExample};
+use crate::update_url::definition::{CONTACT, GRANULARITY, UpdateUrlDefinition};
+use crate::update_url::definition_error::{DefinitionError, DefinitionErrors};
+use crate::update_url::reply::ProviderReply;
+use crate::update_url::reply_rule::ReplyExample;
+use crate::update_url::request_variant::{PerFamily, QueryParameterValue, RequestVariant, UrlBase};
+use crate::update_url::stored_definition::CredentialReach;
+use crate::update_url::stored_values::{duration, parse_evidence};
 use crate::update_url::template::{UpdateUrlPlaceholder, UpdateUrlTemplate};
 use dynflare_core::address::Family;
 use dynflare_net::base_url::UrlScheme;
@@ -79,7 +80,7 @@ fn check_identity(definition: &UpdateUrlDefinition, errors: &mut DefinitionError
     if definition.name.trim().is_empty() {
         errors.add("name", "must not be empty");
     }
-    if crate::update_url::info::parse_evidence(&definition.stored.verified).is_none() {
+    if parse_evidence(&definition.stored.verified).is_none() {
         let expected = r#"expected "documentation", "hearsay", "recorded YEARS" or "server WHICH""#;
         errors.add("verified", expected);
     }

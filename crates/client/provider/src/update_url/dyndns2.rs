@@ -7,11 +7,11 @@
 //! order of the request. A reply about the whole account has only one line.
 
 use crate::push::ReplyScope;
-use crate::update_url::definition::{
-    PerFamily, QueryParameter, QueryParameterValue, UpdateUrlField,
-};
-use crate::update_url::reply::{ParsedReply, ReplyExample};
-use crate::update_url::stored_definition::ReplyMeaning;
+use crate::update_url::parsed_reply::ParsedReply;
+use crate::update_url::reply_rule::{ReplyExample, ReplyMeaning};
+use crate::update_url::request_variant::{PerFamily, QueryParameter, QueryParameterValue};
+use crate::update_url::stored_definition::UpdateUrlField;
+use crate::update_url::stored_values::duration;
 use dynflare_core::address::Family;
 use dynflare_core::quantity::pluralize;
 use dynflare_net::encoding::is_decimal;
@@ -230,7 +230,7 @@ fn parse_wait(code: &str) -> Option<Duration> {
     if !is_decimal(digits) {
         return None;
     }
-    let wait = crate::update_url::definition::duration(rest).ok()?;
+    let wait = duration(rest).ok()?;
     Some(wait.min(MAX_WAIT))
 }
 

@@ -4,11 +4,11 @@ use crate::info::{
     ADDRESSES, AccountField, AdapterKind, FieldChoice, ProviderCapabilities, ProviderFeature,
     ProviderInfo, ProviderTestEvidence, PublicationKind, variable_name,
 };
-use crate::update_url::ROWS;
-use crate::update_url::definition::{
-    RequestVariant, UpdateUrlDefinition, UpdateUrlField, WildcardHandling,
-};
-
+use crate::update_url::builtins::{ROWS, definition_at};
+use crate::update_url::definition::UpdateUrlDefinition;
+use crate::update_url::request_variant::{RequestVariant, WildcardHandling};
+use crate::update_url::stored_definition::UpdateUrlField;
+use crate::update_url::stored_values::parse_evidence;
 use dynflare_core::record::RecordType;
 use std::sync::OnceLock;
 
@@ -65,25 +65,7 @@ pub(crate) fn with_variables(names: &[&str]) -> impl Iterator<Item = &'static Pr
 }
 
 fn info_at(index: usize) -> &'static ProviderInfo {
-    INFOS[index].get_or_init(|| provider_info(crate::update_url::definition_at(index)))
-}
-
-/// Parses what a definition was tested against; `None` if the text has an unknown format.
-pub(super) fn parse_evidence(text: &str) -> Option<ProviderTestEvidence> {
-    match text {
-        "documentation" => return Some(ProviderTestEvidence::Documentation),
-        "hearsay" => return Some(ProviderTestEvidence::OtherClients),
-        _ => {}
-    }
-
-    let (kind, description) = text.split_once(' ')?;
-    // The rows of the registry have a static lifetime.
-    let leak = |text: &str| &*text.to_owned().leak();
-    match kind {
-        "recorded" => Some(ProviderTestEvidence::Recorded(leak(description))),
-        "server" => Some(ProviderTestEvidence::Servers(leak(description))),
-        _ => None,
-    }
+    INFOS[index].get_or_init(|| provider_info(definition_at(index)))
 }
 
 fn provider_info(definition: &'static UpdateUrlDefinition) -> ProviderInfo {

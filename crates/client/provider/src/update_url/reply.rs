@@ -2,61 +2,17 @@
 //! definition is like it, and finally by the HTTP status.
 
 use crate::info::without_remark;
-use crate::push::{PushOutcome, PushUpdateError, RedirectedUpdate, RefusalKind, ReplyScope};
-use crate::update_url::definition::{UpdateUrlDefinition, duration};
+use crate::push::{PushOutcome, RedirectedUpdate, RefusalKind, ReplyScope};
+use crate::update_url::definition::UpdateUrlDefinition;
 use crate::update_url::dyndns2;
-use crate::update_url::stored_definition::ReplyMeaning;
+use crate::update_url::parsed_reply::ParsedReply;
+use crate::update_url::reply_rule::{EchoRule, ReplyMeaning, ReplyRule};
+use crate::update_url::stored_values::duration;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::suspension::SuspensionPeriod;
 use itertools::Itertools;
-use serde::Deserialize;
 use std::net::IpAddr;
 use std::time::Duration;
-
-/// Rules only examine this many octets of a reply.
-const MAX_EXAMINED: usize = 64 * 1024;
-
-/// Whether a successful reply must repeat the addresses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(expecting = "expected true, false or \"if-any\"")]
-pub(super) enum EchoRule {
-    /// Only if the reply contains addresses at all.
-    #[serde(rename = "if-any")]
-    IfAny,
-    #[serde(untagged)]
-    Always(bool),
-}
-
-/// The meaning of the replies that meet all of its conditions.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(
-    deny_unknown_fields,
-    expecting = "a table such as { equals = \"ok\", means = \"updated\" }"
-)]
-pub(super) struct ReplyRule {
-    status: Option<HttpStatuses>,
-    equals: Option<TextOrList>,
-    prefix: Option<TextOrList>,
-    contains: Option<TextOrList>,
-    means: ReplyMeaning,
-    pub(super) wait: Option<String>,
-    about: Option<ReplyScope>,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(untagged, expecting = "expected an HTTP status or a list of them")]
-enum HttpStatuses {
-    One(u16),
-    Several(Vec<u16>),
-}
-
-#[derive(Clone, Debug, Deserialize)]
-#[serde(untagged, expecting = "expected a string or a list of strings")]
-enum TextOrList {
-    One(String),
-    Several(Vec<String>),
-}
 
 /// The parts of a reply that rules examine.
 #[derive(Debug)]
@@ -64,30 +20,6 @@ pub(super) struct ProviderReply<'a> {
     pub(super) status: u16,
     pub(super) body: &'a str,
     pub(super) retry_after: Option<Duration>,
-}
-
-/// The meaning of a reply for one name.
-#[derive(Clone, Debug)]
-pub(super) struct ParsedReply {
-    /// `None` if it is unclear.
-    pub(super) meaning: Option<ReplyMeaning>,
-    pub(super) scope: ReplyScope,
-    pub(super) wait: Option<Duration>,
-    /// Dynflare's description. `{provider}` stands for the provider's name.
-    pub(super) description: String,
-    /// The provider's text.
-    pub(super) message: String,
-}
-
-/// An example reply and its expected meaning.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a table such as { body = \"ok\", means = \"updated\" }")]
-pub(super) struct ReplyExample {
-    pub(super) body: String,
-    /// 200 by default.
-    pub(super) status: Option<u16>,
-    pub(super) means: ReplyMeaning,
-    pub(super) wait: Option<String>,
 }
 
 impl UpdateUrlDefinition {
@@ -292,48 +224,6 @@ fn addresses(text: &str) -> Vec<IpAddr> {
     words.filter_map(|word| word.parse().ok()).collect()
 }
 
-impl TextOrList {
-    /// Whether one of the texts, in lower case, meets the condition.
-    fn any(&self, is_match: impl Fn(&str) -> bool) -> bool {
-        let texts = match self {
-            Self::One(one) => std::slice::from_ref(one),
-            Self::Several(several) => several,
-        };
-        texts.iter().any(|text| is_match(&text.trim().to_ascii_lowercase()))
-    }
-}
-
-impl ReplyRule {
-    /// Whether it matches every reply, because it has no condition.
-    pub(super) fn is_catch_all(&self) -> bool {
-        self.statuses().is_empty()
-            && self.equals.is_none()
-            && self.prefix.is_none()
-            && self.contains.is_none()
-    }
-
-    fn statuses(&self) -> &[u16] {
-        match &self.status {
-            None => &[],
-            Some(HttpStatuses::One(status)) => std::slice::from_ref(status),
-            Some(HttpStatuses::Several(several)) => several,
-        }
-    }
-
-    fn matches(&self, status: u16, body: &str) -> bool {
-        let mut end = MAX_EXAMINED.min(body.len());
-        while !body.is_char_boundary(end) {
-            end -= 1;
-        }
-        let body = body[..end].to_ascii_lowercase();
-
-        (self.statuses().is_empty() || self.statuses().contains(&status))
-            && self.equals.as_ref().is_none_or(|texts| texts.any(|text| body == text))
-            && self.prefix.as_ref().is_none_or(|texts| texts.any(|text| body.starts_with(text)))
-            && self.contains.as_ref().is_none_or(|texts| texts.any(|text| body.contains(text)))
-    }
-}
-
 /// Whether a reply with this meaning is about the account or one name, unless the rule specifies
 /// it.
 fn default_scope(meaning: ReplyMeaning) -> ReplyScope {
@@ -376,61 +266,4 @@ fn by_status(reply: &ProviderReply<'_>) -> ParsedReply {
     };
     let scope = meaning.map_or(ReplyScope::Name, default_scope);
     ParsedReply { wait: reply.retry_after, ..ParsedReply::new(meaning, scope, description, body) }
-}
-
-impl ParsedReply {
-    /// A reply that does not ask to wait.
-    pub(super) fn new(
-        meaning: Option<ReplyMeaning>,
-        scope: ReplyScope,
-        description: &str,
-        message: &str,
-    ) -> Self {
-        Self {
-            meaning,
-            scope,
-            wait: None,
-            description: description.to_owned(),
-            message: message.to_owned(),
-        }
-    }
-
-    /// Makes this a reply that cannot be interpreted, for this reason.
-    pub(super) fn doubted(self, description: String) -> Self {
-        Self { meaning: None, description, ..self }
-    }
-
-    /// Converts the reply into the result of the update. The caller masks secrets in the text.
-    pub(super) fn into_result(self, status: u16) -> Result<PushOutcome, PushUpdateError> {
-        let class = match self.meaning {
-            Some(ReplyMeaning::Updated) => return Ok(PushOutcome::Updated),
-            Some(ReplyMeaning::Unchanged) => return Ok(PushOutcome::Unchanged),
-            Some(ReplyMeaning::Denied) => FaultClass::Denied,
-            Some(ReplyMeaning::NoSuchName) => FaultClass::NoSuchName,
-            Some(ReplyMeaning::Abuse) => FaultClass::Barred,
-            Some(ReplyMeaning::Rejected) => FaultClass::Invalid,
-            Some(ReplyMeaning::RetryLater) if (500..600).contains(&status) => {
-                FaultClass::Unavailable
-            }
-            Some(ReplyMeaning::RetryLater) => FaultClass::RateLimited,
-            None if status == 403 => FaultClass::Denied,
-            None => FaultClass::Unexpected,
-        };
-        let suspension = match self.meaning {
-            Some(ReplyMeaning::RetryLater) => self.wait.map(SuspensionPeriod::For),
-            Some(_) => Some(SuspensionPeriod::UntilChanged),
-            None => None,
-        };
-
-        let mut fault = Fault::new(class, self.description)
-            .with_status(format!("HTTP {status}"))
-            .with_retry_after(self.wait);
-        if self.meaning.is_none() && status == 403 {
-            fault = fault.with_hint("look for a proxy or a firewall that blocks the request");
-        }
-        if !self.message.is_empty() {
-            fault = fault.with_reply(self.message);
-        }
-        Err(PushUpdateError { scope: self.scope, suspension, ..PushUpdateError::retryable(fault) })
-    }
 }

@@ -2,11 +2,10 @@
 //! [`crate::settings_text`].
 
 use crate::settings_text::{base_url, list, option, quoted};
-use crate::update_url::definition::{
-    OfflineRequest, PerFamily, QueryParameter, QueryParameterValue, RequestVariant, UrlBase,
-    UrlTemplate, WildcardHandling,
+use crate::update_url::request_variant::{
+    OfflineRequest, OfflineRequestFamilies, PerFamily, QueryParameter, QueryParameterValue,
+    RequestVariant, UrlBase, UrlTemplate, WildcardHandling,
 };
-use crate::update_url::stored_definition::OfflineRequestFamilies;
 use crate::update_url::template::UpdateUrlTemplate;
 use dynflare_net::http::header::HeaderName;
 

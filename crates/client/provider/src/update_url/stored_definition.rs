@@ -1,14 +1,14 @@
 //! The TOML structure of a definition, before its content is checked.
 //!
-//! Parts that need no conversion have the types of `definition` and `reply`, and are used from
-//! here. Unknown keys are errors. `docs/reference/own-provider.md` explains the keys.
+//! Parts that need no conversion have the types of `request_variant` and `reply_rule`, and are used
+//! from here. Unknown keys are errors. `docs/reference/own-provider.md` explains the keys.
 
 use crate::info::ProviderFeature;
 use crate::push::PushFamilyScope;
-use crate::update_url::definition::{
-    DefinitionError, OfflineRequest, PerFamily, QueryParameter, UpdateUrlField, WildcardHandling,
+use crate::update_url::reply_rule::{EchoRule, ReplyExample, ReplyMeaning, ReplyRule};
+use crate::update_url::request_variant::{
+    OfflineRequest, PerFamily, QueryParameter, WildcardHandling,
 };
-use crate::update_url::reply::{EchoRule, ReplyExample, ReplyRule};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -168,38 +168,6 @@ pub(super) enum StoredDefinitionFamily {
     Ipv6,
 }
 
-/// Which addresses the removal request deletes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(super) enum OfflineRequestFamilies {
-    /// Only those of one family.
-    One,
-    /// Those of both families.
-    Both,
-    /// Only the IPv4 address. The IPv6 address cannot be removed.
-    Ipv4,
-}
-
-/// The meaning of a reply.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum ReplyMeaning {
-    /// The addresses were updated.
-    Updated,
-    /// The provider already had these addresses.
-    Unchanged,
-    /// The credentials were rejected.
-    Denied,
-    /// The name does not exist, or it belongs to another account.
-    NoSuchName,
-    /// The account or name is blocked for abuse.
-    Abuse,
-    /// The provider asks to retry later.
-    RetryLater,
-    /// The request is invalid, and repeating it will not help.
-    Rejected,
-}
-
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a table such as { cooldown = \"5m\" }")]
 pub(super) struct StoredLimits {
@@ -231,6 +199,49 @@ pub(super) enum StoredField {
     Full(UpdateUrlField),
 }
 
+/// A credential or another setting of the account.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct UpdateUrlField {
+    /// Its key in the configuration.
+    #[serde(skip)]
+    pub key: String,
+    /// What it is and where the user finds it.
+    #[serde(rename = "about")]
+    pub description: String,
+    /// Whether it must be masked.
+    #[serde(default = "is_secret_by_default")]
+    pub secret: bool,
+    /// Whether an account may omit it.
+    #[serde(default)]
+    pub optional: bool,
+    /// Environment variables that can set it, in addition to `ID_KEY`.
+    #[serde(default)]
+    pub env: Vec<String>,
+    /// Earlier keys of the field, which remain valid.
+    #[serde(default, rename = "formerly")]
+    pub aliases: Vec<String>,
+}
+
+fn is_secret_by_default() -> bool {
+    true
+}
+
+impl UpdateUrlField {
+    /// A secret that every account needs.
+    pub(super) fn required_secret(key: &str, description: &str) -> Self {
+        let (key, description) = (key.to_owned(), description.to_owned());
+        Self {
+            key,
+            description,
+            secret: true,
+            optional: false,
+            env: Vec::new(),
+            aliases: Vec::new(),
+        }
+    }
+}
+
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a table with `url`, `query` or other keys of a request")]
 pub(super) struct StoredRequestVariant {
@@ -241,54 +252,4 @@ pub(super) struct StoredRequestVariant {
     pub(super) basic: Option<String>,
     #[serde(default)]
     pub(super) headers: Vec<(String, String)>,
-}
-
-/// Converts a parse error, with its key if it is known.
-pub(super) fn unreadable(error: &toml::de::Error) -> Vec<DefinitionError> {
-    let error_text = error.to_string();
-    let message = error_text.trim();
-    let missing_key =
-        error.message().strip_prefix("missing field `").and_then(|rest| rest.strip_suffix('`'));
-
-    // For a table that was parsed before, the message ends with the full key.
-    let (description, key) = match (message.rsplit_once("\nin `"), missing_key) {
-        (Some((description, keys)), _) => (description, keys.trim_end_matches('`')),
-        (None, Some(key)) if error.span().is_none_or(|span| span.start == 0) => ("missing", key),
-        (None, _) => (message, "definition"),
-    };
-
-    vec![DefinitionError {
-        key: key.to_owned(),
-        message: plain_words(description),
-        unknown_word: unknown_word(error.message()),
-    }]
-}
-
-/// Replaces serde's terms for types, such as `sequence` and `unit variant`.
-fn plain_words(message: &str) -> String {
-    let expected = match message.split_once(", expected ") {
-        Some((found, expected)) if found.starts_with("invalid ") => expected,
-        _ => return message.to_owned(),
-    };
-    let expected = match expected {
-        "a boolean" => "true or false",
-        "a sequence" => "a list",
-        "a tuple of size 2" => "a pair such as [\"key\", \"value\"]",
-        "string only" => "a string",
-        "u16" | "usize" | "a nonzero usize" => "a positive number",
-        other => other,
-    };
-    format!("expected {expected}")
-}
-
-/// The unknown word in a serde message, and the known words; `None` for other errors.
-fn unknown_word(message: &str) -> Option<(String, Vec<String>)> {
-    let (_, rest) = message
-        .split_once("unknown field `")
-        .or_else(|| message.split_once("unknown variant `"))?;
-    let (word, known) = rest.split_once("`, expected ")?;
-
-    // Every second part is between backticks.
-    let known_words = known.split('`').skip(1).step_by(2).map(str::to_owned).collect();
-    Some((word.to_owned(), known_words))
 }

@@ -1,13 +1,14 @@
 //! Tests for all built-in definitions: each one is valid, complete and builds correct requests.
 //! Parsing a definition also checks its example replies.
 
-use super::ROWS;
 use super::adapter::UpdateUrlAdapter;
-use super::call;
-use super::definition::{
-    CredentialReach, ReplyMeaning, RequestVariant, UpdateUrlDefinition, UrlBase, WildcardHandling,
-};
+use super::builtins::ROWS;
+use super::definition::UpdateUrlDefinition;
 use super::reply::ProviderReply;
+use super::reply_rule::ReplyMeaning;
+use super::request_variant::{RequestVariant, UrlBase, WildcardHandling};
+use super::stored_definition::CredentialReach;
+use super::{call, call_plan};
 use crate::account::ProviderAccount;
 use crate::push::{PushAdapter, PushFamilyScope, PushUpdate};
 use dynflare_core::address::Family;
@@ -190,7 +191,7 @@ fn every_definition_builds_valid_requests_with_name_and_address() {
             {
                 let step = step(&format!("{label}.{zone}"), &zone, *family);
                 let (calls, refusals) =
-                    call::plan(&definition, variant, std::slice::from_ref(&step));
+                    call_plan::plan(&definition, variant, std::slice::from_ref(&step));
                 assert!(refusals.is_empty(), "{}: {refusals:?}", definition.id);
                 for call in &calls {
                     let (_, request) = get.request(call).expect("a request");
@@ -226,7 +227,7 @@ fn requests_contain_the_name_of_the_example_record() {
             let get = UpdateUrlAdapter::new(definition.clone(), &account(variant), &network)
                 .expect("an account");
             let step = step(name.as_str(), &zone, definition.families[0]);
-            let (calls, refusals) = call::plan(&definition, variant, &[step]);
+            let (calls, refusals) = call_plan::plan(&definition, variant, &[step]);
             assert!(refusals.is_empty(), "{example}: {refusals:?}");
             let (_, request) = get.request(&calls[0]).expect("a request");
             let sent: Vec<&str> = request.path.split(['?', '&', '=']).collect();
@@ -250,7 +251,7 @@ fn dynadot_requests_specify_whether_the_name_is_the_apex() {
         ("home.example.org", "containRoot=false&domain=example.org&subDomain=home&"),
         ("example.org", "containRoot=true&domain=example.org&subDomain=@&"),
     ] {
-        let (calls, _) = call::plan(&definition, variant, &[step(name, &zone, Family::V4)]);
+        let (calls, _) = call_plan::plan(&definition, variant, &[step(name, &zone, Family::V4)]);
         let (_, request) = get.request(&calls[0]).expect("a request");
         assert!(request.path.contains(output), "{}", request.path);
     }
@@ -515,7 +516,8 @@ fn the_user_agent_for_no_ip_contains_the_address_of_the_user() {
             ProviderAccount { provider: super::info("noip").expect("a row"), base: None, fields };
         let get =
             UpdateUrlAdapter::new(definition.clone(), &account, &network()).expect("an account");
-        get.user_agent()
+        get.request_builder()
+            .user_agent()
             .expect("a header")
             .map(|(_, value)| value.to_str().expect("text").to_owned())
     };
@@ -646,7 +648,7 @@ fn an_empty_basic_disables_dyndns2_authentication() {
 impl UpdateUrlAdapter {
     /// The path and body of each request for these updates.
     fn requests(&self, steps: &[PushUpdate]) -> Vec<String> {
-        let (calls, _) = call::plan(&self.definition, &self.variant, steps);
+        let (calls, _) = call_plan::plan(&self.definition, &self.variant, steps);
         let text = |call: &call::UpdateUrlCall| {
             let (_, request) = self.request(call).expect("a request");
             request.path + &String::from_utf8(request.body.unwrap_or_default()).expect("a form")
