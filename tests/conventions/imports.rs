@@ -1,6 +1,7 @@
 //! Checks the dependencies between the modules of each crate. The compiler checks those between the
 //! crates.
 
+use crate::examples::document;
 use crate::{crates, files};
 use proc_macro2::{TokenStream, TokenTree};
 use std::collections::{BTreeMap, BTreeSet};
@@ -129,6 +130,38 @@ fn no_modules_of_a_crate_depend_on_each_other() {
     }
     assert!(count > 300, "only {count} dependencies were found");
     assert!(cycles.is_empty(), "some of these modules import each other: {cycles:#?}");
+}
+
+/// A call of a method needs no import, and can close a cycle. So the imports must also follow the
+/// order of the table in `update_url.rs`.
+#[test]
+fn the_files_for_update_urls_only_use_earlier_steps_and_form_no_cycle() {
+    const FOLDER: &str = "crates/client/provider/src/update_url";
+    let overview = document(&format!("{FOLDER}.rs"));
+    let rows: Vec<&str> = overview.lines().filter(|line| line.starts_with("//! | ")).collect();
+    let step_of = |module: &str| {
+        let step = rows.iter().position(|row| row.contains(&format!("`{module}`")));
+        step.unwrap_or_else(|| panic!("`{module}` is not in the table of {FOLDER}.rs"))
+    };
+
+    let mut found = BTreeMap::new();
+    for (path, text) in files(FOLDER, "rs").iter().filter(|(path, _)| !path.ends_with("tests.rs")) {
+        let module = path[FOLDER.len() + 1..].trim_end_matches(".rs");
+        let code = text.split("#[cfg(test)]").next().unwrap_or_default();
+        let code = code.parse().unwrap_or_else(|error| panic!("{path}: {error}"));
+        let mut paths = BTreeSet::new();
+        find_paths(code, &[module.to_owned()], None, &mut paths);
+
+        let in_folder = paths.iter().filter(|used| used[0] == "update_url");
+        for used in in_folder.filter_map(|used| used.get(1)) {
+            assert!(step_of(used) <= step_of(module), "{path} uses `{used}`, a later step");
+            found.insert((module.to_owned(), used.clone()), path.clone());
+        }
+    }
+    assert!(found.len() > 40, "only {} dependencies were found", found.len());
+
+    keep_cycles(&mut found);
+    assert!(found.is_empty(), "some of these files import each other: {:#?}", found.keys());
 }
 
 #[test]
