@@ -75,6 +75,37 @@ fn two_replicas_and_discovery_only_need_uncommented_lines() {
 }
 
 #[test]
+fn the_cron_job_can_keep_its_state_in_a_claim() {
+    let Some(tools) = KubernetesTools::find() else { return };
+    let place = Folder::new();
+    for folder in ["base", "cronjob"] {
+        let copy = place.path().join(folder);
+        fs::create_dir(&copy).expect("the folder can be created");
+        for entry in fs::read_dir(etc("kubernetes").join(folder)).expect("the manifests") {
+            let entry = entry.expect("a folder entry");
+            fs::copy(entry.path(), copy.join(entry.file_name())).expect("the file can be copied");
+        }
+    }
+    let file = place.path().join("cronjob/kustomization.yaml");
+    let lines = fs::read_to_string(&file).expect("the file");
+    fs::write(&file, lines.replace("\n#  - ", "\n  - ")).expect("the file can be written");
+
+    let kustomized = tools.kustomize(&place.path().join("cronjob"));
+    let values = "kind=cronjob,existingClaim=dynflare,existingSecret=mine";
+    let from_chart = tools.helm(&["template", "--set", values], &etc("helm/dynflare"));
+    for built in [&kustomized, &from_chart] {
+        let manifests = text(&built.stdout);
+        assert!(built.status.success(), "{}", text(&built.stderr));
+        assert!(manifests.contains("claimName: dynflare\n"), "{manifests}");
+        assert!(!manifests.contains("emptyDir"), "{manifests}");
+    }
+
+    let manifests = text(&kustomized.stdout);
+    let report = tools.validate(&manifests).unwrap_or_else(|why| panic!("{why}\n{manifests}"));
+    assert!(report.contains("persistentvolumeclaim/dynflare"), "{report}");
+}
+
+#[test]
 fn detects_a_mistake_in_a_manifest() {
     let Some(tools) = KubernetesTools::find() else { return };
     let manifests = text(&tools.kustomize(&etc("kubernetes/base")).stdout);

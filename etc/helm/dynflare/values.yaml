@@ -33,7 +33,10 @@ secrets: {}
 # Use the host's network, to see its IPv6 addresses (the namespace must allow this)
 hostNetwork: false
 
-# The volume claim for saved state. If empty, the state is lost with the pod
+# The volume claim for saved state. If empty, the state is lost with the pod.
+# A cron job needs one for write-only providers, such as No-IP and Duck DNS. Otherwise each run sends
+# an update, and the provider may block you. To use the claim `dynflare`, create it in the namespace
+# of the release: kubectl apply -f etc/kubernetes/cronjob/claim.yaml
 existingClaim: ""
 
 resources:

@@ -64,6 +64,7 @@ spec:
               secret:
                 secretName: dynflare
                 defaultMode: 0440
-            # The state is lost with the pod. With [notify], use a volume claim instead, or notifications are repeated.
+            # The state is lost with the pod. So each run repeats its notifications, and its update at
+            # a write-only provider, which may block you. kustomization.yaml can add a volume claim.
             - name: state
               emptyDir: {}

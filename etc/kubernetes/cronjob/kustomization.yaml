@@ -4,8 +4,12 @@ kind: Kustomization
 resources:
   - ../base
   - cronjob.yaml
+# Write-only providers, such as No-IP and Duck DNS, and [notify] need a volume claim for the state.
+# To add one, remove the # before both lines with claim.yaml.
+#  - claim.yaml
 namespace: dynflare
 patches:
+#  - path: use-claim.yaml
   - patch: |
       $patch: delete
       apiVersion: apps/v1

@@ -1,0 +1,15 @@
+# Keeps the state in the volume of claim.yaml.
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: dynflare
+spec:
+  jobTemplate:
+    spec:
+      template:
+        spec:
+          volumes:
+            - name: state
+              emptyDir: null
+              persistentVolumeClaim:
+                claimName: dynflare
