@@ -96,6 +96,25 @@ async fn sends_two_names_and_does_not_repeat_them() {
 }
 
 #[tokio::test]
+async fn says_that_an_update_with_a_new_password_leaves_out_a_paused_family() {
+    let world = World::new().await;
+    let records = |option: &str| {
+        let aaaa = format!("noip:example.org:AAAA:home?source=2001:db8::7{option}");
+        format!("records = [\"noip:example.org:A:home\", \"{aaaa}\"]")
+    };
+    let accept = |addresses: &str| {
+        world.server.set_behaviour(Dyndns2Behaviour::Reply(200, format!("good {addresses}")));
+    };
+    accept("203.0.113.7,2001:db8::7");
+    world.run(&records("")).await.exits(0).warns("");
+
+    world.says("203.0.113.8");
+    accept("203.0.113.8");
+    let ran = world.run_as(&records("&paused=true"), CHANGED, &[]).await.exits(0);
+    assert!(ran.stderr.contains("so the provider deletes an IPv6 address"), "{ran:?}");
+}
+
+#[tokio::test]
 async fn a_new_address_is_in_the_history_even_if_the_router_has_sent_it_first() {
     let world = World::new().await;
     for address in ["203.0.113.7", "203.0.113.8"] {

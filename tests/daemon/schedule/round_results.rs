@@ -103,6 +103,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         proxied_wildcard: None,
         dns: None,
         is_ipv6_refused: false,
+        loses_other_family: false,
         has_looked_at_dns: false,
         dns_ttl: None,
         repeat_obstacle: None,

@@ -72,6 +72,9 @@ pub struct RecordEvent {
     /// Whether this is a new AAAA record, and the provider may have refused it only because of its
     /// type.
     pub is_ipv6_refused: bool,
+    /// Whether the accepted update has left out a known address of the other family, which the
+    /// provider then deletes.
+    pub loses_other_family: bool,
     /// Where the credentials are set, if the provider has rejected them.
     pub rejected_credentials: Option<CredentialSource>,
     /// Whether an address record of this name is proxied after the round, if that is known.
@@ -126,6 +129,7 @@ impl RecordEvent {
             is_superseded: false,
             is_suspended: false,
             is_ipv6_refused: false,
+            loses_other_family: false,
             rejected_credentials: None,
             is_name_proxied: None,
             proxied_wildcard: None,

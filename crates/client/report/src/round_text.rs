@@ -381,9 +381,12 @@ impl<'a> RoundWriter<'a> {
     }
 
     /// Whether a note is shown. An arrow between two values already shows that a record was
-    /// replaced.
+    /// replaced. Most names have no address of the other family that an update could delete.
     fn shows_note(&self, record: &RecordEvent, note: &PlanNote) -> bool {
         let is_useful = match OutcomeKind::of(record) {
+            OutcomeKind::Updated if matches!(note, PlanNote::Replaces(_)) => {
+                record.loses_other_family
+            }
             OutcomeKind::Pending | OutcomeKind::Updated => !matches!(note, PlanNote::Adopted(_)),
             OutcomeKind::Outdated => self.detail >= min_detail(&record.outcome),
             OutcomeKind::UpToDate

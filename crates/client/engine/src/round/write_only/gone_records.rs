@@ -67,9 +67,11 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
     for push in &mut pass.due {
         if let Some((family, key)) = other_family(&push.target.key)
             && gone.get(&key) == Some(&Replacement::OtherAddress)
-            && !push.notes.contains(&PlanNote::Replaces(family))
         {
-            push.notes.push(PlanNote::Replaces(family));
+            push.loses_other_family = true;
+            if !push.notes.contains(&PlanNote::Replaces(family)) {
+                push.notes.push(PlanNote::Replaces(family));
+            }
         }
     }
 }

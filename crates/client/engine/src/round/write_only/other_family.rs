@@ -96,6 +96,12 @@ impl<'a> OtherFamily<'a> {
         self.scope == PushFamilyScope::WholeName && !self.values_to_keep(None).is_empty()
     }
 
+    /// Whether a whole-name request leaves out a saved address.
+    pub(super) fn loses_saved_address(&self) -> bool {
+        let has_saved_address = self.saved.is_some_and(|values| !values.is_empty());
+        self.scope == PushFamilyScope::WholeName && has_saved_address && !self.is_in_request()
+    }
+
     /// Values from other settings may belong to another account.
     fn accepted(&self) -> Option<&'a [String]> {
         if self.has_same_settings { self.saved } else { None }

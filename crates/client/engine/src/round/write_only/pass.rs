@@ -108,6 +108,8 @@ pub(super) struct PendingPush<'a> {
     pub(super) step: PushStep,
     pub(super) effect: PlanEffect,
     pub(super) notes: Vec<PlanNote>,
+    /// Whether the request leaves out a known address of the other family.
+    pub(super) loses_other_family: bool,
     /// The previous request. It is set just before this one is sent.
     pub(super) previous: Option<LastPush>,
     /// The previous update, if it has failed.

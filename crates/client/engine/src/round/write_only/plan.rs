@@ -79,6 +79,7 @@ fn queue_or_finish<'a>(
             step,
             effect,
             notes,
+            loses_other_family: false,
             previous: None,
             last_failure,
             is_only_forced,
@@ -106,12 +107,17 @@ fn waits_for_user(target: &PushTarget) -> bool {
 fn check_other_family<'a>(pass: &mut PushPass<'a, '_>, mut push: PendingPush<'a>) {
     let Some((family, other)) = other_family(&push.target.key) else { return pass.due.push(push) };
     let is_first = push.step.reason == PushReason::First;
-    let risk = pass.family_facts(&other, &pass.account.state()).risk(is_first);
+    let (risk, loses_saved_address) = {
+        let state = pass.account.state();
+        let facts = pass.family_facts(&other, &state);
+        (facts.risk(is_first), facts.loses_saved_address())
+    };
 
     match risk {
         FamilyRisk::None => pass.due.push(push),
         FamilyRisk::MayBeDeleted => {
             push.notes.push(PlanNote::Replaces(family));
+            push.loses_other_family = loses_saved_address;
             pass.due.push(push);
         }
         FamilyRisk::AwaitsDetection => {

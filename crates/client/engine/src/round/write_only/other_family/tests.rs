@@ -92,6 +92,9 @@ fn a_family_keeps_what_was_just_sent_or_else_its_saved_address() {
         assert_eq!(other.values_to_keep(None), expected, "{other:?}");
         assert_eq!(other.is_in_request(), keeps && scope == WholeName, "{other:?}");
 
+        let is_lost = !keeps && saved == OfOtherSettings && scope == WholeName;
+        assert_eq!(other.loses_saved_address(), is_lost, "{other:?}");
+
         assert_eq!(other.values_to_keep(Some(&sent)), sent, "{other:?}");
         assert!(other.values_to_keep(Some(&[])).is_empty(), "{other:?}");
     }
