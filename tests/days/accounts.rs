@@ -10,6 +10,8 @@ pub(super) enum Account {
     NoIp,
     Dynv6,
     EasyDns,
+    Dyndns2,
+    Inwx,
 }
 
 /// A name that can have address records.
@@ -34,7 +36,19 @@ impl std::fmt::Display for Name {
 pub(super) const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
 
 impl Account {
-    pub(super) const ALL: [Self; 6] = [
+    pub(super) const ALL: [Self; 8] = [
+        Self::Cloudflare,
+        Self::DuckDns,
+        Self::HurricaneElectric,
+        Self::NoIp,
+        Self::Dynv6,
+        Self::EasyDns,
+        Self::Dyndns2,
+        Self::Inwx,
+    ];
+
+    /// Those of the days with faults of providers. Another list would change the day of each seed.
+    pub(super) const WITH_FAULTS: [Self; 6] = [
         Self::Cloudflare,
         Self::DuckDns,
         Self::HurricaneElectric,
@@ -51,6 +65,8 @@ impl Account {
             Self::NoIp => "noip",
             Self::Dynv6 => "dynv6",
             Self::EasyDns => "easydns-dyndns",
+            Self::Dyndns2 => "dyndns2",
+            Self::Inwx => "inwx-dyndns",
         }
     }
 
@@ -62,6 +78,8 @@ impl Account {
             Self::NoIp => "noip.example.net",
             Self::Dynv6 => "dynv6.example.net",
             Self::EasyDns => "easydns.example.net",
+            Self::Dyndns2 => "dyn.example.net",
+            Self::Inwx => "inwx.example.net",
         }
     }
 
@@ -72,11 +90,19 @@ impl Account {
             Self::HurricaneElectric => format!("key = \"{TOKEN}\""),
             Self::NoIp => format!("username = \"user@example.org\"\npassword = \"{TOKEN}\""),
             Self::EasyDns => format!("username = \"user\"\ntoken = \"{TOKEN}\""),
+            Self::Dyndns2 => {
+                format!("server = \"example.net\"\nusername = \"user\"\npassword = \"{TOKEN}\"")
+            }
+            Self::Inwx => format!("username = \"user\"\npassword = \"{TOKEN}\""),
         }
     }
 
     pub(super) fn names(self) -> impl Iterator<Item = Name> {
-        let count = if self == Self::HurricaneElectric { 3 } else { 2 };
+        let count = match self {
+            Self::HurricaneElectric => 3,
+            Self::Inwx => 1,
+            _ => 2,
+        };
         let labels = ["home", "nas", "www"].into_iter().take(count);
         labels.map(move |label| Name { account: self, label })
     }
@@ -90,6 +116,11 @@ impl Account {
         matches!(self, Self::Cloudflare | Self::DuckDns)
     }
 
+    /// Whether an update removes the address of a family that it leaves out.
+    pub(super) fn removes_omitted_family(self) -> bool {
+        matches!(self, Self::Dyndns2 | Self::Inwx)
+    }
+
     /// The time that must pass between two requests for a name.
     pub(super) fn minimum_interval(self) -> Time {
         if self == Self::EasyDns { 10 * MINUTE } else { 0 }
@@ -98,4 +129,8 @@ impl Account {
 
 pub(super) fn all_names() -> impl Iterator<Item = Name> {
     Account::ALL.into_iter().flat_map(Account::names)
+}
+
+pub(super) fn names_with_faults() -> impl Iterator<Item = Name> {
+    Account::WITH_FAULTS.into_iter().flat_map(Account::names)
 }

@@ -1,14 +1,15 @@
 //! The time of a day, and a process that runs in this time. Its clock only moves while it has
 //! nothing to do, so a busy machine causes no timeouts, and a wait takes no real time.
 
-use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 /// Milliseconds since the start of the day, or between two such times.
@@ -29,33 +30,40 @@ pub(super) fn format_time(time: Time) -> String {
 }
 
 /// The compiled `clock.cc`.
-pub(super) struct ClockLibrary(Folder);
+pub(super) struct ClockLibrary(&'static Path);
 
 impl ClockLibrary {
     /// `None` without a compiler.
     pub(super) fn new() -> Option<Self> {
+        static FILE: LazyLock<PathBuf> = LazyLock::new(compile_clock);
+
         if !installed(&["c++", "env"]) {
             return None;
         }
-
-        let folder = Folder::new();
-        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/days/clock.cc");
-        let output = Command::new("c++")
-            .args(["-shared", "-fPIC", source, "-o"])
-            .arg(folder.path().join("clock.so"))
-            .output();
-        assert!(output.as_ref().is_ok_and(|output| output.status.success()), "{output:?}");
-        Some(Self(folder))
+        Some(Self(&FILE))
     }
 
     /// The arguments of `env` that give a program this clock.
     pub(super) fn variables(&self, now: Time, seed: u64) -> [String; 3] {
         [
-            format!("LD_PRELOAD={}/clock.so", self.0.path().display()),
+            format!("LD_PRELOAD={}", self.0.display()),
             format!("CLOCK_START={}", START + now),
             format!("CLOCK_SEED={seed}"),
         ]
     }
+}
+
+/// Replaces the file in one step, because another run of the tests may be using it.
+fn compile_clock() -> PathBuf {
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/days/clock.cc");
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("clock.so");
+    let new_file = file.with_extension(std::process::id().to_string());
+
+    let output =
+        Command::new("c++").args(["-shared", "-fPIC", source, "-o"]).arg(&new_file).output();
+    assert!(output.as_ref().is_ok_and(|output| output.status.success()), "{output:?}");
+    fs::rename(new_file, &file).expect("the file was created");
+    file
 }
 
 /// What a process says instead of waiting.
@@ -115,6 +123,11 @@ impl SteppedProcess {
     /// Asks it to end, as a service manager does.
     pub(super) fn terminate(&self) {
         kill_process(Pid::from_child(&self.child), Signal::TERM).expect("the process exists");
+    }
+
+    /// Asks it to read its configuration again.
+    pub(super) fn reload(&self) {
+        kill_process(Pid::from_child(&self.child), Signal::HUP).expect("the process exists");
     }
 
     pub(super) fn exit_status(mut self) -> ExitStatus {

@@ -1,20 +1,20 @@
 //! Runs the program through a day, and shows the referee its requests and reports.
 
-use super::accounts::{Account, all_names};
-use super::clock::{HOUR, MINUTE, SECOND, SteppedProcess, Time, format_time};
-use super::program::{Installation, Operation, TestedProgram, send_get};
+use super::accounts::{Account, names_with_faults};
+use super::clock::{HOUR, MINUTE, SECOND, SteppedProcess, Time};
+use super::program::{Installation, Operation, TestedProgram, read_status, send_get};
 use super::providers::{AddressRecord, Providers};
 use super::referee::Referee;
 use super::reports::{is_busy, parse_time};
 use super::script::{DayEvent, DayScript, OLD_ADDRESS};
 use super::servers::{ServerEvent, Servers};
-use super::timeline::{DayOutcome, Promise};
+use super::timeline::DayOutcome;
+use super::transcript::write_transcript;
 use dynflare_core::address::Family;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabHost};
 use serde_json::Value;
 use std::collections::VecDeque;
-use std::io::Read as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 
@@ -43,13 +43,11 @@ impl Day<'_> {
                 Operation::Cron => home.live_with_cron(),
             }));
 
-            // The other days go on after a panic.
+            let name = format!("faults-{}-{:?}", self.seed, self.operation);
+            write_transcript(&name, &home.servers, [&home.installation]);
+
             let mut outcome = home.referee.finish();
-            if let Err(panic) = result {
-                let message = panic.downcast_ref::<String>().map_or("a panic", String::as_str);
-                let text = format!("at {}: {message}", format_time(home.now));
-                outcome.breaches.push((Promise::DayCanBeJudged, text));
-            }
+            outcome.note_panic(home.now, result);
             outcome
         })
     }
@@ -71,7 +69,7 @@ impl<'a> Home<'a> {
     fn new(day: &'a Day<'a>, lab: &'a Lab) -> Self {
         let script = DayScript::new(day.seed);
         let mut providers = Providers::new(script.faults.clone());
-        for name in all_names() {
+        for name in names_with_faults() {
             providers.add(AddressRecord { name, address: OLD_ADDRESS.into(), comment: None });
         }
 
@@ -158,7 +156,8 @@ impl<'a> Home<'a> {
     }
 
     fn next_check_if_idle(&self, status: &Value) -> Option<Time> {
-        if !self.referee.is_known_to(status) || Account::ALL.iter().any(|one| is_busy(status, *one))
+        if !self.referee.is_known_to(status)
+            || Account::WITH_FAULTS.iter().any(|one| is_busy(status, *one))
         {
             return None;
         }
@@ -215,14 +214,9 @@ impl<'a> Home<'a> {
     }
 
     fn read_status(&mut self, daemon: &mut SteppedProcess) -> Value {
-        let mut stream = send_get(STATUS_ADDRESS, "/status");
+        let stream = send_get(STATUS_ADDRESS, "/status");
         self.work_as_daemon(daemon);
-
-        let mut response = String::new();
-        stream.read_to_string(&mut response).expect("the daemon answers");
-        let (_, body) = response.split_once("\r\n\r\n").expect("a response");
-        let mut report: Value = serde_json::from_str(body).unwrap_or_else(|_| panic!("{response}"));
-        report.get_mut("status").map(Value::take).unwrap_or(report)
+        read_status(stream)
     }
 
     fn errors(&self) -> String {
@@ -232,7 +226,7 @@ impl<'a> Home<'a> {
 
 /// All intervals and limits are the default ones.
 fn config(servers: &Servers) -> String {
-    let records: Vec<String> = all_names()
+    let records: Vec<String> = names_with_faults()
         .map(|name| format!("{}:{}:A:{}", name.account.provider(), name.account.zone(), name.label))
         .collect();
     let mut tables = vec![format!(
@@ -245,6 +239,6 @@ fn config(servers: &Servers) -> String {
         servers.address_url(MACHINE, Family::V4)
     )];
 
-    tables.extend(Account::ALL.map(|account| servers.account_table(account)));
+    tables.extend(Account::WITH_FAULTS.map(|account| servers.account_table(account)));
     tables.join("\n")
 }

@@ -38,9 +38,18 @@ impl DayLabs {
     }
 }
 
-fn new_lab() -> Option<Lab> {
+pub(super) fn new_lab() -> Option<Lab> {
     let lab = Lab::new(LabTopology::Direct)?;
     lab.ip(LabHost::HOME, &format!("addr add {NAME_SERVER} dev lo"));
     lab.resolver(LabHost::HOME, &NAME_SERVER.to_string());
     Some(lab)
+}
+
+/// Gives the home machine an IPv6 address and route, or removes them.
+pub(super) fn set_ipv6(lab: &Lab, has_ipv6: bool) {
+    // An earlier call may have removed them.
+    lab.set_wan(lab.wan6());
+    if !has_ipv6 {
+        lab.ip(LabHost::HOME, &format!("route del ::/0\naddr del {}/64 dev wan0", lab.wan6()));
+    }
 }

@@ -13,14 +13,16 @@
 //!    date while it has an old address.
 //!
 //! `DYNFLARE_TEST_SEEDS=0..50` selects other days, and `DYNFLARE_TEST_PROGRAM` is the path of
-//! another build to test.
+//! another build to test. [`transcript`] compares two builds.
 //!
-//! [`wanted`] has days of another kind, with the same clock and servers.
+//! [`families`] and [`wanted`] have days of other kinds, with the same clock and servers.
 
 mod accounts;
 mod clock;
+mod families;
 mod home;
 mod labs;
+mod processes;
 mod program;
 mod providers;
 mod referee;
@@ -29,9 +31,11 @@ mod script;
 mod servers;
 mod table;
 mod timeline;
+mod transcript;
 mod wanted;
 
 use clock::{SECOND, Time};
+use dynflare_testkit::lab::Lab;
 use dynflare_testkit::length::length;
 use home::Day;
 use labs::DayLabs;
@@ -41,27 +45,31 @@ use std::ops::Range;
 use timeline::{DayOutcome, Promise};
 
 #[test]
-#[expect(clippy::print_stdout, reason = "the numbers are compared between versions")]
 fn the_program_keeps_its_promises_in_random_days() {
+    run_random_days(|program, lab, seed, operation| Day { program, seed, operation }.run(lab));
+}
+
+/// Runs the day of each seed as the daemon and from cron, and fails if one breaks a promise.
+#[expect(clippy::print_stdout, reason = "the numbers are compared between versions")]
+fn run_random_days(run: impl Fn(&TestedProgram, &Lab, u64, Operation) -> DayOutcome + Sync) {
     let Some(labs) = DayLabs::new() else { return };
     let Some(program) = &TestedProgram::new() else { return };
 
     let seeds = seeds();
-    let days: Vec<Day<'_>> = seeds
-        .clone()
-        .flat_map(|seed| Operation::ALL.map(|operation| Day { program, seed, operation }))
-        .collect();
-    let outcomes = labs.run_all(&days, Day::run);
+    let days: Vec<(u64, Operation)> =
+        seeds.clone().flat_map(|seed| Operation::ALL.map(|operation| (seed, operation))).collect();
+    let outcomes =
+        labs.run_all(&days, |&(seed, operation), lab| run(program, lab, seed, operation));
 
     let mut failed_seeds = BTreeSet::new();
-    for (Day { seed, operation, .. }, outcome) in &outcomes {
+    for ((seed, operation), outcome) in &outcomes {
         for (promise, text) in &outcome.breaches {
             println!("seed {seed}, {operation:?}: {promise:?} is broken: {text}\n");
             failed_seeds.insert(seed);
         }
     }
     for operation in Operation::ALL {
-        let own = outcomes.iter().filter(|(day, _)| day.operation == operation);
+        let own = outcomes.iter().filter(|((_, own), _)| *own == operation);
         let own: Vec<&DayOutcome> = own.map(|(_, outcome)| outcome).collect();
         println!("{operation:?}: {}", summary(&own));
     }
@@ -92,15 +100,15 @@ fn summary(outcomes: &[&DayOutcome]) -> String {
         *broken.entry(*promise).or_default() += 1;
     }
 
+    let count = outcomes.len();
+    let days = format!("{good} of {count} days kept all promises; days that broke one: {broken:?}");
+
     let delays: Vec<Time> =
         outcomes.iter().flat_map(|outcome| &outcome.outage_delays).copied().collect();
-    let mean = delays.iter().sum::<Time>().checked_div(delays.len() as u64).unwrap_or_default();
-    let longest = delays.iter().max().copied().unwrap_or_default();
-
+    let Some(longest) = delays.iter().max() else { return days };
+    let mean = delays.iter().sum::<Time>() / delays.len() as u64;
     format!(
-        "{good} of {} days kept all promises; days that broke one: {broken:?}\n  \
-         after an outage, {} names followed in {} s on average, and in {} s at most",
-        outcomes.len(),
+        "{days}\n  after an outage, {} names followed in {} s on average, and in {} s at most",
         delays.len(),
         mean / SECOND,
         longest / SECOND

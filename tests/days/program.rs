@@ -1,11 +1,13 @@
 //! The program under test, its files, and how it starts with the stepped clock.
 
-use super::clock::{ClockLibrary, SteppedProcess, Time};
+use super::clock::{ClockLibrary, SteppedProcess, Time, format_time};
 use super::variable;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabHost};
+use serde_json::Value;
+use std::cell::{Cell, RefCell};
 use std::fs::{self, File, Permissions};
-use std::io::Write as _;
+use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt as _;
 use std::rc::Rc;
@@ -20,44 +22,114 @@ impl Operation {
     pub(super) const ALL: [Self; 2] = [Self::Daemon, Self::Cron];
 }
 
-/// A configuration and its state, with the output of the process that has started last.
+/// A configuration and its state, with the output of its processes.
 pub(super) struct Installation {
     folder: Folder,
     /// Contains the state directory. Several configurations can share it.
     state: Rc<Folder>,
+    is_state_read_only: Cell<bool>,
+    /// The time and the arguments of each process. Its position is the name of its files.
+    processes: RefCell<Vec<String>>,
 }
 
 impl Installation {
     pub(super) fn new(config: &str, state: Rc<Folder>) -> Self {
-        let folder = Folder::new();
-        let file = folder.file("dynflare.toml", config);
-        fs::set_permissions(file, Permissions::from_mode(0o600)).expect("a new file");
-        Self { folder, state }
+        let installation = Self {
+            folder: Folder::new(),
+            state,
+            is_state_read_only: Cell::new(false),
+            processes: RefCell::default(),
+        };
+        installation.write_config(config);
+        installation
     }
 
+    pub(super) fn write_config(&self, config: &str) {
+        let file = self.folder.file("dynflare.toml", config);
+        fs::set_permissions(file, Permissions::from_mode(0o600)).expect("an own file");
+    }
+
+    /// Applies to the processes that start later.
+    pub(super) fn make_state_read_only(&self) {
+        self.is_state_read_only.set(true);
+    }
+
+    pub(super) fn is_state_read_only(&self) -> bool {
+        self.is_state_read_only.get()
+    }
+
+    /// That of the process that has started last.
     pub(super) fn output(&self) -> String {
-        self.read("output")
+        self.read(&format!("{}.output", self.processes.borrow().len()))
     }
 
+    /// Those of the process that has started last.
     pub(super) fn errors(&self) -> String {
-        self.read("errors")
+        self.read(&format!("{}.errors", self.processes.borrow().len()))
     }
 
     /// The lines of `history.jsonl`.
     pub(super) fn history(&self) -> String {
-        fs::read_to_string(self.state.path().join("state/history.jsonl")).unwrap_or_default()
+        self.read_state("history.jsonl")
+    }
+
+    /// The output of all processes and the stored files, without the names of temporary folders.
+    /// Logs are sorted, because accounts work at the same time.
+    pub(super) fn transcript(&self) -> String {
+        let mut parts = Vec::new();
+        for (number, process) in (1..).zip(self.processes.borrow().iter()) {
+            let output = self.read(&format!("{number}.output"));
+            let errors = sort_lines(&self.read(&format!("{number}.errors")));
+            parts.push(format!("# {process}\n{output}{errors}"));
+        }
+        parts.push(format!("# dynflare.toml\n{}", self.read("dynflare.toml")));
+        let state = remove_fingerprints(&self.read_state("memory.json"));
+        parts.push(format!("# memory.json\n{state}"));
+        parts.push(format!("# history.jsonl\n{}", sort_lines(&self.history())));
+
+        let text = parts.join("\n");
+        let text = text.replace(&*self.folder.path().to_string_lossy(), "CONFIG");
+        text.replace(&*self.state.path().to_string_lossy(), "STATE")
     }
 
     fn read(&self, file: &str) -> String {
         fs::read_to_string(self.folder.path().join(file)).expect("the file was created")
     }
 
-    /// Replaces a file. A process that still runs keeps the previous one.
-    fn create(&self, file: &str) -> File {
-        let path = self.folder.path().join(file);
-        fs::remove_file(&path).ok();
-        File::create(path).expect("the file can be created")
+    fn read_state(&self, file: &str) -> String {
+        fs::read_to_string(self.state.path().join("state").join(file)).unwrap_or_default()
     }
+
+    /// Returns the files for the output and the errors of a new process.
+    fn note_process(&self, arguments: &[&str], now: Time) -> [File; 2] {
+        let mut processes = self.processes.borrow_mut();
+        processes.push(format!("{} dynflare {}", format_time(now), arguments.join(" ")));
+
+        ["output", "errors"].map(|stream| {
+            let path = self.folder.path().join(format!("{}.{stream}", processes.len()));
+            File::create(path).expect("the file can be created")
+        })
+    }
+}
+
+/// Removes the salts and digests of the settings. They are random.
+fn remove_fingerprints(state: &str) -> String {
+    let mut kept = Vec::new();
+    let mut lines = state.lines();
+    while let Some(line) = lines.next() {
+        if line.contains("\"mark\": [") {
+            lines.find(|line| line.contains(']'));
+        } else if !line.contains("\"salt\":") {
+            kept.push(line);
+        }
+    }
+    kept.join("\n")
+}
+
+fn sort_lines(text: &str) -> String {
+    let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
+    lines.sort_unstable();
+    lines.concat()
 }
 
 pub(super) struct TestedProgram {
@@ -81,14 +153,20 @@ impl TestedProgram {
         now: Time,
         seed: u64,
     ) -> SteppedProcess {
-        let Installation { folder, state } = installation;
+        let Installation { folder, state, .. } = installation;
+        let [output, errors] = installation.note_process(arguments, now);
 
         let mut command = lab.command_in(LabHost::HOME, "env");
+        if installation.is_state_read_only() {
+            // Permissions do not stop root.
+            let script = "mount --bind -o ro \"$0\" \"$0\" && exec env \"$@\"";
+            command.args(["unshare", "--mount", "sh", "-c", script]).arg(state.path());
+        }
         command.arg("-i").args(self.clock.variables(now, seed));
         command.arg(format!("DYNFLARE_CONFIG={}/dynflare.toml", folder.path().display()));
         command.arg(format!("STATE_DIRECTORY={}/state", state.path().display()));
         command.arg(&self.path).args(arguments);
-        command.stdout(installation.create("output")).stderr(installation.create("errors"));
+        command.stdout(output).stderr(errors);
         SteppedProcess::start(command)
     }
 }
@@ -99,4 +177,13 @@ pub(super) fn send_get(address: &str, path: &str) -> TcpStream {
     let request = format!("GET {path} HTTP/1.0\r\nhost: {address}\r\n\r\n");
     stream.write_all(request.as_bytes()).expect("the daemon gets the request");
     stream
+}
+
+/// Reads the response to a request for `/status`.
+pub(super) fn read_status(mut stream: TcpStream) -> Value {
+    let mut response = String::new();
+    stream.read_to_string(&mut response).expect("the daemon answers");
+    let (_, body) = response.split_once("\r\n\r\n").expect("a response");
+    let mut report: Value = serde_json::from_str(body).unwrap_or_else(|_| panic!("{response}"));
+    report.get_mut("status").map(Value::take).unwrap_or(report)
 }

@@ -3,6 +3,7 @@
 use super::accounts::{Account, Name, TOKEN};
 use super::clock::{SECOND, Time};
 use super::script::{FaultKind, ProviderFault};
+use dynflare_core::address::Family;
 use dynflare_testkit::cloudflare::{
     FakeCloudflare, FakePermissions, FakeRecord, FakeResponse, FakeZone, RequestFilter,
     ScriptedFailure,
@@ -65,6 +66,15 @@ impl Providers {
         cloudflare.add_token(TOKEN, FakePermissions::all());
         let zone_id = cloudflare.add_zone(FakeZone::new(Account::Cloudflare.zone()));
         Self { faults, cloudflare, zone_id, records: Vec::new() }
+    }
+
+    pub(super) fn add_fault(&mut self, fault: ProviderFault) {
+        self.faults.push(fault);
+    }
+
+    /// Deletes the records of a family at a write-only provider.
+    pub(super) fn delete(&mut self, name: Name, family: Family) {
+        self.records.retain(|record| record.name != name || Family::of(record.address) != family);
     }
 
     /// Adds a record, like the user in the provider's dashboard.
@@ -136,7 +146,8 @@ impl Providers {
         let is_met = |fault: &&ProviderFault| {
             let needs_update = fault.name.is_some() || applies_updates(fault.kind);
             let has_update = names.iter().any(|name| fault.affects(*name));
-            fault.account == account && fault.is_active(at) && (has_update || !needs_update)
+            let is_concerned = fault.account == account && fault.kind.concerns(&addresses);
+            is_concerned && fault.is_active(at) && (has_update || !needs_update)
         };
         let fault = self.faults.iter().find(is_met).copied();
         let request = ProviderRequest { at, account, names, addresses, fault };
@@ -217,6 +228,9 @@ impl Providers {
                     changes.push(name);
                 }
             }
+            if name.account.removes_omitted_family() {
+                self.remove_omitted_family(name, &request.addresses);
+            }
         }
 
         let [ipv4, ipv6] = [IpAddr::is_ipv4, IpAddr::is_ipv6].map(|is_family| {
@@ -240,9 +254,19 @@ impl Providers {
         reply(200, body)
     }
 
+    fn remove_omitted_family(&mut self, name: Name, sent: &[IpAddr]) {
+        let [address] = sent else { return };
+        let omitted = Family::of(*address).other();
+
+        self.delete(name, omitted);
+        if name.account == Account::Inwx && omitted == Family::V4 {
+            self.update(name, Ipv4Addr::LOCALHOST.into());
+        }
+    }
+
     /// Sets the first value of the address's family at a write-only provider, and returns whether
     /// it has changed. The other values stay.
-    fn update(&mut self, name: Name, address: IpAddr) -> bool {
+    pub(super) fn update(&mut self, name: Name, address: IpAddr) -> bool {
         let is_updated = |record: &&mut AddressRecord| {
             record.name == name && record.address.is_ipv4() == address.is_ipv4()
         };
@@ -283,6 +307,7 @@ fn refuse_request(fault: ProviderFault) -> Option<Response<Bytes>> {
             response
         }
         (_, DuckDns, _) => reply(200, "KO"),
+        (FaultKind::BadAddress(_, text), ..) => reply(200, text),
         (_, Dynv6, Some(_)) => reply(404, "zone not found"),
         (_, Dynv6, None) => reply(401, "invalid authentication token"),
         (_, EasyDns, Some(_)) => reply(200, "NO_SERVICE"),

@@ -1,7 +1,7 @@
 //! Checks the promises. It only knows what the providers have received, and what the program has
 //! reported.
 
-use super::accounts::{Account, Name, all_names};
+use super::accounts::{Account, Name, names_with_faults};
 use super::clock::{HOUR, MINUTE, SECOND, Time, format_time};
 use super::program::Operation;
 use super::providers::{ProviderRequest, Providers};
@@ -80,7 +80,7 @@ impl Referee {
             faults,
             address: OLD_ADDRESS,
             changed: 0,
-            names: all_names().map(state).collect(),
+            names: names_with_faults().map(state).collect(),
             history: RequestHistory::default(),
             runs: Vec::new(),
             has_news: false,

@@ -4,7 +4,7 @@
 use super::accounts::{Account, Name};
 use super::clock::{MINUTE, SECOND, Time};
 use dynflare_core::random::Random;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Range;
 
 /// The address that all names have before the day.
@@ -23,6 +23,8 @@ const FAULT_MINUTES: [Range<u64>; 3] = [1..8, 8..40, 40..140];
 pub(super) enum FaultKind {
     /// The provider refuses the name, or the credentials.
     Refusal,
+    /// It refuses the updates with certain addresses, with this reply. Duck DNS only has `KO`.
+    BadAddress(RefusedAddresses, &'static str),
     /// Cloudflare blocks the machine.
     Block,
     /// The provider asks to wait for this time.
@@ -37,6 +39,26 @@ pub(super) enum FaultKind {
     Error(u16),
     /// It ignores a request, and does not answer.
     Silence,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RefusedAddresses {
+    Ipv6,
+    /// Both families in one request.
+    Two,
+    Only(IpAddr),
+}
+
+impl FaultKind {
+    /// Whether a request with these addresses can meet it.
+    pub(super) fn concerns(self, addresses: &[IpAddr]) -> bool {
+        let Self::BadAddress(refused, _) = self else { return true };
+        match refused {
+            RefusedAddresses::Ipv6 => addresses.iter().any(IpAddr::is_ipv6),
+            RefusedAddresses::Two => addresses.len() > 1,
+            RefusedAddresses::Only(address) => addresses.contains(&address),
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,7 +105,7 @@ impl DayScript {
             changes.push(time);
             let address = Ipv4Addr::new(203, 0, 113, 100 + number);
             script.events.push((time, DayEvent::NewAddress(address)));
-            for account in Account::ALL {
+            for account in Account::WITH_FAULTS {
                 script.add_faults(account, time, &mut random);
             }
             time += duration(&ADDRESS_MINUTES, &mut random);
@@ -128,7 +150,7 @@ impl DayScript {
 
 /// The faults that a provider can have, for one name or for the account.
 fn fault_kinds(account: Account, is_for_name: bool) -> Vec<FaultKind> {
-    use Account::{Cloudflare, DuckDns, Dynv6, EasyDns, HurricaneElectric, NoIp};
+    use Account::{Cloudflare, DuckDns, Dyndns2, Dynv6, EasyDns, HurricaneElectric, Inwx, NoIp};
     use FaultKind::{Block, Error, Maintenance, NewWording, Refusal, Silence, Slow, Wait};
 
     let mut kinds = match (account, is_for_name) {
@@ -138,7 +160,7 @@ fn fault_kinds(account: Account, is_for_name: bool) -> Vec<FaultKind> {
         (Cloudflare, false) => vec![Wait(10 * MINUTE), Refusal, Block, Block, Error(503)],
         (DuckDns | Dynv6, false) => vec![Wait(15 * MINUTE), Refusal, Error(429)],
         (EasyDns, false) => vec![Wait(10 * MINUTE)],
-        (_, true) => Vec::new(),
+        (Dyndns2 | Inwx, false) | (_, true) => Vec::new(),
     };
     kinds.push(Refusal);
 
@@ -150,7 +172,7 @@ fn fault_kinds(account: Account, is_for_name: bool) -> Vec<FaultKind> {
     kinds
 }
 
-fn pick<T: Clone>(items: &[T], random: &mut Random) -> T {
+pub(super) fn pick<T: Clone>(items: &[T], random: &mut Random) -> T {
     items[usize::try_from(random.below(items.len() as u64)).expect("a short list")].clone()
 }
 

@@ -3,7 +3,7 @@
 //! nothing to do.
 
 use super::accounts::{Account, Name};
-use super::clock::Time;
+use super::clock::{Time, format_time};
 use super::providers::{ProviderRequest, Providers};
 use domain::base::iana::Rcode;
 use domain::base::{Message, MessageBuilder, Name as DnsName, Rtype};
@@ -15,11 +15,30 @@ use hyper::body::Bytes;
 use hyper::{Request, Response};
 use std::collections::BTreeMap;
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, TcpStream, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream, UdpSocket};
 
 /// The resolver, which is also the name server of all zones.
 pub(super) const NAME_SERVER: Ipv4Addr = Ipv4Addr::new(198, 51, 100, 53);
 const NAME_SERVER_NAME: &str = "ns.example.com";
+
+/// The address of a parked domain.
+const PARKING_ADDRESS: Ipv4Addr = Ipv4Addr::new(198, 51, 100, 99);
+
+/// The ports are the same in each day, because the saved state has digests of the URLs.
+const FIRST_PORT: u16 = 8100;
+
+/// What the name server returns for the names of the accounts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum DnsBehavior {
+    Current,
+    /// The records after the last update that is at least this old.
+    Delayed(Time),
+    /// No records, as for a private zone.
+    Empty,
+    Parked,
+    /// No response, as behind a firewall.
+    Silent,
+}
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum WebService {
@@ -55,6 +74,11 @@ pub(super) struct Servers {
     listeners: Vec<(WebService, TcpListener)>,
     connections: Vec<Connection>,
     dns: UdpSocket,
+    pub(super) dns_behavior: DnsBehavior,
+    /// The addresses of a name after each of its updates.
+    updates: Vec<(Time, Name, Vec<IpAddr>)>,
+    /// The requests to the providers, as text.
+    pub(super) requests: Vec<(Account, String)>,
 }
 
 impl Servers {
@@ -63,24 +87,38 @@ impl Servers {
         let mut services = vec![WebService::Webhook, WebService::Monitor];
         services.extend([Family::V4, Family::V6].map(WebService::Address));
         services.extend(Account::ALL.map(WebService::Provider));
-        let listen = |service| {
+        let listen = |(service, port)| {
             let is_ipv6 = service == WebService::Address(Family::V6);
-            let address = if is_ipv6 { "[::1]:0" } else { "127.0.0.1:0" };
-            let listener = TcpListener::bind(address).expect("loopback has free ports");
+            let address: IpAddr =
+                if is_ipv6 { Ipv6Addr::UNSPECIFIED.into() } else { Ipv4Addr::LOCALHOST.into() };
+            let listener = TcpListener::bind((address, port)).expect("the lab has free ports");
             listener.set_nonblocking(true).expect("a socket can be set up");
             (service, listener)
         };
-        let listeners = services.into_iter().map(listen).collect();
+        let listeners = services.into_iter().zip(FIRST_PORT..).map(listen).collect();
 
         let dns = lab.udp(LabHost::HOME, &format!("{NAME_SERVER}:53"));
         dns.set_nonblocking(true).expect("a socket can be set up");
-        Self { providers, addresses: BTreeMap::new(), listeners, connections: Vec::new(), dns }
+        Self {
+            providers,
+            addresses: BTreeMap::new(),
+            listeners,
+            connections: Vec::new(),
+            dns,
+            dns_behavior: DnsBehavior::Current,
+            updates: Vec::new(),
+            requests: Vec::new(),
+        }
     }
 
     pub(super) fn address_of(&self, service: WebService) -> SocketAddr {
         let (_, listener) =
             self.listeners.iter().find(|(other, _)| *other == service).expect("a listener");
-        listener.local_addr().expect("a bound listener has an address")
+        let mut address = listener.local_addr().expect("a bound listener has an address");
+        if address.is_ipv6() {
+            address.set_ip(Ipv6Addr::LOCALHOST.into());
+        }
+        address
     }
 
     /// The table of an account in the configuration.
@@ -104,6 +142,10 @@ impl Servers {
         self.addresses.insert((machine.to_owned(), family), address);
     }
 
+    pub(super) fn close_connections(&mut self, service: WebService) {
+        self.connections.retain(|connection| connection.service != service);
+    }
+
     /// Answers all that has arrived, and returns whether there was anything. `note` gets each
     /// event, and the records afterwards.
     pub(super) fn serve(
@@ -111,10 +153,10 @@ impl Servers {
         now: Time,
         mut note: impl FnMut(ServerEvent, &Providers),
     ) -> bool {
-        let mut has_served = self.serve_dns(&mut note);
+        let mut has_served = self.serve_dns(now, &mut note);
         has_served |= self.accept();
 
-        let Self { providers, addresses, connections, .. } = self;
+        let Self { providers, addresses, connections, updates, requests, .. } = self;
         connections.retain_mut(|Connection { service, stream, input }| {
             let known = input.len();
             let result = stream.read_to_end(input);
@@ -128,6 +170,10 @@ impl Servers {
                     }
                     WebService::Provider(account) => {
                         let (request, response) = providers.answer(account, &http, now);
+                        requests.push((account, describe_request(&http, now)));
+                        for name in &request.names {
+                            updates.push((now, *name, providers.addresses_of(*name)));
+                        }
                         note(ServerEvent::Provider(request), providers);
                         response
                     }
@@ -163,12 +209,14 @@ impl Servers {
         self.connections.len() > known
     }
 
-    fn serve_dns(&self, mut note: impl FnMut(ServerEvent, &Providers)) -> bool {
+    fn serve_dns(&self, now: Time, mut note: impl FnMut(ServerEvent, &Providers)) -> bool {
         let mut has_served = false;
         let mut buffer = [0; 1500];
         while let Ok((length, peer)) = self.dns.recv_from(&mut buffer) {
             let query = Message::from_octets(&buffer[..length]).expect("a DNS message");
-            self.dns.send_to(&self.answer_query(&query), peer).ok();
+            if let Some(response) = self.answer_query(&query, now) {
+                self.dns.send_to(&response, peer).ok();
+            }
             has_served = true;
 
             let question = query.sole_question().expect("one question");
@@ -178,7 +226,22 @@ impl Servers {
         has_served
     }
 
-    fn answer_query(&self, query: &Message<&[u8]>) -> Vec<u8> {
+    /// The addresses that DNS has for a name. `None` if it does not respond.
+    fn published_addresses(&self, name: Name, now: Time) -> Option<Vec<IpAddr>> {
+        match self.dns_behavior {
+            DnsBehavior::Current => Some(self.providers.addresses_of(name)),
+            DnsBehavior::Delayed(delay) => {
+                let mut updates = self.updates.iter();
+                let last = updates.rfind(|(at, updated, _)| *updated == name && at + delay <= now);
+                Some(last.map(|(.., addresses)| addresses.clone()).unwrap_or_default())
+            }
+            DnsBehavior::Empty => Some(Vec::new()),
+            DnsBehavior::Parked => Some(vec![PARKING_ADDRESS.into()]),
+            DnsBehavior::Silent => None,
+        }
+    }
+
+    fn answer_query(&self, query: &Message<&[u8]>, now: Time) -> Option<Vec<u8>> {
         let question = query.sole_question().expect("one question");
         let owner = question.qname();
         let text = owner.to_string().to_lowercase();
@@ -196,7 +259,8 @@ impl Servers {
         }
 
         let addresses = match Name::find(&text) {
-            Some(name) => self.providers.addresses_of(name),
+            Some(_) if question.qtype() == Rtype::NS => Vec::new(),
+            Some(name) => self.published_addresses(name, now)?,
             None if text == NAME_SERVER_NAME => vec![NAME_SERVER.into()],
             None => Vec::new(),
         };
@@ -210,8 +274,13 @@ impl Servers {
             };
             result.expect("a short message");
         }
-        response.finish()
+        Some(response.finish())
     }
+}
+
+fn describe_request(http: &Request<Bytes>, now: Time) -> String {
+    let body = String::from_utf8_lossy(http.body());
+    format!("{} {} {} {body}", format_time(now), http.method(), http.uri())
 }
 
 /// Removes the first request from the input, if it is complete.

@@ -15,6 +15,9 @@ pub(super) enum Promise {
     NoNeedlessRequests,
     AttemptComesAsAnnounced,
     NoFalseSuccess,
+    NoOutdatedWrite,
+    NoLostRecord,
+    NoOutdatedWarning,
     /// The program neither crashes nor hangs, and its reports can be read.
     DayCanBeJudged,
 }
@@ -24,6 +27,16 @@ pub(super) struct DayOutcome {
     pub(super) breaches: Vec<(Promise, String)>,
     /// The times from the end of an outage until a name has followed.
     pub(super) outage_delays: Vec<Time>,
+}
+
+impl DayOutcome {
+    /// Turns a panic into a breach, so that the other days continue.
+    pub(super) fn note_panic(&mut self, now: Time, result: std::thread::Result<()>) {
+        let Err(panic) = result else { return };
+        let message = panic.downcast_ref::<String>().map_or("a panic", String::as_str);
+        let text = format!("at {}: {message}", format_time(now));
+        self.breaches.push((Promise::DayCanBeJudged, text));
+    }
 }
 
 struct Line {
@@ -41,12 +54,19 @@ pub(super) struct Timeline {
 impl Timeline {
     pub(super) fn new(faults: &[ProviderFault]) -> Self {
         let mut timeline = Self { lines: Vec::new(), breaches: Vec::new() };
-        for ProviderFault { account, name, kind, start, end } in faults {
-            let subject = name.map_or("the account", |name| name.label);
-            timeline.note(*start, Some(*account), format!("fault starts: {kind:?} for {subject}"));
-            timeline.note(*end, Some(*account), "fault ends".to_owned());
+        for fault in faults {
+            timeline.note_fault(*fault);
         }
         timeline
+    }
+
+    pub(super) fn note_fault(
+        &mut self,
+        ProviderFault { account, name, kind, start, end }: ProviderFault,
+    ) {
+        let subject = name.map_or("the account", |name| name.label);
+        self.note(start, Some(account), format!("fault starts: {kind:?} for {subject}"));
+        self.note(end, Some(account), format!("fault ends for {subject}"));
     }
 
     pub(super) fn note(&mut self, at: Time, account: Option<Account>, text: String) {
@@ -55,9 +75,10 @@ impl Timeline {
 
     pub(super) fn note_request(&mut self, request: &ProviderRequest) {
         let labels: Vec<&str> = request.names.iter().map(|name| name.label).collect();
-        let action = match request.ipv4() {
-            Some(address) => format!("set {} to {address}", labels.join(" and ")),
-            None => "read".to_owned(),
+        let action = if request.addresses.is_empty() {
+            "read".to_owned()
+        } else {
+            format!("set {} to {:?}", labels.join(" and "), request.addresses)
         };
         let result = request.fault.map_or("OK".to_owned(), |fault| format!("{:?}", fault.kind));
         self.note(request.at, Some(request.account), format!("  request: {action}: {result}"));
@@ -67,7 +88,11 @@ impl Timeline {
         if self.breaches.iter().any(|(broken, _)| *broken == promise) {
             return;
         }
+        self.breaches.push((promise, self.describe(now, name, text)));
+    }
 
+    /// A statement about a name, and what has happened to its account before.
+    pub(super) fn describe(&self, now: Time, name: Name, text: &str) -> String {
         let mut lines: Vec<&Line> = self.lines.iter().collect();
         lines.retain(|line| line.at <= now && line.account.is_none_or(|own| own == name.account));
         lines.sort_by_key(|line| line.at);
@@ -76,6 +101,6 @@ impl Timeline {
         for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
             report.push(format!("  {} {}", format_time(line.at), line.text));
         }
-        self.breaches.push((promise, report.join("\n")));
+        report.join("\n")
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::days::accounts::all_names;
 use crate::days::clock::{HOUR, MINUTE, Time};
+use crate::days::processes::ServerObserver;
 use crate::days::providers::{AddressRecord, Providers};
 use crate::days::servers::ServerEvent;
 use serde_json::Value;
@@ -25,20 +26,6 @@ impl PeriodSummary {
     pub(super) fn count(&mut self, heading: &str, item: &str) {
         let items = self.counts.entry(heading.to_owned()).or_default();
         *items.entry(item.to_owned()).or_default() += 1;
-    }
-
-    pub(super) fn note_server_event(&mut self, event: ServerEvent) {
-        match event {
-            ServerEvent::Provider(request) => {
-                let kind = if request.names.is_empty() { "reads" } else { "writes" };
-                self.count(&format!("requests to {}", request.account.provider()), kind);
-            }
-            ServerEvent::DnsQuery(name, record_type) => {
-                self.count(&format!("DNS queries for {name}"), &record_type.to_string());
-            }
-            ServerEvent::Notification(text) => self.note(&text.replace('\n', " | ")),
-            ServerEvent::Ping(path) => self.count("pings", &path),
-        }
     }
 
     /// Counts a line of `history.jsonl`.
@@ -80,6 +67,22 @@ impl PeriodSummary {
             }
         }
         lines.join("\n") + "\n"
+    }
+}
+
+impl ServerObserver for PeriodSummary {
+    fn note_server_event(&mut self, event: ServerEvent, _: Time, _: &Providers) {
+        match event {
+            ServerEvent::Provider(request) => {
+                let kind = if request.names.is_empty() { "reads" } else { "writes" };
+                self.count(&format!("requests to {}", request.account.provider()), kind);
+            }
+            ServerEvent::DnsQuery(name, record_type) => {
+                self.count(&format!("DNS queries for {name}"), &record_type.to_string());
+            }
+            ServerEvent::Notification(text) => self.note(&text.replace('\n', " | ")),
+            ServerEvent::Ping(path) => self.count("pings", &path),
+        }
     }
 }
 

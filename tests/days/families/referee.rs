@@ -1,0 +1,401 @@
+//! Checks the promises of a day with both families. It only knows what has happened in the home and
+//! at the providers, and what the program has reported.
+
+use super::config::{FamilyConfig, FamilyUsage, UsageChange, record_type};
+use crate::days::accounts::{Account, Name};
+use crate::days::clock::{HOUR, SECOND, Time, format_time};
+use crate::days::processes::ServerObserver;
+use crate::days::providers::{ProviderRequest, Providers};
+use crate::days::script::FaultKind;
+use crate::days::servers::{DnsBehavior, ServerEvent};
+use crate::days::timeline::{DayOutcome, Promise, Timeline};
+use domain::base::Rtype;
+use dynflare_core::address::Family;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+const MAX_NEEDLESS_REQUESTS: usize = 3;
+
+/// The providers of these days publish at once, but the program's times have whole seconds.
+const PUBLICATION_TIME: Time = SECOND;
+
+/// One family of a name.
+#[derive(Clone, Copy)]
+struct RecordState {
+    name: Name,
+    family: Family,
+    usage: FamilyUsage,
+    /// What the provider has.
+    address: Option<IpAddr>,
+    /// What the provider has last accepted, unless the user has released it with `set`.
+    accepted: Option<IpAddr>,
+    /// When a request last had its current address. A saved address that is only sent along does
+    /// not count.
+    last_request: Option<Time>,
+    /// When the user has deleted it, if it is still missing.
+    deleted: Option<Time>,
+    /// When the provider last got back the accepted address, after having another one or none.
+    matching_since: Time,
+    /// Whether the user has changed it since it last had the current address.
+    is_changed_outside: bool,
+}
+
+impl RecordState {
+    fn has_accepted_address(self) -> bool {
+        self.address.is_some() && self.address == self.accepted
+    }
+}
+
+pub(super) struct FamilyReferee {
+    records: Vec<RecordState>,
+    /// The addresses that the home has now.
+    addresses: BTreeMap<Family, IpAddr>,
+    confirm: bool,
+    dns: DnsBehavior,
+    needless_requests: Vec<(Name, Time)>,
+    pub(super) requests: Vec<ProviderRequest>,
+    /// The queries for the addresses of the names.
+    pub(super) queries: Vec<(Time, Family)>,
+    pub(super) timeline: Timeline,
+}
+
+impl FamilyReferee {
+    pub(super) fn new(config: &FamilyConfig) -> Self {
+        let mut records = Vec::new();
+        for own in &config.names {
+            records.extend(Family::BOTH.map(|family| RecordState {
+                name: own.name,
+                family,
+                usage: own.usage(family),
+                address: None,
+                accepted: None,
+                last_request: None,
+                deleted: None,
+                matching_since: 0,
+                is_changed_outside: false,
+            }));
+        }
+        Self {
+            records,
+            addresses: BTreeMap::new(),
+            confirm: config.confirm,
+            dns: DnsBehavior::Current,
+            needless_requests: Vec::new(),
+            requests: Vec::new(),
+            queries: Vec::new(),
+            timeline: Timeline::new(&[]),
+        }
+    }
+
+    pub(super) fn finish(self) -> DayOutcome {
+        DayOutcome { breaches: self.timeline.breaches, outage_delays: Vec::new() }
+    }
+
+    pub(super) fn note_address(&mut self, now: Time, family: Family, address: Option<IpAddr>) {
+        let text = if let Some(address) = address {
+            self.addresses.insert(family, address);
+            format!("new address {address}")
+        } else {
+            self.addresses.remove(&family);
+            format!("the home loses {family}")
+        };
+        self.timeline.note(now, None, text);
+    }
+
+    pub(super) fn note_dns(&mut self, now: Time, behavior: DnsBehavior) {
+        self.dns = behavior;
+        self.timeline.note(now, None, format!("DNS becomes {behavior:?}"));
+    }
+
+    pub(super) fn note_usage(&mut self, now: Time, change: UsageChange, origin: &str) {
+        let UsageChange { name, family, usage } = change;
+        self.record_mut(name, family).usage = usage;
+        self.note(now, name, family, &format!("becomes {usage:?} {origin}"));
+    }
+
+    /// After `set NAME type=…`, the record of the other type is no longer the program's.
+    pub(super) fn note_release(&mut self, name: Name, family: Family) {
+        self.record_mut(name, family).accepted = None;
+    }
+
+    pub(super) fn note_outside_change(
+        &mut self,
+        now: Time,
+        name: Name,
+        family: Family,
+        address: Option<IpAddr>,
+    ) {
+        let record = self.record_mut(name, family);
+        if record.address == address {
+            return;
+        }
+
+        record.address = address;
+        record.deleted = address.is_none().then_some(now);
+        record.is_changed_outside = true;
+        let text = address.map_or("is deleted".to_owned(), |address| format!("gets {address}"));
+        self.note(now, name, family, &format!("{text} at the provider"));
+    }
+
+    /// Judges the JSON of a run or of the status.
+    pub(super) fn judge_report(&mut self, now: Time, report: &Value, origin: &str) {
+        let entries = report["records"].as_array().filter(|entries| !entries.is_empty());
+        for entry in entries.unwrap_or_else(|| panic!("no records: {report}")) {
+            let name = entry["name"].as_str().and_then(Name::find).expect("a name of the day");
+            let family = if entry["type"] == "A" { Family::V4 } else { Family::V6 };
+            let record = self.record(name, family);
+
+            self.judge_delay(now, record);
+            if is_called_up_to_date(entry) {
+                self.judge_success(now, record, entry, origin);
+            }
+            if is_called_left_over(entry) {
+                self.judge_warning(now, record, origin);
+            }
+        }
+    }
+
+    fn judge_request(&mut self, request: &ProviderRequest, name: Name, providers: &Providers) {
+        let now = request.at;
+        let is_accepted = request.fault.is_none();
+        let addresses = providers.addresses_of(name);
+        let before = Family::BOTH.map(|family| self.record(name, family));
+
+        for record in before {
+            match find_address(&request.addresses, record.family) {
+                Some(sent) if is_accepted => self.judge_write(now, record, sent),
+                Some(_) => {}
+                None => self.judge_loss(now, record, find_address(&addresses, record.family)),
+            }
+        }
+
+        let has_changes =
+            before.iter().any(|record| record.address != find_address(&addresses, record.family));
+        if (is_accepted && !has_changes) || self.is_repeat_after_nohost(request, name) {
+            self.judge_needless_request(now, name);
+        }
+
+        for family in Family::BOTH {
+            self.note_request(request, name, family, find_address(&addresses, family));
+        }
+    }
+
+    /// `address` is what the record has afterwards.
+    fn note_request(
+        &mut self,
+        request: &ProviderRequest,
+        name: Name,
+        family: Family,
+        address: Option<IpAddr>,
+    ) {
+        let current = self.current_address(self.record(name, family));
+        let sent = find_address(&request.addresses, family);
+        let record = self.record_mut(name, family);
+        if !record.has_accepted_address() {
+            record.matching_since = request.at;
+        }
+
+        record.address = address;
+        if address.is_some() {
+            record.deleted = None;
+        }
+        if sent.is_some() && request.fault.is_none() {
+            record.accepted = sent;
+            record.is_changed_outside = false;
+        }
+        if sent.is_some() && sent == current {
+            record.last_request = Some(request.at);
+        }
+    }
+
+    /// The first promise.
+    fn judge_write(&mut self, now: Time, record: RecordState, sent: IpAddr) {
+        if Some(sent) == record.address || Some(sent) == self.current_address(record) {
+            return;
+        }
+
+        let is_saved = Some(sent) == record.accepted;
+        if !(is_saved && self.may_keep_saved_address(now, record)) {
+            let text = format!("has {:?}, and gets the outdated {sent}", record.address);
+            self.note_breach(now, Promise::NoOutdatedWrite, record, &text);
+        }
+    }
+
+    /// The second promise. It also covers a record that was only removed from the file.
+    fn judge_loss(&mut self, now: Time, record: RecordState, address: Option<IpAddr>) {
+        // Limit: a provider that deletes what is left out also deletes a foreign address.
+        let is_foreign = !record.has_accepted_address();
+
+        if address != record.address && !is_foreign {
+            let text = format!("is {:?}, and loses {:?}", record.usage, record.address);
+            self.note_breach(now, Promise::NoLostRecord, record, &text);
+        }
+    }
+
+    /// The third promise.
+    fn judge_success(&mut self, now: Time, record: RecordState, entry: &Value, origin: &str) {
+        let reported = entry["values"][0].as_str().and_then(|value| value.parse().ok());
+        let expected = self.current_address(record).or(reported);
+        let is_true = record.address.is_some() && record.address == expected;
+        let is_hidden = record.is_changed_outside && self.is_dns_unusable();
+
+        if !is_true && !is_hidden {
+            let text = format!("has {:?}, but {origin} calls it up to date", record.address);
+            self.note_breach(now, Promise::NoFalseSuccess, record, &text);
+        }
+    }
+
+    /// The fourth promise.
+    fn judge_warning(&mut self, now: Time, record: RecordState, origin: &str) {
+        let Some(deleted) = record.deleted else { return };
+
+        // The hour only starts when DNS can show the deletion.
+        let other = self.record(record.name, record.family.other());
+        let is_overdue = now > deleted.max(other.matching_since) + HOUR;
+
+        if is_overdue && !self.may_keep_saved_address(now, record) {
+            let text = format!("was deleted at {}, but {origin} warns of it", format_time(deleted));
+            self.note_breach(now, Promise::NoOutdatedWarning, record, &text);
+        }
+    }
+
+    /// The fifth promise.
+    fn judge_needless_request(&mut self, now: Time, name: Name) {
+        self.needless_requests.retain(|(_, at)| now < at + HOUR);
+        self.needless_requests.push((name, now));
+
+        let count = self.needless_requests.iter().filter(|(own, _)| *own == name).count();
+        if count > MAX_NEEDLESS_REQUESTS {
+            let text = format!("gets {count} needless requests in an hour");
+            self.timeline.note_breach(now, Promise::NoNeedlessRequests, name, &text);
+        }
+    }
+
+    /// Each report comes minutes after the last event, so a healthy record has followed.
+    fn judge_delay(&mut self, now: Time, record: RecordState) {
+        let Some(current) = self.current_address(record) else { return };
+        let has_refused = |request: &ProviderRequest| {
+            request.account == record.name.account && request.fault.is_some()
+        };
+        // Corrections have waits of their own.
+        let awaits_correction = record.is_changed_outside && record.accepted == Some(current);
+
+        if record.address != Some(current)
+            && !awaits_correction
+            && !self.requests.iter().any(has_refused)
+        {
+            let text = format!("has {:?} instead of {current}", record.address);
+            self.note_breach(now, Promise::HealthyNameFollows, record, &text);
+        }
+    }
+
+    /// Other refusals are retried as the table of retries says, but `nohost` forbids a repeat.
+    fn is_repeat_after_nohost(&self, request: &ProviderRequest, name: Name) -> bool {
+        let is_nohost = |request: &ProviderRequest| {
+            let kind = request.fault.map(|fault| fault.kind);
+            request.account != Account::DuckDns
+                && matches!(kind, Some(FaultKind::Refusal | FaultKind::BadAddress(_, "nohost")))
+        };
+        let previous = self.requests.iter().rfind(|earlier| earlier.names.contains(&name));
+        is_nohost(request) && previous.is_some_and(is_nohost)
+    }
+
+    /// Whether a limit lets the program believe in a saved address that the provider no longer has.
+    fn may_keep_saved_address(&self, now: Time, record: RecordState) -> bool {
+        // Limit: slow DNS may not show the last request yet.
+        let is_within_the_hour =
+            record.last_request.is_some_and(|at| now <= at + HOUR + PUBLICATION_TIME);
+
+        // Limit: only the accepted address of the other family proves that DNS shows the name.
+        let is_other_family_unproven =
+            !self.record(record.name, record.family.other()).has_accepted_address();
+
+        is_within_the_hour || is_other_family_unproven || self.is_dns_unusable()
+    }
+
+    /// Limit: with `confirm=false` or without public answers, the program cannot see a change.
+    fn is_dns_unusable(&self) -> bool {
+        !self.confirm
+            || matches!(self.dns, DnsBehavior::Empty | DnsBehavior::Parked | DnsBehavior::Silent)
+    }
+
+    /// The address that the program should give a record now.
+    fn current_address(&self, record: RecordState) -> Option<IpAddr> {
+        if record.usage != FamilyUsage::Active {
+            return None;
+        }
+        self.addresses.get(&record.family).copied()
+    }
+
+    fn index_of(&self, name: Name, family: Family) -> usize {
+        let is_record = |record: &RecordState| record.name == name && record.family == family;
+        self.records.iter().position(is_record).expect("a configured name")
+    }
+
+    fn record(&self, name: Name, family: Family) -> RecordState {
+        self.records[self.index_of(name, family)]
+    }
+
+    fn record_mut(&mut self, name: Name, family: Family) -> &mut RecordState {
+        let index = self.index_of(name, family);
+        &mut self.records[index]
+    }
+
+    fn note(&mut self, now: Time, name: Name, family: Family, text: &str) {
+        let line = format!("{} {} {text}", name.label, record_type(family));
+        self.timeline.note(now, Some(name.account), line);
+    }
+
+    fn note_breach(&mut self, now: Time, promise: Promise, record: RecordState, text: &str) {
+        let text = format!("{} {text}", record_type(record.family));
+        self.timeline.note_breach(now, promise, record.name, &text);
+    }
+}
+
+impl ServerObserver for FamilyReferee {
+    fn note_server_event(&mut self, event: ServerEvent, now: Time, providers: &Providers) {
+        match event {
+            ServerEvent::Provider(request) => {
+                self.timeline.note_request(&request);
+                for name in &request.names {
+                    self.judge_request(&request, *name, providers);
+                }
+                self.requests.push(request);
+            }
+            ServerEvent::DnsQuery(name, rtype) => {
+                if Name::find(&name).is_some() && rtype != Rtype::NS {
+                    let family = if rtype == Rtype::A { Family::V4 } else { Family::V6 };
+                    self.queries.push((now, family));
+                }
+            }
+            ServerEvent::Notification(_) | ServerEvent::Ping(_) => {}
+        }
+    }
+}
+
+fn find_address(addresses: &[IpAddr], family: Family) -> Option<IpAddr> {
+    addresses.iter().copied().find(|address| Family::of(*address) == family)
+}
+
+/// A run has an `outcome`, and the status has a `state`.
+fn state_of(entry: &Value) -> &str {
+    let state = entry["outcome"].as_str().or(entry["state"].as_str());
+    state.unwrap_or_else(|| panic!("no state: {entry}"))
+}
+
+/// "Not confirmed by DNS" and "wrong in DNS" are not "up to date".
+fn is_called_up_to_date(entry: &Value) -> bool {
+    let differs = entry["dns"]["result"] == "publishing" || entry["dns"]["result"] == "differs";
+    match state_of(entry) {
+        "changed" if entry["outcome"].is_string() => true,
+        "changed" | "unchanged" => !differs && entry["right"] != false,
+        _ => false,
+    }
+}
+
+/// Within `no_address_grace`, a run calls such a record absent, but lists its values.
+pub(super) fn is_called_left_over(entry: &Value) -> bool {
+    let has_values = entry["values"][0].is_string();
+    state_of(entry) == "left-over" || (entry["outcome"] == "absent" && has_values)
+}

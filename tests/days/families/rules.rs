@@ -1,0 +1,221 @@
+//! When the program forgets the saved address of a family, and when it ends a `nohost`.
+
+use super::config::FamilyConfig;
+use super::config::FamilyUsage::{Paused, Removed};
+use super::day::FamilyDay;
+use super::referee::is_called_left_over;
+use super::script::FamilyEvent::{
+    Deletion, Dns, Edit, Fault, Ipv6Loss, NewAddress, ReadOnlyState, Replacement,
+};
+use super::script::{foreign, ipv4, ipv6};
+use super::{DUCK_DNS, DYNDNS2, INWX, NO_IP, run_scripted_day};
+use crate::days::clock::{HOUR, MINUTE, Time};
+use crate::days::processes::STEP;
+use crate::days::program::Operation;
+use crate::days::script::FaultKind;
+use crate::days::servers::DnsBehavior;
+use dynflare_core::address::Family::{self, V4, V6};
+use dynflare_testkit::requirements::installed;
+
+#[test]
+fn a_leftover_that_the_user_has_deleted_does_not_come_back() {
+    let names = [NO_IP, DYNDNS2, INWX];
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&names), |day| {
+        day.pass(STEP);
+        day.apply(Ipv6Loss);
+        day.pass(2 * HOUR);
+
+        for name in names {
+            day.apply(Deletion(name, V6));
+        }
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        for name in names {
+            day.assert_addresses(name, &[ipv4(2)]);
+        }
+    });
+}
+
+#[test]
+fn the_warning_about_a_leftover_ends_when_the_user_deletes_it() {
+    let names = [DUCK_DNS, DYNDNS2];
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&names), |day| {
+        day.pass(STEP);
+        day.apply(Ipv6Loss);
+        day.pass(2 * HOUR);
+        assert_eq!(count_leftovers(day), 2);
+
+        for name in names {
+            day.apply(Deletion(name, V6));
+        }
+        day.pass(HOUR);
+        assert_eq!(count_leftovers(day), 0);
+        assert_eq!(day.referee().requests.len(), 2);
+    });
+}
+
+#[test]
+fn a_paused_or_removed_record_is_not_restored_after_its_deletion() {
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[NO_IP, DYNDNS2]), |day| {
+        day.pass(STEP);
+        day.apply(Edit(NO_IP, V6, Paused));
+        day.apply(Edit(DYNDNS2, V4, Removed));
+        day.apply(Deletion(NO_IP, V6));
+        day.apply(Deletion(DYNDNS2, V4));
+        day.pass(2 * HOUR);
+
+        day.apply(NewAddress(ipv4(2)));
+        day.apply(NewAddress(ipv6(2)));
+        day.pass(STEP);
+        day.assert_addresses(NO_IP, &[ipv4(2)]);
+        day.assert_addresses(DYNDNS2, &[ipv6(2)]);
+    });
+}
+
+#[test]
+fn a_foreign_address_of_a_paused_or_removed_record_is_neither_overwritten_nor_sent() {
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[NO_IP, DYNDNS2]), |day| {
+        day.pass(STEP);
+        day.apply(Edit(NO_IP, V6, Removed));
+        day.apply(Edit(DYNDNS2, V6, Paused));
+        day.apply(Replacement(NO_IP, foreign(V6)));
+        day.apply(Replacement(DYNDNS2, foreign(V6)));
+        day.pass(2 * HOUR);
+
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        day.assert_addresses(NO_IP, &[ipv4(2), foreign(V6)]);
+        // This server deletes what is left out. Sending it would publish a forged answer, too.
+        day.assert_addresses(DYNDNS2, &[ipv4(2)]);
+    });
+}
+
+#[test]
+fn a_success_for_the_name_ends_the_nohost_of_the_other_family() {
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[NO_IP]), |day| {
+        day.pass(STEP);
+        day.apply(Fault(NO_IP, FaultKind::Refusal, 2 * STEP));
+        day.apply(NewAddress(ipv6(2)));
+        day.pass(3 * STEP);
+        day.assert_addresses(NO_IP, &[ipv4(1), ipv6(1)]);
+
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(2 * STEP);
+        day.assert_addresses(NO_IP, &[ipv4(2), ipv6(2)]);
+        assert_eq!(day.referee().requests.len(), 4);
+    });
+}
+
+#[test]
+fn a_read_only_state_does_not_bring_back_an_old_prefix() {
+    if !installed(&["mount", "unshare"]) {
+        return;
+    }
+
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[NO_IP]), |day| {
+        day.pass(2 * STEP);
+        day.apply(ReadOnlyState);
+        day.apply(NewAddress(ipv6(2)));
+        day.pass(2 * HOUR);
+        day.assert_addresses(NO_IP, &[ipv4(1), ipv6(2)]);
+
+        day.apply(Ipv6Loss);
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(2 * STEP);
+        day.assert_addresses(NO_IP, &[ipv4(2), ipv6(2)]);
+    });
+}
+
+#[test]
+fn an_address_that_was_sent_within_the_hour_is_not_gone() {
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.pass(STEP);
+        day.pass(2 * HOUR);
+
+        day.apply(Dns(DnsBehavior::Delayed(55 * MINUTE)));
+        day.apply(NewAddress(ipv6(2)));
+        day.pass(STEP);
+        day.apply(Edit(DYNDNS2, V6, Paused));
+        day.pass(3 * STEP);
+
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        day.assert_addresses(DYNDNS2, &[ipv4(2), ipv6(2)]);
+    });
+}
+
+#[test]
+fn an_address_is_not_gone_if_dns_also_lacks_the_other_family() {
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.pass(STEP);
+        day.apply(Edit(DYNDNS2, V6, Paused));
+        day.pass(2 * HOUR);
+
+        // Until now, each look has found the A record.
+        day.apply(Dns(DnsBehavior::Empty));
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        day.assert_addresses(DYNDNS2, &[ipv4(2), ipv6(1)]);
+    });
+}
+
+#[test]
+fn an_update_does_not_wait_for_name_servers_that_were_silent() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.apply(Dns(DnsBehavior::Silent));
+        day.pass(STEP);
+        day.apply(Edit(DYNDNS2, V6, Paused));
+        day.pass(2 * HOUR);
+
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        let last = day.referee().requests.last().expect("a request");
+        assert_eq!(last.addresses, [ipv4(2), ipv6(1)]);
+        assert_eq!(last.at, day.step());
+    });
+}
+
+#[test]
+fn an_update_whose_families_both_have_an_address_needs_no_further_lookup() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.pass(STEP);
+        day.pass(2 * HOUR);
+
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        day.assert_addresses(DYNDNS2, &[ipv4(2), ipv6(1)]);
+
+        // Each run looks at the unchanged record.
+        assert_eq!([V4, V6].map(|family| count_queries(day, family, day.step())), [0, 1]);
+    });
+}
+
+#[test]
+fn a_record_that_is_gone_loses_its_note_but_the_note_causes_no_lookup() {
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.pass(STEP);
+        day.apply(Edit(DYNDNS2, V6, Removed));
+        day.apply(Deletion(DYNDNS2, V6));
+        day.pass(STEP);
+        let start = day.step();
+        day.pass(2 * HOUR);
+        let status = day.status();
+        assert_eq!(status["other_addresses"][0]["values"][0], ipv6(1).to_string(), "{status}");
+        assert_eq!(count_queries(day, V6, start), 0);
+
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        let status = day.status();
+        assert!(status["other_addresses"][0].is_null(), "{status}");
+    });
+}
+
+fn count_leftovers(day: &mut FamilyDay) -> usize {
+    let status = day.status();
+    let entries = status["records"].as_array().expect("a status has records");
+    entries.iter().filter(|entry| is_called_left_over(entry)).count()
+}
+
+fn count_queries(day: &FamilyDay, family: Family, since: Time) -> usize {
+    day.referee().queries.iter().filter(|(at, own)| *at >= since && *own == family).count()
+}

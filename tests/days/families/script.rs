@@ -1,0 +1,211 @@
+//! What can happen in a day with both families, and what happens in the day of a seed.
+
+use super::config::{FamilyConfig, FamilyUsage, NameConfig, UsageChange};
+use crate::days::accounts::{Account, Name};
+use crate::days::clock::{HOUR, Time};
+use crate::days::processes::STEP;
+use crate::days::script::{FaultKind, RefusedAddresses, pick};
+use crate::days::servers::DnsBehavior;
+use dynflare_core::address::Family;
+use dynflare_core::random::Random;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
+const ACCOUNTS: [Account; 4] = [Account::DuckDns, Account::NoIp, Account::Dyndns2, Account::Inwx];
+
+/// How often the user acts, and how often the line changes.
+const TURNS: usize = 7;
+
+/// The time after an episode. Some are within the hour after a request, and some are not.
+const DURATIONS: [Time; 5] = [STEP, STEP, 2 * STEP, 7 * STEP, 8 * STEP];
+
+const REFUSAL_DURATIONS: [Time; 3] = [3 * STEP, 9 * STEP, 3 * HOUR];
+
+/// How a server refuses an address. The dyndns2 protocol only defines the first one.
+const REPLIES: [&str; 2] = ["nohost", "badip"];
+
+/// An IPv4 address of the home. A day starts with number 1.
+pub(super) const fn ipv4(number: u8) -> IpAddr {
+    IpAddr::V4(Ipv4Addr::new(203, 0, 113, 100 + number))
+}
+
+/// The IPv6 address of the home in one of its prefixes. A day starts with number 1.
+pub(super) const fn ipv6(number: u16) -> IpAddr {
+    IpAddr::V6(Ipv6Addr::new(0x2001, 0xdb8, number, 0, 0, 0, 0, 0x50))
+}
+
+/// An address that the home never has.
+pub(super) const fn foreign(family: Family) -> IpAddr {
+    match family {
+        Family::V4 => IpAddr::V4(Ipv4Addr::new(198, 51, 100, 80)),
+        Family::V6 => ipv6(0xf0f0),
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum FamilyEvent {
+    /// An IPv6 address also ends a time without IPv6.
+    NewAddress(IpAddr),
+    Ipv6Loss,
+    Restart,
+    /// The user edits the file, and reloads the daemon.
+    Edit(Name, Family, FamilyUsage),
+    /// The user runs `set`, or edits the file if no command makes this change.
+    Set(Name, Family, FamilyUsage),
+    /// The user ends all waits after refusals.
+    Retry,
+    /// The user deletes a record at the provider.
+    Deletion(Name, Family),
+    /// The user or another client gives a record this address.
+    Replacement(Name, IpAddr),
+    /// The provider refuses requests for this time.
+    Fault(Name, FaultKind, Time),
+    Dns(DnsBehavior),
+    ReadOnlyState,
+}
+
+pub(super) struct FamilyScript {
+    /// At the start of the day.
+    pub(super) config: FamilyConfig,
+    /// Events that happen together, and the time that passes after them.
+    pub(super) episodes: Vec<(Vec<FamilyEvent>, Time)>,
+}
+
+impl FamilyScript {
+    pub(super) fn new(seed: u64) -> Self {
+        let mut writer = ScriptWriter::new(seed);
+        let config = writer.config.clone();
+
+        let mut episodes = vec![(writer.first_refusals(), writer.duration())];
+        for _ in 0..TURNS {
+            episodes.push((writer.name_events(), writer.duration()));
+            episodes.push((writer.line_events(), writer.duration()));
+        }
+        episodes.push((Vec::new(), HOUR));
+        Self { config, episodes }
+    }
+}
+
+struct ScriptWriter {
+    random: Random,
+    /// What the configuration is if all commands succeed.
+    config: FamilyConfig,
+    /// For each name, the family that most of its events are about.
+    main_families: Vec<Family>,
+    last_ipv4: u8,
+    last_prefix: u16,
+    has_ipv6: bool,
+}
+
+impl ScriptWriter {
+    fn new(seed: u64) -> Self {
+        let mut random = Random::new(seed);
+        let mut config = FamilyConfig::new(&[]);
+        let mut main_families = Vec::new();
+        for name in ACCOUNTS.into_iter().flat_map(Account::names) {
+            let ipv6 = if random.chance(1, 5) { FamilyUsage::Removed } else { FamilyUsage::Active };
+            let has_shared_entry = random.chance(2, 3);
+            config.names.push(NameConfig { ipv6, has_shared_entry, ..NameConfig::new(name) });
+
+            let is_ipv4 = ipv6 == FamilyUsage::Active && random.chance(1, 4);
+            main_families.push(if is_ipv4 { Family::V4 } else { Family::V6 });
+        }
+        Self { random, config, main_families, last_ipv4: 1, last_prefix: 1, has_ipv6: true }
+    }
+
+    fn duration(&mut self) -> Time {
+        pick(&DURATIONS, &mut self.random)
+    }
+
+    /// Some servers never accept IPv6, or two addresses.
+    fn first_refusals(&mut self) -> Vec<FamilyEvent> {
+        let mut events = Vec::new();
+        for NameConfig { name, .. } in &self.config.names {
+            if self.random.chance(1, 8) {
+                let refused =
+                    pick(&[RefusedAddresses::Ipv6, RefusedAddresses::Two], &mut self.random);
+                let reply = pick(&REPLIES, &mut self.random);
+                events.push(FamilyEvent::Fault(
+                    *name,
+                    FaultKind::BadAddress(refused, reply),
+                    24 * HOUR,
+                ));
+            }
+        }
+        events
+    }
+
+    fn line_events(&mut self) -> Vec<FamilyEvent> {
+        let mut events = Vec::new();
+        if self.random.chance(2, 3) {
+            self.last_ipv4 += 1;
+            events.push(FamilyEvent::NewAddress(ipv4(self.last_ipv4)));
+        }
+
+        if self.has_ipv6 && self.random.chance(1, 3) {
+            self.has_ipv6 = false;
+            events.push(FamilyEvent::Ipv6Loss);
+        } else if events.is_empty() || self.random.chance(1, 4) {
+            // IPv6 can come back with its previous prefix.
+            if self.has_ipv6 || self.random.chance(2, 3) {
+                self.last_prefix += 1;
+            }
+            self.has_ipv6 = true;
+            events.push(FamilyEvent::NewAddress(ipv6(self.last_prefix)));
+        }
+
+        if self.random.chance(1, 6) {
+            events.push(FamilyEvent::Restart);
+        }
+        events
+    }
+
+    fn name_events(&mut self) -> Vec<FamilyEvent> {
+        let mut events = Vec::new();
+        for (own, family) in self.config.names.clone().into_iter().zip(self.main_families.clone()) {
+            let name = own.name;
+            let changed_family = if self.random.chance(1, 8) { family.other() } else { family };
+            match self.random.below(16) {
+                0..4 => events.push(self.usage_event(own, family)),
+                4..8 => events.push(FamilyEvent::Deletion(name, changed_family)),
+                8..10 => events.push(FamilyEvent::Replacement(name, foreign(changed_family))),
+                10 => events.push(self.refusal(name)),
+                _ => {}
+            }
+        }
+
+        if self.random.chance(1, 6) {
+            events.push(FamilyEvent::Retry);
+        }
+        events
+    }
+
+    fn usage_event(&mut self, own: NameConfig, family: Family) -> FamilyEvent {
+        use FamilyUsage::{Active, Paused, Removed};
+
+        let choices: &[FamilyUsage] = match own.usage(family) {
+            Active => &[Paused, Removed],
+            Paused => &[Active, Active, Removed],
+            Removed => &[Active],
+        };
+        let usage = pick(choices, &mut self.random);
+        self.config.apply(UsageChange { name: own.name, family, usage });
+
+        if self.random.chance(1, 2) {
+            FamilyEvent::Edit(own.name, family, usage)
+        } else {
+            FamilyEvent::Set(own.name, family, usage)
+        }
+    }
+
+    fn refusal(&mut self, name: Name) -> FamilyEvent {
+        let reply = pick(&REPLIES, &mut self.random);
+        let kinds = [
+            FaultKind::Refusal,
+            FaultKind::Refusal,
+            FaultKind::BadAddress(RefusedAddresses::Ipv6, reply),
+            FaultKind::BadAddress(RefusedAddresses::Only(ipv6(self.last_prefix + 1)), reply),
+        ];
+        let kind = pick(&kinds, &mut self.random);
+        FamilyEvent::Fault(name, kind, pick(&REFUSAL_DURATIONS, &mut self.random))
+    }
+}
