@@ -23,7 +23,7 @@ pub(super) const HOUR: Time = 60 * MINUTE;
 pub(super) const START: u64 = 1_800_000_000 * SECOND;
 
 /// A generous time limit for busy machines.
-const PATIENCE: Duration = Duration::from_secs(90);
+pub(super) const PATIENCE: Duration = Duration::from_secs(90);
 
 pub(super) fn format_time(time: Time) -> String {
     format!("{}:{:02}:{:02}", time / HOUR, time % HOUR / MINUTE, time % MINUTE / SECOND)

@@ -3,7 +3,7 @@
 //! nothing to do.
 
 use super::accounts::{Account, Name};
-use super::clock::{Time, format_time};
+use super::clock::{PATIENCE, Time, format_time};
 use super::providers::{ProviderRequest, Providers};
 use domain::base::iana::Rcode;
 use domain::base::{Message, MessageBuilder, Name as DnsName, Rtype};
@@ -16,6 +16,7 @@ use hyper::{Request, Response};
 use std::collections::BTreeMap;
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream, UdpSocket};
+use std::time::{Duration, Instant};
 
 /// The resolver, which is also the name server of all zones.
 pub(super) const NAME_SERVER: Ipv4Addr = Ipv4Addr::new(198, 51, 100, 53);
@@ -91,7 +92,7 @@ impl Servers {
             let is_ipv6 = service == WebService::Address(Family::V6);
             let address: IpAddr =
                 if is_ipv6 { Ipv6Addr::UNSPECIFIED.into() } else { Ipv4Addr::LOCALHOST.into() };
-            let listener = TcpListener::bind((address, port)).expect("the lab has free ports");
+            let listener = bind(SocketAddr::new(address, port));
             listener.set_nonblocking(true).expect("a socket can be set up");
             (service, listener)
         };
@@ -275,6 +276,19 @@ impl Servers {
             result.expect("a short message");
         }
         Some(response.finish())
+    }
+}
+
+/// Waits for the port. A process that another test is starting has copies of the sockets of the
+/// previous day, until it runs its program.
+fn bind(address: SocketAddr) -> TcpListener {
+    let end = Instant::now() + PATIENCE;
+    loop {
+        match TcpListener::bind(address) {
+            Ok(listener) => return listener,
+            Err(error) => assert!(Instant::now() < end, "{address}: {error}"),
+        }
+        std::thread::sleep(Duration::from_millis(10));
     }
 }
 

@@ -227,23 +227,24 @@ impl<'a> FamilyDay<'a> {
         let UsageChange { name, family, usage } = change;
 
         // The command can already send a request with the new configuration.
-        self.processes.observer.note_usage(self.processes.now, change, "with `set`");
-        let arguments: Vec<&str> = command.split(' ').collect();
-        let code = self.processes.wait_for_end(self.start(MAIN, &arguments));
-
         let referee = &mut self.processes.observer;
-        if code == 0 {
-            self.config.apply(change);
-            if usage == FamilyUsage::Removed {
-                referee.note_release(name, family);
-            }
-        } else {
-            // Only a family that is resumed needs an address and a request, which can fail.
-            let errors = self.installations[MAIN].errors();
-            assert!(usage == FamilyUsage::Active, "{command}: {errors}");
-            let undone = UsageChange { usage: self.config.find(name).usage(family), ..change };
-            referee.note_usage(self.processes.now, undone, "because `set` has failed");
+        let earlier = referee.record(name, family);
+        referee.note_usage(self.processes.now, change, "with `set`");
+        referee.note_retry();
+        if usage == FamilyUsage::Removed {
+            referee.note_release(name, family);
         }
+
+        let arguments: Vec<&str> = command.split(' ').collect();
+        if self.processes.wait_for_end(self.start(MAIN, &arguments)) == 0 {
+            self.config.apply(change);
+            return;
+        }
+
+        // It changes nothing if the name lacks an address, or if the provider refuses it.
+        let errors = self.installations[MAIN].errors();
+        assert!(errors.contains("update"), "{command}: {errors}");
+        self.processes.observer.undo_usage(self.processes.now, earlier);
     }
 
     fn retry(&mut self) {
@@ -252,6 +253,7 @@ impl<'a> FamilyDay<'a> {
         match self.options.operation {
             Operation::Daemon => self.reload(),
             Operation::Cron => {
+                self.processes.observer.note_retry();
                 self.processes.wait_for_end(self.start(MAIN, &["update", "--retry-stopped"]));
             }
         }
@@ -260,6 +262,7 @@ impl<'a> FamilyDay<'a> {
     fn reload(&mut self) {
         if let Some(daemon) = self.processes.daemon(MAIN) {
             daemon.reload();
+            self.processes.observer.note_retry();
             self.processes.wait(CHECK_TIME);
         }
     }

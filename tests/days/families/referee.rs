@@ -22,7 +22,7 @@ const PUBLICATION_TIME: Time = SECOND;
 
 /// One family of a name.
 #[derive(Clone, Copy)]
-struct RecordState {
+pub(super) struct FamilyRecord {
     name: Name,
     family: Family,
     usage: FamilyUsage,
@@ -41,20 +41,22 @@ struct RecordState {
     is_changed_outside: bool,
 }
 
-impl RecordState {
+impl FamilyRecord {
     fn has_accepted_address(self) -> bool {
         self.address.is_some() && self.address == self.accepted
     }
 }
 
 pub(super) struct FamilyReferee {
-    records: Vec<RecordState>,
+    records: Vec<FamilyRecord>,
     /// The addresses that the home has now.
     addresses: BTreeMap<Family, IpAddr>,
     confirm: bool,
     dns: DnsBehavior,
     needless_requests: Vec<(Name, Time)>,
     pub(super) requests: Vec<ProviderRequest>,
+    /// How many of them came before the user last asked for another attempt.
+    requests_before_retry: usize,
     /// The queries for the addresses of the names.
     pub(super) queries: Vec<(Time, Family)>,
     pub(super) timeline: Timeline,
@@ -64,7 +66,7 @@ impl FamilyReferee {
     pub(super) fn new(config: &FamilyConfig) -> Self {
         let mut records = Vec::new();
         for own in &config.names {
-            records.extend(Family::BOTH.map(|family| RecordState {
+            records.extend(Family::BOTH.map(|family| FamilyRecord {
                 name: own.name,
                 family,
                 usage: own.usage(family),
@@ -83,6 +85,7 @@ impl FamilyReferee {
             dns: DnsBehavior::Current,
             needless_requests: Vec::new(),
             requests: Vec::new(),
+            requests_before_retry: 0,
             queries: Vec::new(),
             timeline: Timeline::new(&[]),
         }
@@ -114,9 +117,23 @@ impl FamilyReferee {
         self.note(now, name, family, &format!("becomes {usage:?} {origin}"));
     }
 
+    /// A reload, `--retry-stopped` and `set` each allow another request after `nohost`.
+    pub(super) fn note_retry(&mut self) {
+        self.requests_before_retry = self.requests.len();
+    }
+
     /// After `set NAME type=…`, the record of the other type is no longer the program's.
     pub(super) fn note_release(&mut self, name: Name, family: Family) {
         self.record_mut(name, family).accepted = None;
+    }
+
+    /// Takes back a new usage and a release, because the command has failed.
+    pub(super) fn undo_usage(&mut self, now: Time, earlier: FamilyRecord) {
+        let FamilyRecord { name, family, usage, accepted, .. } = earlier;
+        self.note_usage(now, UsageChange { name, family, usage }, "again");
+
+        let record = self.record_mut(name, family);
+        record.accepted = record.accepted.or(accepted);
     }
 
     pub(super) fn note_outside_change(
@@ -210,7 +227,7 @@ impl FamilyReferee {
     }
 
     /// The first promise.
-    fn judge_write(&mut self, now: Time, record: RecordState, sent: IpAddr) {
+    fn judge_write(&mut self, now: Time, record: FamilyRecord, sent: IpAddr) {
         if Some(sent) == record.address || Some(sent) == self.current_address(record) {
             return;
         }
@@ -223,7 +240,7 @@ impl FamilyReferee {
     }
 
     /// The second promise. It also covers a record that was only removed from the file.
-    fn judge_loss(&mut self, now: Time, record: RecordState, address: Option<IpAddr>) {
+    fn judge_loss(&mut self, now: Time, record: FamilyRecord, address: Option<IpAddr>) {
         // Limit: a provider that deletes what is left out also deletes a foreign address.
         let is_foreign = !record.has_accepted_address();
 
@@ -234,7 +251,7 @@ impl FamilyReferee {
     }
 
     /// The third promise.
-    fn judge_success(&mut self, now: Time, record: RecordState, entry: &Value, origin: &str) {
+    fn judge_success(&mut self, now: Time, record: FamilyRecord, entry: &Value, origin: &str) {
         let reported = entry["values"][0].as_str().and_then(|value| value.parse().ok());
         let expected = self.current_address(record).or(reported);
         let is_true = record.address.is_some() && record.address == expected;
@@ -247,7 +264,7 @@ impl FamilyReferee {
     }
 
     /// The fourth promise.
-    fn judge_warning(&mut self, now: Time, record: RecordState, origin: &str) {
+    fn judge_warning(&mut self, now: Time, record: FamilyRecord, origin: &str) {
         let Some(deleted) = record.deleted else { return };
 
         // The hour only starts when DNS can show the deletion.
@@ -273,7 +290,7 @@ impl FamilyReferee {
     }
 
     /// Each report comes minutes after the last event, so a healthy record has followed.
-    fn judge_delay(&mut self, now: Time, record: RecordState) {
+    fn judge_delay(&mut self, now: Time, record: FamilyRecord) {
         let Some(current) = self.current_address(record) else { return };
         let has_refused = |request: &ProviderRequest| {
             request.account == record.name.account && request.fault.is_some()
@@ -297,12 +314,13 @@ impl FamilyReferee {
             request.account != Account::DuckDns
                 && matches!(kind, Some(FaultKind::Refusal | FaultKind::BadAddress(_, "nohost")))
         };
-        let previous = self.requests.iter().rfind(|earlier| earlier.names.contains(&name));
+        let since_retry = &self.requests[self.requests_before_retry..];
+        let previous = since_retry.iter().rfind(|earlier| earlier.names.contains(&name));
         is_nohost(request) && previous.is_some_and(is_nohost)
     }
 
     /// Whether a limit lets the program believe in a saved address that the provider no longer has.
-    fn may_keep_saved_address(&self, now: Time, record: RecordState) -> bool {
+    fn may_keep_saved_address(&self, now: Time, record: FamilyRecord) -> bool {
         // Limit: slow DNS may not show the last request yet.
         let is_within_the_hour =
             record.last_request.is_some_and(|at| now <= at + HOUR + PUBLICATION_TIME);
@@ -321,7 +339,7 @@ impl FamilyReferee {
     }
 
     /// The address that the program should give a record now.
-    fn current_address(&self, record: RecordState) -> Option<IpAddr> {
+    fn current_address(&self, record: FamilyRecord) -> Option<IpAddr> {
         if record.usage != FamilyUsage::Active {
             return None;
         }
@@ -329,15 +347,15 @@ impl FamilyReferee {
     }
 
     fn index_of(&self, name: Name, family: Family) -> usize {
-        let is_record = |record: &RecordState| record.name == name && record.family == family;
+        let is_record = |record: &FamilyRecord| record.name == name && record.family == family;
         self.records.iter().position(is_record).expect("a configured name")
     }
 
-    fn record(&self, name: Name, family: Family) -> RecordState {
+    pub(super) fn record(&self, name: Name, family: Family) -> FamilyRecord {
         self.records[self.index_of(name, family)]
     }
 
-    fn record_mut(&mut self, name: Name, family: Family) -> &mut RecordState {
+    fn record_mut(&mut self, name: Name, family: Family) -> &mut FamilyRecord {
         let index = self.index_of(name, family);
         &mut self.records[index]
     }
@@ -347,7 +365,7 @@ impl FamilyReferee {
         self.timeline.note(now, Some(name.account), line);
     }
 
-    fn note_breach(&mut self, now: Time, promise: Promise, record: RecordState, text: &str) {
+    fn note_breach(&mut self, now: Time, promise: Promise, record: FamilyRecord, text: &str) {
         let text = format!("{} {text}", record_type(record.family));
         self.timeline.note_breach(now, promise, record.name, &text);
     }
