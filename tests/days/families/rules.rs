@@ -12,7 +12,7 @@ use super::{DUCK_DNS, DYNDNS2, INWX, NO_IP, run_scripted_day};
 use crate::days::clock::{HOUR, MINUTE, Time};
 use crate::days::processes::STEP;
 use crate::days::program::Operation;
-use crate::days::script::FaultKind;
+use crate::days::script::{FaultKind, RefusedAddresses};
 use crate::days::servers::DnsBehavior;
 use dynflare_core::address::Family::{self, V4, V6};
 use dynflare_testkit::requirements::installed;
@@ -51,6 +51,36 @@ fn the_warning_about_a_leftover_ends_when_the_user_deletes_it() {
         day.pass(HOUR);
         assert_eq!(count_leftovers(day), 0);
         assert_eq!(day.referee().requests.len(), 2);
+    });
+}
+
+#[test]
+fn the_status_does_not_warn_of_a_leftover_that_was_removed_from_the_file_and_deleted() {
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[DUCK_DNS]), |day| {
+        day.pass(STEP);
+        day.apply(Ipv6Loss);
+        day.pass(STEP);
+
+        day.apply(Edit(DUCK_DNS, V6, Removed));
+        day.apply(Deletion(DUCK_DNS, V6));
+        day.pass(2 * HOUR);
+        assert_eq!(count_leftovers(day), 0);
+    });
+}
+
+#[test]
+fn a_deleted_record_whose_new_address_is_refused_does_not_get_its_old_one_back() {
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[NO_IP]), |day| {
+        day.pass(STEP);
+        let refusal = FaultKind::BadAddress(RefusedAddresses::Only(ipv6(2)), "nohost");
+        day.apply(Fault(NO_IP, refusal, 24 * HOUR));
+        day.apply(NewAddress(ipv6(2)));
+        day.pass(2 * HOUR);
+
+        day.apply(Deletion(NO_IP, V6));
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        day.assert_addresses(NO_IP, &[ipv4(2)]);
     });
 }
 
