@@ -163,7 +163,8 @@ impl KnownRecord {
             }
             Some(incident) => (RecordState::Failed, Some(incident.cause.clone())),
             None if self.usage == RecordUsage::Paused => (RecordState::Paused, None),
-            None if self.left_over => {
+            // No run would end the warning about a removed record.
+            None if self.left_over && self.usage == RecordUsage::Active => {
                 (RecordState::LeftOver, Some("this address is gone, or has no route".to_owned()))
             }
             None if self.details.skipped => (RecordState::Absent, None),
