@@ -45,11 +45,15 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
     let mut saved = Vec::new();
     for push in &pass.due {
         let Some((_, key)) = other_family(&push.target.key) else { continue };
-        if due.contains(&key.key) || pass.input.with_address.contains(&key.key) {
+        let state = account.state();
+
+        // A refused address does not count, because the request has the saved one instead.
+        let has_address =
+            pass.input.with_address.contains(&key.key) && state.refusal(&key).is_none();
+        if has_address || due.contains(&key.key) {
             continue;
         }
 
-        let state = account.state();
         let other = pass.family_facts(&key, &state);
         if other.is_in_request() {
             saved.push(SavedRecord {
