@@ -1,7 +1,7 @@
 //! Notes about the addresses that visitors get for a name besides those that Dynflare updates.
 //!
-//! Dynflare cannot tell a dead address from a wanted one. A note is therefore no warning: it changes
-//! no exit code, health or ping, and causes no notification and no output from cron.
+//! Dynflare cannot tell a dead address from a wanted one. A note is therefore no warning: it
+//! changes no exit code, health or ping, and causes no notification and no output from cron.
 //!
 //! [`find`] creates the notes for all reports from the saved state, to which [`saving`] adds what
 //! each check has seen. Its table is "Other addresses of a name" in `docs/reference/rules.md`.
