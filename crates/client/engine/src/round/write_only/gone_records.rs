@@ -143,7 +143,17 @@ async fn forget_gone(
         }
     }
 
-    let gone = run_lookups(lookups, deadline).await;
+    let mut gone = run_lookups(lookups, deadline).await;
+    if gone.is_empty() {
+        return gone;
+    }
+
+    // A cron line for the other family may have just changed it. That run saves its request first.
+    account.round().state.refresh();
+    for record in records.iter().filter(|record| !guards::may_look(&look_facts(account, record))) {
+        gone.remove(&record.key);
+    }
+
     for key in gone.keys() {
         account.context.note(|state| state.note_record_gone(key));
     }
