@@ -109,6 +109,12 @@ impl DnsState {
         )
     }
 
+    /// Whether a public name server has ever returned the record.
+    #[doc(hidden)]
+    pub fn is_proven(&self) -> bool {
+        self.is_proven
+    }
+
     /// Whether the record has appeared in DNS, and nothing shows that it has stopped working.
     pub fn is_working(&self) -> bool {
         self.is_proven && self.error().is_none()

@@ -157,6 +157,24 @@ fn a_read_only_state_does_not_bring_back_an_old_prefix() {
 }
 
 #[test]
+fn the_warning_stays_while_dns_has_an_earlier_address_of_this_machine() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DUCK_DNS]), |day| {
+        day.pass(STEP);
+        day.apply(NewAddress(ipv6(2)));
+        day.pass(STEP);
+
+        day.apply(Ipv6Loss);
+        day.apply(Replacement(DUCK_DNS, ipv6(1)));
+        day.pass(2 * HOUR);
+        assert_eq!(count_leftovers(day), 1);
+
+        day.apply(Replacement(DUCK_DNS, foreign(V6)));
+        day.pass(HOUR);
+        assert_eq!(count_leftovers(day), 0);
+    });
+}
+
+#[test]
 fn an_address_that_was_sent_within_the_hour_is_not_gone() {
     run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[DYNDNS2]), |day| {
         day.pass(STEP);

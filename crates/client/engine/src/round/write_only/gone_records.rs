@@ -15,7 +15,7 @@ use crate::round::write_only::pass::PushPass;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
 use dynflare_core::plan::PlanNote;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
-use guards::LookFacts;
+use guards::{LookFacts, SentValues};
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::time::Instant;
 
@@ -169,9 +169,21 @@ fn look_facts(account: WriteOnlyAccount, record: &SavedRecord) -> LookFacts {
     LookFacts {
         last_request: last_request.max(state.last_written(&record.key)),
         publication_time: account.adapter.publication_time().unwrap_or_default().as_secs(),
+        has_never_appeared: state.push_repeats(&record.key).without_effect > 0
+            && !state.dns_state(&record.key).is_proven(),
         can_see_witness: record.witness.dns_view().is_ok() && !has_met_obstacle,
         now: account.now(),
     }
+}
+
+fn sent_values(account: WriteOnlyAccount, record: &SavedRecord) -> SentValues {
+    let state = account.state();
+    if state.has_unclear_push(&record.key) {
+        return SentValues::Any;
+    }
+
+    let earlier = state.changes(&record.key).iter().flat_map(|change| &change.from);
+    SentValues::Known(record.values.iter().chain(earlier).cloned().collect())
 }
 
 /// `None` unless the record is gone. The witness is only asked then, which is rare.
@@ -185,7 +197,7 @@ async fn look_up(
         Some(answers) => answers.clone().ok()?,
         None => witness.look_at_name(&key.key, values, deadline).await.ok()?,
     };
-    if !guards::is_missing_everywhere(values, &answers) {
+    if !guards::is_missing_everywhere(&sent_values(account, record), &answers) {
         return None;
     }
 

@@ -6,6 +6,8 @@
 //! | Its last request is an hour old, plus the provider's time to publish. | Slow DNS looks like a deletion. |
 //! | All answers have the address of the witness. | Private zones and parked domains lose records. |
 //! | The last look at the witness met no obstacle. | Behind a firewall, each update waits for DNS. |
+//! | DNS has not always lacked it, even after a repeat. | An address that the provider ignores is sent again. |
+//! | No answer may come from one of our own requests. | The warning about a dead address ends. |
 
 use dynflare_core::record::RrSet;
 use std::slice;
@@ -19,6 +21,8 @@ pub(super) struct LookFacts {
     pub(super) last_request: Option<u64>,
     /// The unusually long time that the provider needs to publish, or 0.
     pub(super) publication_time: u64,
+    /// Whether DNS has never returned it, not even after a repeat.
+    pub(super) has_never_appeared: bool,
     /// Whether the witness is compared with DNS, and its last look met no obstacle.
     pub(super) can_see_witness: bool,
     pub(super) now: u64,
@@ -27,14 +31,28 @@ pub(super) struct LookFacts {
 /// Whether a lookup can prove anything.
 pub(super) fn may_look(facts: &LookFacts) -> bool {
     let age = facts.last_request.map_or(0, |at| facts.now.saturating_sub(at));
-    facts.can_see_witness && age >= MAX_DNS_LAG + facts.publication_time
+    facts.can_see_witness
+        && !facts.has_never_appeared
+        && age >= MAX_DNS_LAG + facts.publication_time
 }
 
-/// Whether there are answers, and none of them has a saved value.
-pub(super) fn is_missing_everywhere(saved: &[String], answers: &[RrSet]) -> bool {
-    let is_returned =
-        |value: &String| answers.iter().any(|answer| answer.contains_all(slice::from_ref(value)));
-    !answers.is_empty() && !saved.iter().any(is_returned)
+/// What Dynflare may have written into a record.
+pub(super) enum SentValues {
+    /// The saved values, and those that they have replaced.
+    Known(Vec<String>),
+    /// The result of the last request is unclear, and its values may not be saved.
+    Any,
+}
+
+/// Whether there are answers, and none of them has a value that Dynflare may have sent.
+pub(super) fn is_missing_everywhere(sent: &SentValues, answers: &[RrSet]) -> bool {
+    let has_sent_value = |answer: &RrSet| match sent {
+        SentValues::Known(values) => {
+            values.iter().any(|value| answer.contains_all(slice::from_ref(value)))
+        }
+        SentValues::Any => !answer.values.is_empty(),
+    };
+    !answers.is_empty() && !answers.iter().any(has_sent_value)
 }
 
 /// Whether all answers have the witness's `accepted` address. Its `current` one proves the same,
@@ -77,8 +95,15 @@ mod tests {
             (Some(NOW + 7200), 0, true, false),
             (None, 0, true, false),
         ] {
-            let facts = LookFacts { last_request, publication_time, can_see_witness, now: NOW };
+            let facts = LookFacts {
+                last_request,
+                publication_time,
+                has_never_appeared: false,
+                can_see_witness,
+                now: NOW,
+            };
             assert_eq!(may_look(&facts), expected, "{last_request:?}, {publication_time}");
+            assert!(!may_look(&LookFacts { has_never_appeared: true, ..facts }));
         }
     }
 
@@ -92,11 +117,17 @@ mod tests {
             (&[], false),
         ] {
             assert_eq!(
-                is_missing_everywhere(&values("1"), &answers(servers)),
+                is_missing_everywhere(&SentValues::Known(values("1")), &answers(servers)),
                 expected,
                 "{servers:?}"
             );
         }
+    }
+
+    #[test]
+    fn after_an_unclear_request_only_empty_answers_count() {
+        assert!(is_missing_everywhere(&SentValues::Any, &answers(&["", ""])));
+        assert!(!is_missing_everywhere(&SentValues::Any, &answers(&["", "2"])));
     }
 
     #[test]
