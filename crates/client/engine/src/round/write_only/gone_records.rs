@@ -11,9 +11,10 @@ use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::dns::look::{TIME_LIMIT, run_lookups};
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
+use crate::round::write_only::other_family::FamilyRisk;
 use crate::round::write_only::pass::PushPass;
+use crate::round::write_only::plan;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
-use dynflare_core::plan::PlanNote;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use guards::{LookFacts, SentValues};
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,16 +68,27 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
     }
 
     // An interrupt does not end this wait, because the request goes out in any case.
-    let gone = forget_gone(account, &saved).await;
-    for push in &mut pass.due {
-        if let Some((family, key)) = other_family(&push.target.key)
-            && gone.get(&key) == Some(&Replacement::OtherAddress)
-        {
-            push.loses_other_family = true;
-            if !push.notes.contains(&PlanNote::Replaces(family)) {
-                push.notes.push(PlanNote::Replaces(family));
+    let gone = find_gone(account, &saved).await;
+    for mut push in std::mem::take(&mut pass.due) {
+        let other = other_family(&push.target.key).filter(|(_, key)| gone.contains_key(key));
+        let Some((family, key)) = other else {
+            pass.due.push(push);
+            continue;
+        };
+
+        let risk = match gone[&key] {
+            Replacement::Nothing => FamilyRisk::None,
+            Replacement::OtherAddress => {
+                pass.family_facts(&key, &account.state()).risk_after_change()
             }
+        };
+        // Without the saved address, the next round would not know that it has to wait.
+        if risk != FamilyRisk::AwaitsDetection {
+            account.context.note(|state| state.note_record_gone(&key));
         }
+
+        push.loses_other_family = risk == FamilyRisk::MayBeDeleted;
+        plan::follow_risk(pass, push, family, risk);
     }
 }
 
@@ -89,7 +101,10 @@ pub(super) async fn end_warnings<'a>(account: WriteOnlyAccount<'a>, events: &mut
     let by_key: BTreeMap<_, _> = events.iter().map(|entry| (entry.0.key(), entry)).collect();
     let saved: Vec<SavedRecord> =
         events.iter().filter_map(|(record, event)| left_over(*record, event, &by_key)).collect();
-    let gone = account.context.wait_for_dns(forget_gone(account, &saved)).await;
+    let gone = account.context.wait_for_dns(find_gone(account, &saved)).await;
+    for key in gone.keys() {
+        account.context.note(|state| state.note_record_gone(key));
+    }
 
     for event in events.values_mut() {
         let RecordOutcome::LeftOver(family, ..) = event.outcome else { continue };
@@ -130,8 +145,8 @@ fn left_over<'a>(
     })
 }
 
-/// Looks up these records as far as the guards allow, and forgets those that are gone.
-async fn forget_gone(
+/// Looks up these records as far as the guards allow, and returns those that are gone.
+async fn find_gone(
     account: WriteOnlyAccount<'_>,
     records: &[SavedRecord<'_>],
 ) -> BTreeMap<AccountRrSetKey, Replacement> {
@@ -154,9 +169,6 @@ async fn forget_gone(
         gone.remove(&record.key);
     }
 
-    for key in gone.keys() {
-        account.context.note(|state| state.note_record_gone(key));
-    }
     gone
 }
 

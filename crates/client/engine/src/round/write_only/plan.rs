@@ -8,6 +8,7 @@ use crate::round::write_only::account::{WriteOnlyAccount, other_family};
 use crate::round::write_only::other_family::{FamilyAddress, FamilyRisk};
 use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
 use crate::round::write_only::{failure_events, waits};
+use dynflare_core::address::Family;
 use dynflare_core::decision::{RecordDecision, UpdateDecision, decide_record};
 use dynflare_core::plan::{
     ObservedRecords, PlanNote, PlannedChange, PushReason, RepeatCause, Steps, plan_forced_push,
@@ -107,17 +108,28 @@ fn waits_for_user(target: &PushTarget) -> bool {
 fn check_other_family<'a>(pass: &mut PushPass<'a, '_>, mut push: PendingPush<'a>) {
     let Some((family, other)) = other_family(&push.target.key) else { return pass.due.push(push) };
     let is_first = push.step.reason == PushReason::First;
-    let (risk, loses_saved_address) = {
-        let state = pass.account.state();
-        let facts = pass.family_facts(&other, &state);
-        (facts.risk(is_first), facts.loses_saved_address())
-    };
+    let state = pass.account.state();
+    let facts = pass.family_facts(&other, &state);
+    let risk = facts.risk(is_first);
+    push.loses_other_family = risk == FamilyRisk::MayBeDeleted && facts.loses_saved_address();
+    drop(state);
 
+    follow_risk(pass, push, family, risk);
+}
+
+/// Makes an update due, or finishes it, according to its risk for the other `family`.
+pub(super) fn follow_risk<'a>(
+    pass: &mut PushPass<'a, '_>,
+    mut push: PendingPush<'a>,
+    family: Family,
+    risk: FamilyRisk,
+) {
     match risk {
         FamilyRisk::None => pass.due.push(push),
         FamilyRisk::MayBeDeleted => {
-            push.notes.push(PlanNote::Replaces(family));
-            push.loses_other_family = loses_saved_address;
+            if !push.notes.contains(&PlanNote::Replaces(family)) {
+                push.notes.push(PlanNote::Replaces(family));
+            }
             pass.due.push(push);
         }
         FamilyRisk::AwaitsDetection => {
