@@ -90,11 +90,15 @@ pub(super) fn remove_types(
             .is_some_and(|info| info.adapter == AdapterKind::Push)
     };
     let write_only = dropped.iter().filter(is_write_only).flat_map(|entry| &entry.selected);
-    let forgotten: Vec<_> = write_only.map(|record| record.account_rrset_key()).collect();
+    let undeletable: Vec<_> = write_only.map(|record| record.account_rrset_key()).collect();
 
-    let kind = if forgotten.is_empty() { kind } else { RemovalKind::KeepRecords };
+    // Some providers delete a family that a request leaves out, so a kept one stays in the state.
+    let is_deletion = kind == RemovalKind::DeleteRecords;
+    let kind = if undeletable.is_empty() { kind } else { RemovalKind::KeepRecords };
     removal::remove_entries(edit, &dropped, kind)?;
-    edit.forgotten.extend(forgotten);
+    if is_deletion {
+        edit.forgotten.extend(undeletable);
+    }
 
     if kind == RemovalKind::KeepRecords {
         for entry in &dropped {
