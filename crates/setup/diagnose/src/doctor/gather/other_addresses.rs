@@ -10,6 +10,8 @@ use dynflare_edit::{lookup, unconfigured};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_provider::Adapter;
+use dynflare_provider::push::PushFamilyScope;
 use dynflare_report::address_notes::text::describe_other_family;
 use dynflare_report::address_notes::{
     self, AddressNote, AddressNoteKind, LookedUpRecords, advice, saving,
@@ -43,7 +45,11 @@ pub(super) async fn check(
     let warned: BTreeSet<_> = skipped.iter().map(|(_, event)| event.identity()).collect();
     for note in notes.iter().filter(|note| !warned.contains(&note.record)) {
         let finding = Finding::prominent_note(Record, cleaner.clean(&note.message()));
-        findings.push(finding.hint(cleaner.clean(&note.hint)));
+        let mut hint = note.hint.clone();
+        if note.kind == AddressNoteKind::NotConfigured {
+            hint.push_str(deletion_remark(&note.record.account, settings, adapters));
+        }
+        findings.push(finding.hint(cleaner.clean(&hint)));
     }
 
     let remembered = address_notes::find(&state, Some(settings), &LookedUpRecords::new());
@@ -75,7 +81,8 @@ async fn check_skipped_families(
             &join_some(&existing.values),
             event.is_proxied() == Some(true),
         );
-        let hint = advice::for_skipped_record(record, settings);
+        let hint = advice::for_skipped_record(record, settings)
+            + deletion_remark(&record.account, settings, adapters);
         let hint = match event.key.rtype.family().and_then(container::family_hint) {
             Some(remedy) => format!("{remedy}; otherwise, {hint}"),
             None => hint,
@@ -83,6 +90,16 @@ async fn check_skipped_families(
         findings.push(Finding::warning(Record, cleaner.clean(&message)).hint(cleaner.clean(&hint)));
     }
     findings
+}
+
+/// The end of the advice to keep a family, if the provider deletes one that a request leaves out.
+fn deletion_remark(account: &str, settings: &Settings, adapters: &OpenAdapters) -> &'static str {
+    let adapter = adapters.get(settings, account, None, &dynflare_round_setup::network(settings));
+    let replaces_name = matches!(
+        adapter,
+        Some(Adapter::Push(adapter)) if adapter.limits().per_call == PushFamilyScope::WholeName
+    );
+    if replaces_name { "; even then, this provider may delete it with the next update" } else { "" }
 }
 
 /// Explains why `status` has a note about a removed record, and `doctor` has not.
