@@ -17,7 +17,7 @@ use dynflare_core::address::Family;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::lab::{Lab, LabHost};
 use serde_json::Value;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 
@@ -166,6 +166,26 @@ impl<'a> FamilyDay<'a> {
             Operation::Daemon => self.watch_daemon(),
             Operation::Cron => self.run_from_cron(),
         }
+    }
+
+    /// Runs the second cron line after the first one has read the state, and before it goes on.
+    pub(super) fn run_lines_at_once(&mut self) {
+        let mut first = self.start(MAIN, &["update"]);
+        first.work(self.processes.now, || false).expect("it waits for its address");
+
+        assert_eq!(self.processes.wait_for_end(self.start(MAIN + 1, &["update"])), 0);
+        assert_eq!(self.processes.wait_for_end(first), 0);
+    }
+
+    /// Lets the service for IPv4 return a useless answer, until the next address.
+    pub(super) fn break_ipv4_detection(&mut self) {
+        self.processes.servers.set_address(MACHINE, Ipv4Addr::UNSPECIFIED.into());
+        self.processes.observer.note_address(self.processes.now, Family::V4, None);
+    }
+
+    /// Runs a command, of which the referee only sees the requests. Returns its exit code.
+    pub(super) fn run_command(&mut self, arguments: &[&str]) -> i32 {
+        self.processes.wait_for_end(self.start(MAIN, arguments))
     }
 
     /// The time of the last check.

@@ -175,6 +175,52 @@ fn the_warning_stays_while_dns_has_an_earlier_address_of_this_machine() {
 }
 
 #[test]
+fn two_cron_lines_at_once_do_not_delete_each_others_new_address() {
+    let config = FamilyConfig { has_line_per_family: true, ..FamilyConfig::new(&[DYNDNS2]) };
+    run_scripted_day(&[Operation::Cron], &config, |day| {
+        day.pass(3 * STEP);
+        day.pass(2 * HOUR);
+
+        day.apply(NewAddress(ipv4(2)));
+        day.apply(NewAddress(ipv6(2)));
+        day.run_lines_at_once();
+        day.assert_addresses(DYNDNS2, &[ipv4(2), ipv6(2)]);
+    });
+}
+
+#[test]
+fn a_request_waits_if_the_router_has_changed_a_family_whose_detection_fails() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[INWX]), |day| {
+        day.pass(STEP);
+        day.pass(2 * HOUR);
+
+        day.break_ipv4_detection();
+        day.apply(Replacement(INWX, ipv4(2)));
+        day.apply(NewAddress(ipv6(2)));
+        assert_eq!(day.run_command(&["update"]), 3);
+        day.assert_addresses(INWX, &[ipv4(2), ipv6(1)]);
+
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        day.assert_addresses(INWX, &[ipv4(2), ipv6(2)]);
+    });
+}
+
+#[test]
+fn a_family_that_the_user_keeps_stays_in_the_requests() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.pass(STEP);
+        let name = DYNDNS2.to_string();
+        assert_eq!(day.run_command(&["set", &name, "type=A", "--keep-records", "--yes"]), 0);
+        day.apply(Edit(DYNDNS2, V6, Removed));
+
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        day.assert_addresses(DYNDNS2, &[ipv4(2), ipv6(1)]);
+    });
+}
+
+#[test]
 fn an_address_that_was_sent_within_the_hour_is_not_gone() {
     run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[DYNDNS2]), |day| {
         day.pass(STEP);
