@@ -90,7 +90,7 @@ impl<'a> ListedZone<'a> {
             return None;
         }
 
-        // Nobody sets up failover or weights by mistake.
+        // The further values of failover or weights are intended.
         if record.dns_facts(&[], None).has_routing_lines {
             return Some(OtherAddresses::default());
         }
