@@ -307,6 +307,13 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         SEPARATE_SYSTEM,
         None,
     ),
+    ("CONTRIBUTING.md", "diff -r /tmp/before /tmp/after$", "it needs two builds", None),
+    (
+        "docs/guide/kubernetes.md",
+        "kubectl apply -f etc/kubernetes/cronjob/claim.yaml$",
+        "it needs a cluster",
+        Some(("tests/install/kubernetes.rs", "persistentvolumeclaim/dynflare")),
+    ),
     (
         "docs/guide/kubernetes.md",
         "helm install dynflare etc/helm/dynflare",

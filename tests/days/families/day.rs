@@ -112,7 +112,7 @@ impl<'a> FamilyDay<'a> {
             }
             FamilyEvent::Restart => self.restart(),
             FamilyEvent::Edit(name, family, usage) => {
-                self.edit(UsageChange { name, family, usage })
+                self.edit(UsageChange { name, family, usage });
             }
             FamilyEvent::Set(name, family, usage) => self.set(UsageChange { name, family, usage }),
             FamilyEvent::Retry => self.retry(),
