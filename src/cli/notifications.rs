@@ -37,6 +37,8 @@ pub(super) struct Notifications {
     reported_at: u64,
     /// When monitors get a failure according to that status.
     failure_ping_at: Option<u64>,
+    /// Whether monitors get nothing from this run.
+    omits_pings: bool,
 }
 
 impl Notifications {
@@ -60,6 +62,7 @@ impl Notifications {
             targets,
             reported_at: 0,
             failure_ping_at: None,
+            omits_pings: false,
         }
     }
 
@@ -85,8 +88,19 @@ impl Notifications {
         self.notifier.notify(events);
     }
 
+    /// Whether a monitor gets the results of rounds.
+    pub(super) fn sends_pings(&self) -> bool {
+        self.notifier.has_monitor() && !self.omits_pings
+    }
+
+    pub(super) fn omit_pings(&mut self) {
+        self.omits_pings = true;
+    }
+
     pub(super) fn round_began(&self) {
-        self.notifier.round_started();
+        if self.sends_pings() {
+            self.notifier.round_started();
+        }
     }
 
     /// Reports a status of the daemon. Its pings fail with `dynflare status --check`, and if an
@@ -139,7 +153,7 @@ impl Notifications {
     }
 
     fn ping(&mut self, status: &DaemonStatus, failure: Option<&str>) {
-        if self.notifier.has_monitor() {
+        if self.sends_pings() {
             self.losses.note_ping(status, failure.is_some());
             self.notifier.round_ended(failure);
         }

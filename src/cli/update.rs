@@ -5,8 +5,9 @@ use dynflare_command::exit::Exit;
 use dynflare_command::kick::send_kick;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
-use dynflare_command::progress;
+use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::terminal::colour;
+use dynflare_command::{progress, status};
 use dynflare_config::{ConfigNotice, RecordSettings, Settings};
 use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::saved_state::SavedState;
@@ -25,11 +26,13 @@ use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::round_text::{self, RoundResults};
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
+use dynflare_report::words::join_some;
 use dynflare_report::{breakers, json};
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use itertools::Itertools;
 use serde_json::{Value, json};
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::io::{self, IsTerminal};
 use std::sync::Arc;
@@ -92,7 +95,7 @@ pub(super) async fn run(
         ConfigLock::if_used(settings.state_dir.value.as_deref()).await.ok();
     }
 
-    let LoadedState { file, mut saved_state, warning } = load_state(settings, command, arguments);
+    let LoadedState { file, mut saved_state, warning } = load_state(settings, command);
     let mut notes = announce_notices(notices, command, &mut saved_state, output);
     if let Some(warning) = warning {
         notes.push(note(warning));
@@ -105,6 +108,7 @@ pub(super) async fn run(
         output.error(&failure.text(&output.cleaner));
     }
 
+    release_waits(arguments, &settings, &mut saved_state);
     address_notes::saving::note_configuration(&mut saved_state, &settings);
 
     let setup = RoundSetup::with_network(network, &settings, &RequestBudgets::new());
@@ -117,7 +121,7 @@ pub(super) async fn run(
         round.is_forced = true;
     }
 
-    let mut notifications = start_notifications(command, &settings, setup.network());
+    let mut notifications = start_notifications(command, &settings, &setup, &mut notes).await;
     let round = run_round(round, &settings, output).await;
     let exit = exit_code(command, &round.records, &problems.failures);
     let address_notes = find_address_notes(command, &round, &settings, &mut state.lock(), output);
@@ -164,17 +168,20 @@ fn note(text: impl Display) -> String {
 }
 
 /// Reads the state of earlier runs. Only an update may write it back.
-fn load_state(settings: &Settings, command: RoundCommand, arguments: Args) -> LoadedState {
-    let mut loaded = match command {
+fn load_state(settings: &Settings, command: RoundCommand) -> LoadedState {
+    match command {
         RoundCommand::Update => round_setup::load_saved_state(settings),
         RoundCommand::DryRun | RoundCommand::Plan => round_setup::read_saved_state(settings),
-    };
-    if arguments.retry_stopped {
-        loaded.saved_state.lift_suspensions();
-    } else if arguments.force {
-        loaded.saved_state.force_suspended_updates(dynflare_engine::now());
     }
-    loaded
+}
+
+/// Ends the waits that the options ask to end. The settings must have the records of services.
+fn release_waits(arguments: Args, settings: &Settings, saved_state: &mut SavedState) {
+    if arguments.retry_stopped {
+        saved_state.lift_suspensions_in(&settings.release_scope());
+    } else if arguments.force {
+        saved_state.force_suspended_updates_in(&settings.release_scope(), dynflare_engine::now());
+    }
 }
 
 /// Prints the notices that must precede the changes, and returns the others. An unattended update
@@ -227,27 +234,50 @@ async fn add_services<'s>(
 
 /// Starts the notifier and reports the start of the round. `None` if the command only shows the
 /// changes.
-fn start_notifications(
+async fn start_notifications(
     command: RoundCommand,
     settings: &Settings,
-    network: &Network,
+    setup: &RoundSetup,
+    notes: &mut Vec<String>,
 ) -> Option<Notifications> {
     if command != RoundCommand::Update {
         return None;
     }
+    let mut notifications = Notifications::new(settings, setup.network());
 
-    let notifications = Notifications::new(settings, network);
+    // A success would end the monitor's alarm. A cron line may be the only job that pings.
+    if notifications.sends_pings() && io::stderr().is_terminal() {
+        let failing = find_other_failures(settings).await;
+        if !failing.is_empty() {
+            notifications.omit_pings();
+            let records = join_some(&failing);
+            notes.push(note(format!("no ping is sent, because of the failure of {records}")));
+        }
+    }
+
     notifications.round_began();
     Some(notifications)
 }
 
-/// Runs the round, and adds to the outcome of each record which service has requested it.
+/// The failing records among those that the names on the command line leave out.
+async fn find_other_failures(settings: &Settings) -> Vec<String> {
+    let others: BTreeSet<_> = settings.unselected.iter().map(RecordSettings::identity).collect();
+    let Some(folder) = settings.state_dir.value.as_deref().filter(|_| !others.is_empty()) else {
+        return Vec::new();
+    };
+
+    let status = status::failures(&StateDirs::of(&settings.state_dir), folder, settings).await;
+    let failing = status.records.iter().filter(|status| others.contains(&status.record));
+    failing.map(|status| status.record.name_and_type()).collect()
+}
+
+/// Runs the round, and adds to the outcome of each record what has requested it.
 async fn run_round(round: Round, settings: &Settings, output: &Output) -> RoundOutcome {
     let message = "detecting the address and reading the records";
     let mut outcome = progress::show_while(message, output, round.run()).await;
 
     for (event, record) in outcome.records.iter_mut().zip(&settings.records) {
-        event.service.clone_from(&record.service);
+        round_setup::note_requester(event, record);
     }
     outcome
 }

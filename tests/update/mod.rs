@@ -4,6 +4,8 @@ mod changes;
 mod crontab;
 #[cfg(unix)]
 mod name_only;
+#[cfg(unix)]
+mod named_records;
 mod nameservers;
 mod options;
 mod original_program;

@@ -311,6 +311,38 @@ async fn retry_stopped_tries_a_suspended_account_once() {
 }
 
 #[tokio::test]
+async fn names_on_the_command_line_limit_which_records_are_released() {
+    for option in ["--retry-stopped", "--force"] {
+        let world = World::new().await;
+        world.server.set_behaviour(Dyndns2Behaviour::Reply(200, "nohost".to_owned()));
+        world.run(BOTH).await.exits(1);
+        assert_eq!(world.targets().len(), 2);
+
+        world.server.set_behaviour(Dyndns2Behaviour::Reply(200, "good 203.0.113.7".to_owned()));
+        world.run_as(BOTH, PASSWORD, &["update", "home.example.org", option]).await.exits(0);
+        assert_eq!(world.targets().len(), 1, "{option}");
+
+        world.run(BOTH).await.exits(1);
+        assert_eq!(world.targets(), [""; 0], "{option}: the other name still waits");
+    }
+}
+
+#[tokio::test]
+async fn one_name_on_the_command_line_releases_the_account_that_holds_it() {
+    let world = World::new().await;
+    world.run(BOTH).await.exits(0);
+    world.server.admit(CHANGED_BASIC);
+    world.says("203.0.113.8");
+    world.run(BOTH).await.exits(1);
+
+    world.server.admit(BASIC);
+    let retry = ["update", "office.example.org", "--retry-stopped"];
+    world.run_as(BOTH, PASSWORD, &retry).await.exits(0);
+    assert_eq!(world.server.address("office.example.org"), "203.0.113.8");
+    world.run(BOTH).await.exits(0);
+}
+
+#[tokio::test]
 async fn retry_stopped_reports_no_recovery_without_a_request() {
     let world = World::new().await;
     world.run(HOME).await.exits(0);

@@ -31,6 +31,7 @@ mod dns;
 mod other_addresses;
 mod push;
 mod refusals;
+mod release;
 #[cfg(test)]
 mod tests;
 mod unfinished;
@@ -40,8 +41,9 @@ pub use details::{RecordDetails, RecordWarning};
 #[doc(hidden)]
 pub use other_addresses::{KeptRecord, SeenAddresses};
 pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
-#[doc(hidden)]
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
+#[doc(hidden)]
+pub use release::ReleaseScope;
 
 /// The name of the file in which the program keeps it.
 #[doc(hidden)]
@@ -434,7 +436,7 @@ impl SavedState {
     /// Allows updates that wait for the user: those that a provider has refused, or has accepted
     /// and never listed. The limits for repeating an accepted update stay.
     pub fn lift_suspensions(&mut self) {
-        self.lift_suspensions_if(|_| true);
+        self.lift_suspensions_in(&ReleaseScope::ALL);
     }
 
     /// Forgets the services that have ended, if their names have no managed records. This is the

@@ -1,4 +1,4 @@
-//! Names that have no record, but already lead elsewhere.
+//! Names that have no record, but are configured or already lead elsewhere.
 
 use super::{FakeDocker, lab, names, single_run};
 use crate::support::lab::program;
@@ -126,4 +126,22 @@ async fn a_name_with_a_target_or_in_exclude_gets_no_record_from_any_service() {
     ] {
         assert!(ran.stderr.contains(message), "{}", ran.stderr);
     }
+}
+
+#[tokio::test]
+async fn an_app_gets_no_configured_name_that_the_command_line_leaves_out() {
+    let (lab, docker) = (lab().await, FakeDocker::start().await);
+    for host in ["lan", "old", "web"] {
+        docker.run(host, &[("dynflare.name", &complete(host))]);
+    }
+    let config = format!(
+        "records = [\"home.example.org\", \"lan.example.org?source=198.51.100.2\", \
+         \"old.example.org?paused=true\"]\n\
+         discovery.domains = [\"example.org\"]\n\
+         discovery.{}",
+        docker.setting()
+    );
+
+    lab.run(&config, &["update", "home.example.org"]).await.exits(0);
+    assert_eq!(names(&lab), ["home.example.org", "web.example.org"]);
 }

@@ -95,6 +95,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
             KnowledgeOrigin::Provider
         },
         service: None,
+        overridden_entry: None,
         had_unclear_write: false,
         is_superseded: false,
         is_suspended: false,

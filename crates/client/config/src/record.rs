@@ -9,7 +9,7 @@
 use crate::diagnostic::Diagnostic;
 use crate::names;
 use crate::options::RecordOptions;
-use crate::origin::ConfigLocation;
+use crate::origin::{ConfigLocation, Origin};
 use crate::value::{LocatedValue, TableEntry};
 use dynflare_core::address::Family;
 use dynflare_core::desired::{OwnerMark, RecordTemplate};
@@ -56,6 +56,8 @@ pub struct RecordSettings {
     pub policy: RecordPolicy,
     /// The service that requests the name. `None` for a configured record.
     pub service: Option<ServiceRequest>,
+    /// Where the configuration has other settings for the name than this argument.
+    pub overridden_entry: Option<Origin>,
     /// Whether the record is left as it is.
     pub is_paused: bool,
     /// Whether the public name servers are asked for the record: its option `confirm`, or else the
@@ -113,13 +115,18 @@ impl RecordSettings {
 
     /// Whether both have the same settings, regardless of their origin.
     pub fn is_equivalent(&self, other: &Self) -> bool {
-        let policies = |Self { options, .. }: &Self| {
-            (options.confirm, options.on_no_address, options.on_stop, options.refresh_after)
-        };
         self.account == other.account
             && (&self.zone, &self.zone_id) == (&other.zone, &other.zone_id)
             && self.family_requirement == other.family_requirement
-            && self.template == other.template
+            && self.has_same_effect(other)
+    }
+
+    /// Whether both do the same to a record in DNS.
+    pub(super) fn has_same_effect(&self, other: &Self) -> bool {
+        let policies = |Self { options, .. }: &Self| {
+            (options.confirm, options.on_no_address, options.on_stop, options.refresh_after)
+        };
+        self.template == other.template
             && self.uplink_selection == other.uplink_selection
             && self.source_name() == other.source_name()
             && policies(self) == policies(other)
@@ -192,6 +199,7 @@ pub(super) fn parse_record_settings(
             Ok(template) => records.push(RecordSettings {
                 policy: RecordPolicy::default(),
                 service: None,
+                overridden_entry: None,
                 is_paused: options.paused == Some(true),
                 is_compared_with_dns: true,
                 uplink_selection: options.uplink_selection.clone(),
@@ -328,6 +336,11 @@ pub fn with_options(record: &str, options: &str) -> String {
 
     let options = pairs.join("&");
     if options.is_empty() { head.to_owned() } else { format!("{head}?{options}") }
+}
+
+/// Whether a word of a command is an option for its names, such as `ttl=60`.
+pub fn is_record_option(word: &str) -> bool {
+    word.split_once('=').is_some_and(|(key, _)| !key.contains(['.', '?']))
 }
 
 /// The complete name in a record, in lower case. If the record is invalid, its text without the

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 impl Settings {
     /// The names of the records in the configuration.
     fn configured_names(&self) -> BTreeSet<&DomainName> {
-        let configured = self.all_records().filter(|record| record.service.is_none());
+        let configured = self.known_records().filter(|record| record.service.is_none());
         configured.map(RecordSettings::name).collect()
     }
 

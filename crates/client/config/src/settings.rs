@@ -17,6 +17,7 @@ use crate::uplinks::UplinkSettings;
 use dynflare_core::desired::OwnerMark;
 use dynflare_core::quorum::QuorumRules;
 use dynflare_core::safety::SafetyLimits;
+use dynflare_core::saved_state::ReleaseScope;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_net::file_versions::FileVersions;
@@ -49,6 +50,9 @@ pub struct Settings {
     /// The records with `paused=true`. They are checked like the others, and their accounts are
     /// loaded.
     pub paused: Vec<RecordSettings>,
+    /// The configured records that the names on the command line leave out, also paused ones. Their
+    /// accounts and sources are not loaded.
+    pub unselected: Vec<RecordSettings>,
     /// The platforms whose services request names.
     pub discovery: Option<DiscoverySettings>,
     /// The accounts that the records use, by name.
@@ -192,6 +196,22 @@ impl Settings {
     /// The records that are updated, and then the paused ones.
     pub fn all_records(&self) -> impl Iterator<Item = &RecordSettings> {
         self.records.iter().chain(&self.paused)
+    }
+
+    /// The same, followed by those that the names on the command line leave out.
+    pub fn known_records(&self) -> impl Iterator<Item = &RecordSettings> {
+        self.all_records().chain(&self.unselected)
+    }
+
+    /// The records whose waits the user ends with these settings. Names on the command line limit
+    /// them.
+    pub fn release_scope(&self) -> ReleaseScope {
+        match self.records_origin {
+            Origin::Argument(_) => {
+                ReleaseScope::of_records(self.records.iter().map(RecordSettings::account_rrset_key))
+            }
+            Origin::Default | Origin::File { .. } | Origin::Variable(_) => ReleaseScope::ALL,
+        }
     }
 
     /// Whether the configuration leads to no records at all.

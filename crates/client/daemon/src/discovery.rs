@@ -187,7 +187,7 @@ pub(crate) fn note_listings(
     state.forget_ended_services(discovery.grace);
     let requested = state.services.requests(discovery.grace);
     let configured: BTreeSet<&DomainName> =
-        settings.all_records().map(RecordSettings::name).collect();
+        settings.known_records().map(RecordSettings::name).collect();
     if let Some(now) = listings.iter().map(|(.., time)| *time).max() {
         state.forget_deleted_records(now, |name| {
             configured.contains(name) || requested.contains_key(name)

@@ -49,6 +49,7 @@ use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::HistoryEvent;
 use dynflare_report::status::{DaemonStatus, RoundStatus};
 use dynflare_report::words::pluralize;
+use dynflare_round_setup::note_requester;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use futures_util::future::OptionFuture;
 use services::ServiceReports;
@@ -413,7 +414,7 @@ impl Daemon {
         let records: Vec<usize> = records.into_iter().map(|(record, _)| record).collect();
 
         if std::mem::take(&mut self.reload.lifts_suspensions) {
-            self.state.lock().lift_suspensions();
+            self.state.lock().lift_suspensions_in(&self.settings.release_scope());
         }
         self.adopt_writer_state();
         let mut round =
@@ -528,7 +529,7 @@ impl Daemon {
             }
 
             self.check_writer(&mut event);
-            event.service.clone_from(&self.settings.records[record].service);
+            note_requester(&mut event, &self.settings.records[record]);
             self.recorder.note_wait(record, &mut event, now);
             let outcome = self.recorder.records[record].note_attempt(&event);
             endings.insert(record, outcome);

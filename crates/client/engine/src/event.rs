@@ -62,6 +62,8 @@ pub struct RecordEvent {
     pub next_try: Option<u64>,
     /// The service that requests the name. `None` for a configured record.
     pub service: Option<ServiceRequest>,
+    /// Where the configuration has other settings for the name than the command line.
+    pub overridden_entry: Option<String>,
     /// Whether the result of a write was unclear. The provider may still apply it, even if a second
     /// attempt has succeeded.
     pub had_unclear_write: bool,
@@ -125,6 +127,7 @@ impl RecordEvent {
             was_held: false,
             next_try: None,
             service: None,
+            overridden_entry: None,
             had_unclear_write: false,
             is_superseded: false,
             is_suspended: false,

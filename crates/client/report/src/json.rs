@@ -60,6 +60,9 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
     if let Some(request) = &event.service {
         object["service"] = json!(cleaner.excerpt(&request.service));
     }
+    if let Some(entry) = &event.overridden_entry {
+        object["overrides"] = json!(entry);
+    }
     match &event.outcome {
         RecordOutcome::Unchanged(values) => object["values"] = json!(values),
         RecordOutcome::Changed(steps, effect) | RecordOutcome::Pending(steps, effect) => {

@@ -13,9 +13,15 @@ use itertools::Itertools;
 
 /// Describes the outcome of a record. `None` for errors.
 pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
-    let text = outcome_without_service(record, cleaner)?;
-    let is_change = record.outcome.is_changed() || record.outcome.is_pending();
-    let Some(request) = record.service.as_ref().filter(|_| is_change) else { return Some(text) };
+    let text = plain_outcome(record, cleaner)?;
+    if !record.outcome.is_changed() && !record.outcome.is_pending() {
+        return Some(text);
+    }
+    if let Some(entry) = &record.overridden_entry {
+        return Some(format!("{text}; the command line overrides {}", cleaner.clean(entry)));
+    }
+
+    let Some(request) = &record.service else { return Some(text) };
     let service = cleaner.excerpt(&request.service);
     Some(match request.need {
         ServiceNeed::Running | ServiceNeed::Stopped => format!("{text} for {service}"),
@@ -23,7 +29,7 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     })
 }
 
-fn outcome_without_service(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
+fn plain_outcome(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     Some(match &record.outcome {
         RecordOutcome::Unchanged(_) if has_difference(record) => "not up to date".to_owned(),
         RecordOutcome::Unchanged(_) if record.has_dns_warning() => {

@@ -16,6 +16,7 @@ use dynflare_core::uplink::UplinkSelection;
 use dynflare_engine::config_lock::ConfigGuard;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer};
 use dynflare_engine::detection::DetectionReport;
+use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::{
     AddressInput, DetectionHistory, DetectionSetup, DnsAccess, DnsView, Interrupt, ManagedRecord,
     ReviewSetup, Round, RoundMode, UnsavedFailures, Uplink,
@@ -309,6 +310,12 @@ pub fn time_limit(settings: &Settings, usual: Duration) -> Duration {
     let factor =
         settings.general.deadline.value.div_duration_f64(QuorumTimeouts::default().deadline);
     usual.mul_f64(factor.max(1.0))
+}
+
+/// Adds to an outcome which service or argument has requested its record.
+pub fn note_requester(event: &mut RecordEvent, record: &RecordSettings) {
+    event.service.clone_from(&record.service);
+    event.overridden_entry = record.overridden_entry.as_ref().map(ToString::to_string);
 }
 
 /// The guard that stops writes once these settings are replaced.

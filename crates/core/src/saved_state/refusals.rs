@@ -1,6 +1,5 @@
-//! The failed updates of single records at write-only providers, and how the user ends their waits.
-//! The waits that a provider names, and final refusals of a whole name or account, are in
-//! [`SavedState::stops`].
+//! The failed updates of single records at write-only providers. The waits that a provider names,
+//! and final refusals of a whole name or account, are in [`SavedState::stops`].
 
 use crate::fault::Fault;
 use crate::record::AccountRrSetKey;
@@ -9,9 +8,7 @@ use crate::saved_state::SavedState;
 use crate::serialization::is_default;
 use crate::suspension::Suspension;
 use crate::waits::{FailedAttempt, FailureKind, Wait};
-use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
-use alloc::vec::Vec;
 
 /// A provider's reply to the update of one record.
 #[doc(hidden)]
@@ -169,70 +166,5 @@ impl SavedState {
             Some(wait) => self.waits.insert(key.clone(), ReportedWait { until: wait.until() }),
             None => self.waits.remove(key),
         };
-    }
-
-    /// Like [`Self::lift_suspensions`], but for one account.
-    pub fn lift_suspensions_of(&mut self, account: &str) {
-        self.lift_suspensions_if(|other| other == account);
-    }
-
-    /// Like [`Self::lift_suspensions`], but at most once an hour for each account, because
-    /// `--force` may be in a crontab.
-    pub fn force_suspended_updates(&mut self, now: u64) {
-        let mut by_account: BTreeMap<String, Vec<AccountRrSetKey>> = BTreeMap::new();
-        for (scope, _) in self.stops.all() {
-            by_account.entry(scope.account.clone()).or_default();
-        }
-        for key in self.suspended_records() {
-            by_account.entry(key.account.clone()).or_default().push(key);
-        }
-
-        for (account, keys) in by_account {
-            if keys.iter().any(|key| self.dns_state(key).forced_repeat_wait(now) > 0) {
-                continue;
-            }
-
-            self.lift_suspensions_of(&account);
-            for key in keys {
-                let mut dns = self.dns_state(&key);
-                dns.note_forced_repeat(now);
-                self.note_dns_state(&key, dns);
-            }
-        }
-    }
-
-    pub(super) fn lift_suspensions_if(&mut self, includes_account: impl Fn(&str) -> bool) {
-        for key in self.suspended_records().iter().filter(|key| includes_account(&key.account)) {
-            if let Some(entry) = self.places.get_mut(key) {
-                entry.forget_unlisted();
-            }
-
-            // Only a request shows whether the refusal has ended, also if the address is the same
-            // as before.
-            self.note_repeat_due(key);
-
-            match self.refusals.get_mut(key).and_then(|update| update.attempt.as_mut()) {
-                Some(attempt) => attempt.is_released = true,
-                None => self.lift_refusal(key),
-            }
-        }
-
-        self.stops.retain(|scope, suspension| {
-            !includes_account(&scope.account) || suspension.until.is_some()
-        });
-    }
-
-    /// The records whose wait the user can end.
-    fn suspended_records(&self) -> BTreeSet<AccountRrSetKey> {
-        let mut keys = BTreeSet::new();
-        for (key, entry) in &self.places {
-            if entry.is_unlisted() || self.stops.lasting(&key.account, &key.key.name).is_some() {
-                keys.insert(key.clone());
-            }
-        }
-
-        let refused = self.refusals.iter().filter(|(_, update)| !update.is_outage());
-        keys.extend(refused.map(|(key, _)| key.clone()));
-        keys
     }
 }

@@ -7,6 +7,7 @@ use crate::environment::Environment;
 use crate::general::GeneralSettings;
 use crate::known_keys::KNOWN_KEYS;
 use crate::layers::Layers;
+use crate::load::records::SelectedRecords;
 use crate::load::secrets_to_read::SecretsToRead;
 use crate::origin::{ConfigLocation, Origin, Setting};
 use crate::paths::NamedFile;
@@ -66,7 +67,7 @@ impl<'a> ConfigReader<'a> {
 
         // The records. Each domain of `[discovery]` adds example records, so that they pass the
         // same steps.
-        let mut records = self.records(&owner.value, secrets);
+        let SelectedRecords { mut records, unselected } = self.records(&owner.value, secrets);
         let configured_count = records.len();
         let (discovery, examples) = self.discovery(&owner.value, secrets).unzip();
         records.extend(examples.unwrap_or_default());
@@ -122,6 +123,7 @@ impl<'a> ConfigReader<'a> {
             general,
             records,
             paused: Vec::new(),
+            unselected,
             discovery,
             unused_accounts,
             uplinks,

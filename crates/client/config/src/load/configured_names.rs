@@ -6,7 +6,7 @@ use crate::selector::RecordSelector;
 use crate::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_core::record_notation::{RecordNotation, split_options};
 use itertools::Itertools;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The entries of one layer, by their names.
 pub(super) struct ConfiguredNames<'l>(
@@ -47,6 +47,50 @@ impl<'l> ConfiguredNames<'l> {
         }
         if resolved.is_empty() { vec![(item.clone(), None)] } else { resolved }
     }
+}
+
+/// Notes in each argument the configured entry that says something else about its name.
+pub(super) fn note_overridden_entries(
+    arguments: &mut [RecordSettings],
+    configured: &[RecordSettings],
+) {
+    let by_name = configured.iter().into_group_map_by(|record| record.name());
+    for argument in arguments {
+        let entries = by_name.get(argument.name()).map(Vec::as_slice).unwrap_or_default();
+        let overridden = find_overridden(argument, entries);
+        argument.overridden_entry = overridden.map(|entry| entry.location.origin());
+    }
+}
+
+/// The record of the same type, unless the argument agrees with it. An address of a family that the
+/// configuration leaves out contradicts the record of the other one.
+fn find_overridden<'r>(
+    argument: &RecordSettings,
+    of_name: &[&'r RecordSettings],
+) -> Option<&'r RecordSettings> {
+    let agrees = |entry: &&RecordSettings| {
+        let has_account = entry.account.is_empty() || entry.account == argument.account;
+        has_account && entry.has_same_effect(argument)
+    };
+    if of_name.iter().any(agrees) {
+        return None;
+    }
+
+    let rtype = argument.key().rtype;
+    let same_type = of_name.iter().find(|entry| entry.key().rtype == rtype);
+    let other_family =
+        || of_name.iter().find(|entry| entry.key().rtype.is_address() && rtype.is_address());
+    same_type.or_else(other_family).copied()
+}
+
+/// The configured records that no argument stands for.
+pub(super) fn without_selected(
+    mut configured: Vec<RecordSettings>,
+    arguments: &[RecordSettings],
+) -> Vec<RecordSettings> {
+    let selected: BTreeSet<_> = arguments.iter().map(RecordSettings::account_rrset_key).collect();
+    configured.retain(|record| !selected.contains(&record.account_rrset_key()));
+    configured
 }
 
 /// The text of an entry, which can be a table.

@@ -3,7 +3,7 @@
 
 use crate::diagnostic::Diagnostic;
 use crate::load::SecretsToRead;
-use crate::load::configured_names::ConfiguredNames;
+use crate::load::configured_names::{ConfiguredNames, note_overridden_entries, without_selected};
 use crate::origin::Origin;
 use crate::reader::ConfigReader;
 use crate::record::{self, RecordSettings};
@@ -19,30 +19,40 @@ struct RecordList {
     records: Vec<RecordSettings>,
 }
 
+/// The records of a configuration with its arguments.
+pub(super) struct SelectedRecords {
+    /// Those of the topmost layer that has any.
+    pub(super) records: Vec<RecordSettings>,
+    /// The configured ones that the names on the command line leave out.
+    pub(super) unselected: Vec<RecordSettings>,
+}
+
 impl ConfigReader<'_> {
-    /// Returns the records of the topmost layer that has any. The records of the other layers are
-    /// only checked.
-    pub(super) fn records(
-        &mut self,
-        owner: &OwnerMark,
-        secrets: SecretsToRead,
-    ) -> Vec<RecordSettings> {
+    /// Reads the records. Those of the lower layers are only checked.
+    pub(super) fn records(&mut self, owner: &OwnerMark, secrets: SecretsToRead) -> SelectedRecords {
         let layers: Vec<&LocatedValue> = self.layers.values("records").collect();
 
         let mut list = RecordList::default();
+        let mut unselected = Vec::new();
         for (position, layer) in layers.iter().enumerate() {
-            list = self.read_list(layer, &list, owner);
+            let below = list;
+            list = self.read_list(layer, &below, owner);
 
             // A name without an account is only an error if this command would update it.
             let is_topmost = position + 1 == layers.len();
             self.complete_names(&mut list.records, is_topmost && secrets.requires_records());
             self.check_records(&mut list.records);
+
+            if let Origin::Argument(_) = layer.location.origin() {
+                note_overridden_entries(&mut list.records, &below.records);
+                unselected = without_selected(below.records, &list.records);
+            }
         }
 
         if owner.is_named() {
             self.note_unmarked(&list.records);
         }
-        list.records
+        SelectedRecords { records: list.records, unselected }
     }
 
     /// Reads the list of one layer. A name in the arguments keeps the account and the options that

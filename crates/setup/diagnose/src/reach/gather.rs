@@ -275,18 +275,18 @@ fn find_interface(address: IpAddr) -> Option<String> {
 
 /// The configured name that the user may have meant instead of this one.
 fn find_similar_name(settings: &Settings, name: &str) -> Option<String> {
-    let configured = settings.all_records().map(|record| record.name().as_str());
+    let configured = settings.known_records().map(|record| record.name().as_str());
     let similar = nearest(name, configured)?;
     (similar != name).then(|| similar.to_owned())
 }
 
 /// The settings of a record, or else those of the closest wildcard above it.
 fn find_record<'s>(settings: &'s Settings, key: &RrSetKey) -> Option<&'s RecordSettings> {
-    if let Some(record) = settings.all_records().find(|record| record.key() == key) {
+    if let Some(record) = settings.known_records().find(|record| record.key() == key) {
         return Some(record);
     }
 
-    let wildcards = settings.all_records().filter(|record| is_wildcard_for(record.key(), key));
+    let wildcards = settings.known_records().filter(|record| is_wildcard_for(record.key(), key));
     wildcards.max_by_key(|record| record.name().as_str().len())
 }
 

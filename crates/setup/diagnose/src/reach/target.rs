@@ -8,7 +8,8 @@ use std::net::IpAddr;
 /// A name with a port.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ServiceTarget {
-    pub(super) name: DomainName,
+    /// The name that visitors use.
+    pub name: DomainName,
     pub(super) port: u16,
     pub(super) protocol: PortProtocol,
 }
