@@ -471,3 +471,17 @@ async fn a_name_can_override_confirm() {
     assert!(home.read("dynflare.toml").contains("confirm = true }"));
     assert!(asks_name_servers().await);
 }
+
+#[tokio::test]
+async fn remove_says_that_a_name_was_not_in_this_configuration() {
+    let home = Home::new().await;
+    let [missing, state] = ["typo.toml", "state"].map(|name| home.path(name).display().to_string());
+    let words = ["remove", "home.example.org", "--yes", "-c", &missing, "--state-dir", &state];
+
+    let ran = program(words.map(str::to_owned).to_vec(), Vec::new()).await.exits(0);
+    ran.says("forgot home.example.org\n").warns(&format!(
+        "note: home.example.org was not in this configuration ({missing} does not exist); the DNS \
+         records stay, and another job may update it\n"
+    ));
+    assert!(!home.path("typo.toml").exists());
+}

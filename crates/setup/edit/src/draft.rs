@@ -182,7 +182,7 @@ impl ConfigDraft {
     }
 
     /// Whether saving would change something.
-    pub(crate) fn has_changes(&self) -> bool {
+    pub fn has_changes(&self) -> bool {
         !self.secrets.is_empty() || self.has_changed_text()
     }
 

@@ -37,8 +37,10 @@ struct Selection<'s> {
     /// The records of earlier runs that the file no longer has.
     leftovers: Vec<AccountRrSetKey>,
     accounts: Vec<String>,
-    /// The names of the entries and the leftovers in messages.
+    /// The names of the entries in messages.
     labels: Vec<String>,
+    /// The same for the leftovers.
+    leftover_labels: Vec<String>,
 }
 
 /// Removes names and accounts. A name need not be in the file: an earlier run may have left its
@@ -54,11 +56,14 @@ pub fn remove(
     let selection = select(words, &edit.draft, &settings)?;
 
     remove_leftovers(&mut edit, &selection.leftovers, kind)?;
+    note_leftovers(&mut edit, &selection.leftover_labels, kind);
     remove_entries(&mut edit, &selection.entries, kind)?;
     keep_shared_records(&mut edit)?;
 
     if !selection.labels.is_empty() {
         edit.summary = TaskSummary::of_names("removed", list_names(&selection.labels));
+    } else if !selection.leftover_labels.is_empty() {
+        edit.summary = TaskSummary::of_names("forgot", list_names(&selection.leftover_labels));
     }
     forget_accounts(&mut edit, &selection.accounts)?;
     Ok(edit)
@@ -90,7 +95,7 @@ fn select<'s>(
             if known.is_empty() || entries.is_requested_by_service(&selector.name) {
                 return Err(entries.missing_error(word, "remove"));
             }
-            selection.labels.push(word.clone());
+            selection.leftover_labels.push(word.clone());
             selection.leftovers.extend(known);
         }
     }
@@ -138,7 +143,6 @@ fn remove_leftovers(
 ) -> Result<(), EditError> {
     edit.removed.extend(keys.iter().cloned());
     if kind == RemovalKind::KeepRecords {
-        note_kept_records(edit, &keys.iter().map(|key| key.key.name.to_string()).collect_vec());
         return Ok(());
     }
 
@@ -163,6 +167,30 @@ fn remove_leftovers(
     Ok(())
 }
 
+/// Says that the task does not stop the updates of these names. The user may have meant another
+/// configuration with the same state.
+fn note_leftovers(edit: &mut PreparedEdit, labels: &[String], kind: RemovalKind) {
+    let (verb, pronoun) = match labels {
+        [] => return,
+        [_] => ("was", "it"),
+        _ => ("were", "them"),
+    };
+    let place = match edit.draft.file_with_records() {
+        Some(path) if edit.draft.is_new() => format!(" ({} does not exist)", path.display()),
+        Some(path) if !edit.draft.is_for_browser => format!(" ({})", path.display()),
+        Some(_) | None => String::new(),
+    };
+    let records = match kind {
+        RemovalKind::DeleteRecords => "",
+        RemovalKind::KeepRecords => "the DNS records stay, and ",
+    };
+
+    edit.note(format!(
+        "{} {verb} not in this configuration{place}; {records}another job may update {pronoun}",
+        list_names(labels)
+    ));
+}
+
 /// Removes the selected records of these entries. An entry with another type stays.
 pub(super) fn remove_entries(
     edit: &mut PreparedEdit,
@@ -181,7 +209,8 @@ pub(super) fn remove_entries(
     match kind {
         RemovalKind::DeleteRecords => request_deletion(edit, &keys)?,
         RemovalKind::KeepRecords => {
-            note_kept_records(edit, &entries.iter().map(label).collect_vec());
+            let names = list_names(entries.iter().map(label));
+            edit.note(format!("the DNS records of {names} keep their last address"));
         }
     }
 
@@ -251,12 +280,6 @@ pub(super) fn keep_shared_records(edit: &mut PreparedEdit) -> Result<(), EditErr
         ));
     }
     Ok(())
-}
-
-fn note_kept_records(edit: &mut PreparedEdit, names: &[String]) {
-    if !names.is_empty() {
-        edit.note(format!("the DNS records of {} keep their last address", list_names(names)));
-    }
 }
 
 /// The accounts in the file that nothing uses.
