@@ -9,8 +9,10 @@ pub mod completions;
 mod container_start;
 mod daemon_listeners;
 mod detect;
+pub mod general_options;
 mod help;
 mod history;
+mod ignored_words;
 mod kick;
 #[cfg(feature = "setup")]
 pub mod man;
@@ -128,6 +130,10 @@ fn run_for(owner: ProcessOwner, words: &[OsString], environment: &Environment) -
     let format = args::requested_format(words);
     match args::parse(words.to_vec()) {
         Ok(ParsedArguments { command, invocation }) => {
+            for note in &invocation.ignored_words {
+                invocation.note_ignored_word(note);
+            }
+
             let is_result = command_inputs::has_output_as_result(&command);
             #[cfg(all(feature = "setup", target_os = "linux"))]
             if owner == ProcessOwner::Dynflare
@@ -277,12 +283,15 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
         StepMode::Apply => RoundCommand::Update,
         StepMode::Show => RoundCommand::DryRun,
     };
+    // A task has no shorter output, but `-v` completes its hints.
+    #[cfg(feature = "setup")]
+    let of_task = if invocation.detail == DetailLevel::Verbose { &detailed } else { &plain };
     #[cfg(feature = "setup")]
     let edit = |command| {
         service::upgrade_before_task(invocation, environment);
         block_on(
             format,
-            manage::run(command, &TerminalSession::new(invocation, environment, &plain)),
+            manage::run(command, &TerminalSession::new(invocation, environment, of_task)),
         )
     };
 
@@ -355,13 +364,14 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
         CliCommand::Import(arguments) => import::run(arguments, environment, &plain),
         #[cfg(feature = "setup")]
         CliCommand::Init(arguments) => {
-            block_on(format, init::run(arguments, invocation, environment, &plain))
+            block_on(format, init::run(arguments, invocation, environment, of_task))
         }
         CliCommand::Status(arguments) => show_status(arguments, context, &detailed),
-        CliCommand::Kick => block_on(
-            format,
-            kick::run(&StateDirs::find(environment, &invocation.arguments), &plain),
-        ),
+        CliCommand::Kick => {
+            let state_dirs = StateDirs::find(environment, &invocation.arguments);
+            let config_file = config::config_path(environment, &invocation.arguments);
+            block_on(format, kick::run(&state_dirs, config_file.as_deref(), &plain))
+        }
         #[cfg(feature = "serve")]
         CliCommand::Serve(arguments) if !arguments.needs_configuration() => block_on(
             format,
@@ -448,7 +458,16 @@ fn show_status(arguments: &status::Args, context: &CommandContext<'_>, output: &
     let CommandContext { invocation, environment, .. } = *context;
     let settings = || status::configured_settings(environment, &invocation.arguments);
     let state_dirs = StateDirs::find(environment, &invocation.arguments);
-    let daemon_config = DaemonConfig::find(environment, &invocation.arguments);
+    let config_file = config::config_path(environment, &invocation.arguments);
+    // This only runs if a daemon has answered.
+    let daemon_config = async {
+        if invocation.arguments.values().any(|(key, _)| key == "records") {
+            let note = Problem::note("`--record` has no effect on the status of a daemon");
+            invocation
+                .note_ignored_word(&note.with_hint("to select a name, write it after `status`"));
+        }
+        DaemonConfig::find_in(&state_dirs, config_file.as_deref()).await
+    };
 
     if let Ok((settings, _)) = config::load(environment, &invocation.arguments, SecretsToRead::None)
     {
@@ -629,6 +648,11 @@ impl CommandContext<'_> {
             return report_errors(&[settings.no_records()], format);
         }
 
+        if secrets.requires_records() {
+            for note in ignored_words::for_settings(arguments, &settings) {
+                self.invocation.note_ignored_word(&note);
+            }
+        }
         command(&settings, notices, &output)
     }
 }

@@ -6,22 +6,31 @@
 //! `-cloudflare-email`, `-cloudflare-api-key`) are converted first. Nothing here prints or ends the
 //! process.
 
-use crate::cli::help;
+mod file_names;
+mod given_words;
+mod guesses;
+
+use crate::cli::{help, ignored_words};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_config::ConfigArguments;
 #[cfg(feature = "setup")]
+use dynflare_config::record::full_name;
+#[cfg(feature = "setup")]
 use dynflare_diagnose::reach::ServiceTarget;
 #[cfg(feature = "setup")]
 use dynflare_install::service::ServiceCommand;
+use dynflare_messages::problem::Problem;
 use dynflare_net::secret::Secret;
 use dynflare_report::human::DetailLevel;
+use given_words::GivenWords;
 use itertools::Itertools;
 use std::cell::LazyCell;
 use std::convert::Infallible;
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
+use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
 /// The parsed command line.
@@ -273,62 +282,6 @@ fn secret(text: &str) -> Result<Secret, Infallible> {
     Ok(Secret::new(text))
 }
 
-/// The Cargo features, with the commands that builds without them lack.
-const FEATURES: [(&str, &[&str]); 2] = [
-    ("serve", &["demo", "serve"]),
-    (
-        "setup",
-        &[
-            "add",
-            "completions",
-            "doctor",
-            "generate",
-            "import",
-            "init",
-            "login",
-            "man",
-            "page",
-            "remove",
-            "service",
-            "set",
-        ],
-    ),
-];
-
-/// Replaces "unrecognized subcommand" by what to do if this build lacks the command, or if the word
-/// is half a name.
-fn early_exit(error: clap::Error, first_word: &OsStr) -> EarlyExit {
-    let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand) else {
-        return EarlyExit(error);
-    };
-
-    let mut clap_command = clap_command();
-    let is_first = first_word == word.as_str();
-    let advice = if is_first || first_word == "service" { help::advice(word) } else { None };
-
-    let message = match (
-        advice,
-        FEATURES.iter().find(|(_, commands)| commands.contains(&word.as_str())),
-    ) {
-        (Some(advice), _) => format!("there is no command `{word}`; {advice}"),
-        // `notify serve` is a mistake in every build.
-        (None, Some((feature, _))) if clap_command.find_subcommand(word).is_none() => {
-            format!(
-                "this program was built without `{word}`; use a build with the feature `{feature}`"
-            )
-        }
-        // A short name, which is not one of the commands of another command.
-        (None, None) if is_first && error.get(ContextKind::SuggestedSubcommand).is_none() => {
-            format!(
-                "there is no command `{word}`; to update a name, write it completely, such as \
-                 home.example.org"
-            )
-        }
-        (None, _) => return EarlyExit(error),
-    };
-    EarlyExit(clap_command.error(error.kind(), message))
-}
-
 /// Why the command line was not executed: the user requested the help or version, or it is invalid.
 #[derive(Debug)]
 pub struct EarlyExit(clap::Error);
@@ -364,21 +317,33 @@ pub fn requested_format(words: &[OsString]) -> OutputFormat {
 
 /// Parses the command line. The first element is the name of the program.
 pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArguments, EarlyExit> {
+    parse_for(words, io::stderr().is_terminal())
+}
+
+/// The same for a process whose messages go to a terminal, or not.
+pub fn parse_for(
+    words: impl IntoIterator<Item = OsString>,
+    is_at_terminal: bool,
+) -> Result<ParsedArguments, EarlyExit> {
     let words = rewrite_legacy_arguments(words);
-    let first_word = words.get(1).cloned().unwrap_or_default();
     let definition = clap_command();
     let command_names = command_names(&definition);
 
-    let (line, names) =
+    let (line, names, given) =
         parse_words(definition, words.clone()).map_err(|error| match error.kind() {
             // Only the help needs the definition that takes longer to create.
             ErrorKind::DisplayHelp => EarlyExit(
                 parse_words(help::guided(clap_command()), words.clone()).err().unwrap_or(error),
             ),
-            _ => early_exit(error, &first_word),
+            _ => EarlyExit(guesses::explain(error, &words, clap_command())),
         })?;
+    if let Some(message) =
+        given.names.iter().find_map(|name| file_names::error(name, given.command))
+    {
+        return Err(EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)));
+    }
 
-    let mut global = line.global;
+    let global = line.global;
     let command = match (line.command, global.print) {
         (Some(command), false) => command,
         (None, false) => CliCommand::Update(crate::cli::update::Args::default()),
@@ -404,15 +369,56 @@ pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArgument
         (false, _) => DetailLevel::Verbose,
     };
 
-    #[cfg(feature = "setup")]
-    let (command, names) = with_service_target(command, names)
-        .map_err(|message| EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)))?;
-    let replaced = resolve_repeated_lists(&mut global, &words);
-    let mut arguments = arguments(global, &command, names);
-    arguments.replaced_lists = replaced;
+    let mut ignored_words = general_notes(&given, is_at_terminal);
+    ignored_words.extend(ignored_words::for_own_options(&command).into_iter().map(Problem::note));
+    let is_quiet = global.quiet && given.row.uses("quiet");
+    let shows_ignored_words =
+        if global.verbose > 0 { is_at_terminal || !is_quiet } else { is_at_terminal && !is_quiet };
 
-    let invocation = Invocation { arguments, steps, output, detail, command_names };
+    #[cfg(feature = "setup")]
+    let (command, names) = with_service_target(command, names, &mut ignored_words)
+        .map_err(|message| EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)))?;
+    let mut arguments = arguments(global, &command, names);
+    arguments.replaced_lists = replaced_lists(&given);
+
+    let invocation = Invocation {
+        arguments,
+        steps,
+        output,
+        detail,
+        command_names,
+        ignored_words,
+        shows_ignored_words,
+    };
     Ok(ParsedArguments { command, invocation })
+}
+
+/// The notes about the general options that the command does not use, or that lose against others.
+fn general_notes(given: &GivenWords, is_at_terminal: bool) -> Vec<Problem> {
+    let (mut unused, used): (Vec<_>, Vec<_>) =
+        given.general_options.iter().partition(|option| given.row.ignores(&option.id));
+    if !is_at_terminal {
+        // It shows these notes.
+        unused.retain(|option| option.id != "verbose");
+    }
+    let unused = unused.iter().map(|option| option.name.as_str()).collect_vec();
+    let mut notes = Vec::from_iter(ignored_words::for_unused_options(given.command, &unused));
+
+    for option in used.iter().filter(|option| option.is_replaced && !option.is_list) {
+        notes.push(Problem::note(format!("`{}` before the command is ignored", option.name)));
+    }
+    if ["verbose", "quiet"].iter().all(|id| used.iter().any(|option| option.id == *id)) {
+        notes.push(Problem::note("`--verbose` has no effect beside `--quiet`"));
+    }
+    notes
+}
+
+/// The repeatable options whose values after the command replace those before it, so that they
+/// override an alias. Only `--deny` keeps all.
+fn replaced_lists(given: &GivenWords) -> Vec<String> {
+    let lists = given.general_options.iter().filter(|option| option.is_list && option.id != "deny");
+    let replaced = lists.filter(|option| option.is_replaced && given.row.uses(&option.id));
+    replaced.map(|option| option.name.clone()).collect()
 }
 
 /// Whether a command changes records or files, and cannot show that instead.
@@ -440,6 +446,7 @@ const COMMANDS_WITH_NAMES: [&str; 8] =
 fn with_service_target(
     command: CliCommand,
     names: Vec<String>,
+    notes: &mut Vec<Problem>,
 ) -> Result<(CliCommand, Vec<String>), String> {
     let CliCommand::Doctor(doctor) = command else { return Ok((command, names)) };
     let (services, names): (Vec<_>, Vec<_>) =
@@ -449,9 +456,20 @@ fn with_service_target(
         [_] if doctor.write => {
             Err("--write tests the providers, and cannot be used with a port".to_owned())
         }
-        [service] => ServiceTarget::parse(service)
-            .map(|target| (CliCommand::Reach(target), names))
-            .map_err(|reason| format!("the argument of `doctor` is invalid: {reason}")),
+        [service] => {
+            let target = ServiceTarget::parse(service)
+                .map_err(|reason| format!("the argument of `doctor` is invalid: {reason}"))?;
+
+            // A record for the same name says what its address should be.
+            if names.iter().any(|name| full_name(name) != target.name.as_str()) {
+                let note = format!("with a port, `doctor` only checks {}", target.name);
+                notes.push(Problem::note(note).with_hint("check the other names without a port"));
+            }
+            if doctor.router {
+                notes.push(Problem::note("`--router` has no effect with a port"));
+            }
+            Ok((CliCommand::Reach(target), names))
+        }
         _ => Err("`doctor` checks one port at a time".to_owned()),
     }
 }
@@ -483,11 +501,14 @@ fn command_names(definition: &clap::Command) -> Vec<String> {
     names
 }
 
-/// Parses the words. Also returns the names among them.
+/// Parses the words. Also returns the names of records among them.
 fn parse_words(
     mut command: clap::Command,
     mut words: Vec<OsString>,
-) -> Result<(CommandLine, Vec<String>), clap::Error> {
+) -> Result<(CommandLine, Vec<String>, GivenWords), clap::Error> {
+    let up_to_command = Global::augment_args(clap::Command::new("dynflare"));
+    let before = up_to_command.allow_external_subcommands(true).try_get_matches_from(&words).ok();
+
     let (mut matches, is_command_omitted) = match command.try_get_matches_from_mut(&words) {
         Ok(matches) => (matches, false),
         Err(error) => {
@@ -512,35 +533,27 @@ fn parse_words(
         return Err(command.error(ErrorKind::UnknownArgument, message));
     }
 
+    let has_no_command = is_command_omitted || matches.subcommand().is_none();
+    let implied = if matches.get_flag("print") { "records" } else { "update" };
+    let implied = has_no_command.then_some(implied);
+    let given = GivenWords::new(&command, &matches, before.as_ref(), implied);
+
     let mut line = CommandLine::from_arg_matches_mut(&mut matches)
         .map_err(|error| error.format(&mut command))?;
     if is_command_omitted && line.global.print {
         line.command = None;
     }
-    Ok((line, names))
+    keep_earlier_denials(&mut line.global, before.as_ref());
+    Ok((line, names, given))
 }
 
-/// Values of a repeatable option after the command replace those before it, so that they override
-/// an alias. Returns these options. Only `--deny` keeps all, because it protects the records.
-fn resolve_repeated_lists(global: &mut Global, words: &[OsString]) -> Vec<&'static str> {
-    let up_to_command = Global::augment_args(clap::Command::new("dynflare"));
-    let matches = up_to_command.allow_external_subcommands(true).try_get_matches_from(words);
-    let Ok(before) = matches.and_then(|matches| Global::from_arg_matches(&matches)) else {
-        return Vec::new();
-    };
-
-    if !global.deny.starts_with(&before.deny) {
-        global.deny.extend(before.deny);
+/// `--deny` counts before and after the command, because it protects the records.
+fn keep_earlier_denials(global: &mut Global, before: Option<&ArgMatches>) {
+    let earlier = before.and_then(|matches| matches.get_many::<String>("deny"));
+    let earlier = earlier.into_iter().flatten().cloned().collect_vec();
+    if !global.deny.starts_with(&earlier) {
+        global.deny.extend(earlier);
     }
-
-    let lists = [
-        ("--record", before.record, &global.record),
-        ("--source", before.source, &global.source),
-        ("--allow", before.allow, &global.allow),
-        ("--ca-file", before.ca_file, &global.ca_file),
-    ];
-    let replaced = lists.into_iter().filter(|(_, first, kept)| !kept.starts_with(first));
-    replaced.map(|(option, ..)| option).collect()
 }
 
 /// The names among the arguments of the command.
@@ -631,3 +644,5 @@ fn arguments(global: Global, command: &CliCommand, mut names: Vec<String>) -> Co
 
 #[cfg(test)]
 mod tests;
+#[cfg(all(test, feature = "serve", feature = "setup"))]
+mod word_tests;

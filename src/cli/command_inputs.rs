@@ -25,7 +25,8 @@ pub(super) fn config(
         CliCommand::Generate(_) | CliCommand::Import(_) | CliCommand::Service { .. } => None,
         #[cfg(feature = "setup")]
         CliCommand::Init(_) => {
-            Some(invocation.arguments.file().unwrap_or(config::SERVICE_CONFIG.as_ref()).into())
+            let chosen = config::chosen_config_path(environment, &invocation.arguments);
+            Some(chosen.unwrap_or_else(|| config::SERVICE_CONFIG.into()))
         }
         _ => config::config_path(environment, &invocation.arguments),
     }

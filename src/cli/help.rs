@@ -1,6 +1,7 @@
-//! Arranges the help, and points users who guess a command to the right one.
+//! Arranges the help.
 
-use clap::Command;
+use crate::cli::general_options::is_listed;
+use clap::{Arg, Command};
 use itertools::Itertools;
 use std::fmt::Write as _;
 
@@ -23,36 +24,6 @@ const GROUPS: [(&str, &[&str]); 3] = [
     ("Every day", &["status", "add", "set", "remove", "login", "notify", "history", "update"]),
     ("Find problems", &["doctor", "check", "plan"]),
 ];
-
-/// The options that decide how the address is detected.
-const DETECTION: &[&str] =
-    &["source", "privacy", "panel", "quorum", "rule", "deadline", "allow", "deny", "ca_file"];
-
-/// The options that name records. Those with secrets are only in the reference, because variables
-/// are safer.
-const RECORDS: &[&str] = &["record", "owner", "ca_file"];
-
-/// The options that find the configuration and the state, and choose the amount of output.
-const USUAL: &[&str] = &["config", "state_dir", "verbose", "quiet"];
-
-/// The general options that affect a command, besides `--json`. It accepts the others, too.
-fn general_options(command: &str) -> &'static [&'static [&'static str]] {
-    match command {
-        // Everyday commands leave the options of the detection to `detect`.
-        "update" => &[USUAL, RECORDS, &["dry_run", "print"]],
-        "doctor" | "records" => &[USUAL, RECORDS],
-        "check" | "config" | "plan" | "run" => &[USUAL, RECORDS, DETECTION],
-        "detect" | "sources" => &[USUAL, DETECTION],
-        "init" => &[&["privacy", "config", "state_dir", "ca_file", "dry_run", "verbose"]],
-        "add" | "login" | "notify" | "page" | "remove" | "service" | "set" => {
-            &[&["config", "dry_run"]]
-        }
-        "history" | "serve" | "status" => &[USUAL],
-        "kick" => &[&["config", "state_dir"]],
-        "generate" => &[&["config", "record"]],
-        _ => &[],
-    }
-}
 
 /// The definition with examples first, the commands in groups, and only the options that affect
 /// each command.
@@ -83,41 +54,15 @@ pub(super) fn guided(root: Command) -> Command {
 
     let general =
         root.get_arguments().filter(|argument| argument.is_global_set()).cloned().collect_vec();
-    root.help_template(text).mut_subcommands(|command| {
-        let shown = general_options(command.get_name()).concat();
-        let is_hidden = |id: &str| id != "json" && !shown.contains(&id);
-        // A command that has its own copy of an option does not get the general one.
-        let hidden = general.iter().filter(|argument| is_hidden(argument.get_id().as_str()));
-        command.args(hidden.map(|argument| argument.clone().hide(true)))
-    })
+    root.help_template(text).mut_subcommands(|command| hide_unlisted(command, "", &general))
 }
 
-/// What to do instead of a command that other programs have.
-pub(super) fn advice(word: &str) -> Option<&'static str> {
-    Some(match word {
-        _ if cfg!(not(feature = "setup")) => return None,
-        "list" | "ls" | "show" => {
-            "`dynflare status` lists your names, and `dynflare records` all records of your zones"
-        }
-        "log" | "logs" => "run `sudo dynflare service logs`, or `dynflare history` for the changes",
-        "delete" | "del" | "rm" => "run `dynflare remove NAME`",
-        "pause" | "resume" => "run `dynflare set NAME paused=true`, or `paused=false`",
-        "setup" | "configure" => "run `dynflare init`",
-        "install" | "enable" | "start" | "restart" => {
-            "`sudo dynflare service install` installs, starts or restarts the service"
-        }
-        "stop" => {
-            "run `sudo systemctl stop dynflare`; to remove the service, run `sudo dynflare service \
-             uninstall`"
-        }
-        "disable" => {
-            "`sudo dynflare service uninstall` removes the service, and keeps its configuration"
-        }
-        "uninstall" => "run `sudo dynflare service uninstall`",
-        "upgrade" => "install the new program, and then run `sudo dynflare service install`",
-        "token" | "auth" => "run `dynflare login`",
-        "web" | "ui" | "gui" => "run `dynflare page`",
-        "version" => "run `dynflare --version`",
-        _ => return None,
-    })
+/// Hides the general options that the help of a command leaves out, also in its own commands.
+fn hide_unlisted(command: Command, parents: &str, general: &[Arg]) -> Command {
+    let path = format!("{parents}{}", command.get_name());
+    let hidden = general.iter().filter(|argument| !is_listed(&path, argument.get_id().as_str()));
+
+    // A command that has its own copy of an option does not get the general one.
+    let command = command.args(hidden.map(|argument| argument.clone().hide(true)));
+    command.mut_subcommands(|own| hide_unlisted(own, &format!("{path} "), general))
 }

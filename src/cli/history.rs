@@ -1,6 +1,7 @@
 //! `dynflare history`: past changes and problems, from the files of the daemon and of single runs.
 //! Current failures follow at the end, because the history only contains them once they last.
 
+use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
@@ -79,6 +80,11 @@ pub(super) async fn run(arguments: &Args, settings: &Settings, output: &Output) 
         status.records.retain(|record| filter.matches_record(&record.record));
         for problem in record_problems(&status, dynflare_engine::now(), output.detail) {
             output.error(&problem);
+        }
+
+        let daemon = DaemonConfig::find_in(&folders, settings.config_file()).await;
+        if let Some((message, _)) = daemon.other_file_problem() {
+            output.problem(&Problem::note(message));
         }
         folders.show_service_hint("history", output);
     }

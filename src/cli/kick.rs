@@ -1,5 +1,6 @@
 //! `dynflare kick`: asks the daemon for a round now, and does not wait for its result.
 
+use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::kick::send_kick;
 use dynflare_command::options::OutputFormat;
@@ -8,21 +9,19 @@ use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status::STOPPED_SERVICE_HINT;
 use dynflare_messages::problem::Problem;
 use serde_json::json;
+use std::path::Path;
 
-/// Sends the request to the first daemon that answers.
-pub(super) async fn run(folders: &StateDirs, output: &Output) -> Exit {
+/// Sends the request to the first daemon that answers. `config_file` is that of this command.
+pub(super) async fn run(folders: &StateDirs, config_file: Option<&Path>, output: &Output) -> Exit {
     let mut reason = None;
     for folder in &folders.all {
         if let Err(error) = send_kick(folder).await {
             reason.get_or_insert(error);
             continue;
         }
-        match output.format {
-            OutputFormat::Text => output.line("Dynflare is checking now"),
-            OutputFormat::Json => {
-                output.json(&json!({ "taken": true, "exit": Exit::Success.code() }));
-            }
-        }
+
+        let problem = DaemonConfig::find_in(folders, config_file).await.other_file_problem();
+        report_success(problem.map(|(message, _)| message).as_deref(), output);
         return Exit::Success;
     }
 
@@ -37,4 +36,21 @@ pub(super) async fn run(folders: &StateDirs, output: &Output) -> Exit {
         &Problem::error("cannot start a check").with_cause(reason).with_hint(hint),
         Exit::Failed,
     )
+}
+
+/// The problem is part of the result, so that a job that discards it stays silent.
+fn report_success(config_problem: Option<&str>, output: &Output) {
+    match (output.format, config_problem) {
+        (OutputFormat::Text, None) => output.line("Dynflare is checking now"),
+        (OutputFormat::Text, Some(problem)) => {
+            output.line(&format!("Dynflare is checking now, but {problem}"));
+        }
+        (OutputFormat::Json, problem) => {
+            let mut value = json!({ "taken": true, "exit": Exit::Success.code() });
+            if let Some(problem) = problem {
+                value["config_problem"] = json!(problem);
+            }
+            output.json(&value);
+        }
+    }
 }

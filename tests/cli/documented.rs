@@ -43,15 +43,17 @@ fn words(line: &str) -> Option<Vec<&str>> {
     Some(words.collect())
 }
 
-/// Checks that the program accepts the command line.
+/// Checks that the program accepts the command line, and uses each of its words.
 #[track_caller]
 fn is_taken(page: &str, line: &str, words: &[&str]) {
     let words = std::iter::once("dynflare").chain(words.iter().copied()).map(OsString::from);
-    // `--help` also ends the program early.
-    if let Err(stop) = args::parse(words)
-        && stop.is_mistake()
-    {
-        panic!("{page}: `{line}`: {}", stop.sentence());
+    match args::parse_for(words, true) {
+        Ok(parsed) => {
+            let notes = parsed.invocation.ignored_words;
+            assert!(notes.is_empty(), "{page}: `{line}`: {notes:?}");
+        }
+        // `--help` also ends the program early.
+        Err(stop) => assert!(!stop.is_mistake(), "{page}: `{line}`: {}", stop.sentence()),
     }
 }
 

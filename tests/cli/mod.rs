@@ -6,6 +6,8 @@ mod configuration_check;
 mod demo;
 #[cfg(unix)]
 mod documented;
+#[cfg(unix)]
+mod general_options;
 #[cfg(target_os = "linux")]
 mod limits;
 mod lost_output;

@@ -253,7 +253,15 @@ fn installs_a_name_and_a_token_and_removes_everything_again() {
     let status = system.run(&[], &["/opt/dynflare", "status"]);
     assert!(!text(&status.stderr).contains("the service is not running"), "{status:?}");
     assert_eq!(system.service(&[], &["uninstall"]).0.len(), 1, "there is nothing left to remove");
-    system.service(&[], &["uninstall", "--purge"]);
+
+    let kept = system.files();
+    let purge = ["/opt/dynflare", "service", "uninstall", "--purge"];
+    let with_option = system.run(&[], &[&purge[..], &["--config", "other.toml"]].concat());
+    for ran in [with_option, system.run(&["DYNFLARE_CONFIG=other.toml"], &purge)] {
+        assert!(text(&ran.stderr).starts_with("error: cannot purge other.toml"), "{ran:?}");
+        assert_eq!((ran.status.code(), &system.files()), (Some(2), &kept));
+    }
+    system.service(&[], &["uninstall", "--purge", "--config", "/etc/dynflare/dynflare.toml"]);
     assert_eq!(system.files(), before);
 }
 

@@ -665,3 +665,18 @@ async fn ctrl_c_restores_the_terminal_and_writes_no_file() {
         assert!(!lab.folder.path().join("new").exists());
     }
 }
+
+#[tokio::test]
+async fn writes_the_file_that_the_variable_names() {
+    let lab = world().await;
+    let mut words = of_world(&lab);
+    let option = words.iter().position(|word| word == "--config").expect("the option");
+    let path = words.drain(option..option + 2).next_back().expect("its value");
+    words.extend(["--provider", "cloudflare", "home.example.org"].map(str::to_owned));
+
+    let home = lab.folder.path().display().to_string();
+    let variables = [("DYNFLARE_CONFIG", &*path), ("CLOUDFLARE_API_TOKEN", TOKEN), ("HOME", &home)];
+    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
+    program(words, variables.to_vec()).await.exits(0);
+    with_written(&lab, "check").await.exits(0);
+}

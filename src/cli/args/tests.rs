@@ -1,5 +1,6 @@
 //! Tests of the command line's parser.
 
+use super::guesses::FEATURES;
 use super::*;
 use crate::cli::{detect, update};
 use dynflare_config::{ColourMode, Environment, KEYS, SecretsToRead, Settings, load};

@@ -1,6 +1,7 @@
 //! Compares the configuration of a running daemon with the file that a command uses.
 
 use crate::output::Output;
+use crate::state_dirs::StateDirs;
 use dynflare_config::{self as config, ConfigArguments, Environment, Installation};
 use dynflare_daemon::status_server::ConfigReport;
 use dynflare_messages::clean::Cleaner;
@@ -50,6 +51,19 @@ impl DaemonConfig {
             Some((state_dir, path)) => Self::ask(&state_dir, &path, ReloadMode::Keep).await,
             None => Self::NoDaemon,
         }
+    }
+
+    /// Asks the first daemon that runs in one of these directories. That can be the system service,
+    /// although the command has a state directory of its own.
+    pub async fn find_in(folders: &StateDirs, config_file: Option<&Path>) -> Self {
+        let Some(path) = config_file else { return Self::NoDaemon };
+        for folder in &folders.all {
+            let config = Self::ask(folder, path, ReloadMode::Keep).await;
+            if !matches!(config, Self::NoDaemon) {
+                return config;
+            }
+        }
+        Self::NoDaemon
     }
 
     /// Asks the daemon in a state directory about the file at `path`.
@@ -121,6 +135,11 @@ impl DaemonConfig {
         };
         let cleaner = Cleaner::default();
         Some((cleaner.clean(&message), cleaner.clean(&hint)))
+    }
+
+    /// The problem and its hint, if the daemon uses another file.
+    pub fn other_file_problem(&self) -> Option<(String, String)> {
+        self.problem().filter(|_| matches!(self, Self::OtherFile(_)))
     }
 
     /// Whether the daemon can only use all of the file after a restart.

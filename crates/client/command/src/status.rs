@@ -22,6 +22,7 @@ use dynflare_report::status::last_run::{ConfiguredRecords, LastRunRecords};
 use dynflare_report::status::{DaemonProblem, DaemonStatus, text};
 use dynflare_report::style::Style;
 use dynflare_report::words::join_and;
+use itertools::Itertools;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -54,28 +55,32 @@ impl Args {
         }
     }
 
-    /// The status with only the requested names. The error is the exit code if it lacks one of
-    /// them.
-    fn select(&self, mut status: DaemonStatus, output: &Output) -> Result<DaemonStatus, Exit> {
+    /// Reports a requested name that none of these records has. The error is the exit code.
+    fn check_names(&self, known: &[RecordIdentity], output: &Output) -> Result<(), Exit> {
         for name in &self.names {
             let selector = RecordSelector::parse(name);
-            if !status.records.iter().any(|record| selector.matches(&record.record)) {
-                let hint = missing_name_hint(
-                    &selector,
-                    status.records.iter().map(|record| &record.record),
-                );
+            if !known.iter().any(|record| selector.matches(record)) {
+                let hint = missing_name_hint(&selector, known.iter());
                 return Err(output.fail(
                     &Problem::error(format!("Dynflare does not update {name}")).with_hint(hint),
                     Exit::Usage,
                 ));
             }
         }
+        Ok(())
+    }
 
+    /// The status with only the requested names.
+    fn select(&self, mut status: DaemonStatus) -> DaemonStatus {
         let is_included = self.filter();
         status.records.retain(|record| is_included(&record.record));
         status.other_addresses.retain(|note| is_included(&note.record));
-        Ok(status)
+        status
     }
+}
+
+fn identities(status: &DaemonStatus) -> Vec<RecordIdentity> {
+    status.records.iter().map(|record| record.record.clone()).collect()
 }
 
 /// What the user may have meant by a selector that matches none of these records.
@@ -109,10 +114,11 @@ pub fn configured_settings(
 }
 
 fn records_of(settings: &Settings) -> ConfiguredRecords {
-    let has_accounts = settings.all_records().all(|record| !record.account.is_empty());
+    let records = || settings.known_records();
+    let has_accounts = records().all(|record| !record.account.is_empty());
     ConfiguredRecords {
-        all: has_accounts.then(|| settings.all_records().map(RecordSettings::identity).collect()),
-        paused: settings.paused.iter().map(RecordSettings::identity).collect(),
+        all: has_accounts.then(|| records().map(RecordSettings::identity).collect()),
+        paused: records().filter(|record| record.is_paused).map(RecordSettings::identity).collect(),
     }
 }
 
@@ -160,11 +166,10 @@ pub async fn run(
         Ok(_) if arguments.alive => return report_alive(Ok(()), output),
         Ok((status, folder)) => {
             let daemon_config = daemon_config.await;
-            let selected = arguments.select(status, output);
-            return selected.map_or_else(
-                |exit| exit,
-                |status| show(arguments, status, &daemon_config, folder, output),
-            );
+            if let Err(exit) = arguments.check_names(&identities(&status), output) {
+                return exit;
+            }
+            return show(arguments, arguments.select(status), &daemon_config, folder, output);
         }
         Err(reasons) => reasons,
     };
@@ -207,6 +212,16 @@ pub async fn run(
         Some(latest) => latest,
         None => (LastRun::default(), reason),
     };
+    let check_names = || {
+        if arguments.names.is_empty() {
+            return Ok(());
+        }
+        // A configured name need not have had a run.
+        let mut known = identities(&last_run.status());
+        let records = configured.iter().flat_map(Settings::known_records);
+        known.extend(records.map(RecordSettings::identity));
+        arguments.check_names(&known.into_iter().unique().collect_vec(), output)
+    };
     match output.format {
         OutputFormat::Text => {
             let now = dynflare_engine::now();
@@ -219,13 +234,13 @@ pub async fn run(
             if has_hidden_daemon && output.detail < DetailLevel::Verbose {
                 return Exit::Success;
             }
-            match arguments.select(last_run.status(), output) {
-                Ok(mut status) => {
-                    leave_removed_records_to_notes(&mut status, &last_run.records);
-                    output.blocks(&text::last_run_blocks(&status, now, output.detail, &reason));
-                }
-                Err(exit) => return exit,
+            if let Err(exit) = check_names() {
+                return exit;
             }
+
+            let mut status = arguments.select(last_run.status());
+            leave_removed_records_to_notes(&mut status, &last_run.records);
+            output.blocks(&text::last_run_blocks(&status, now, output.detail, &reason));
             let has_advice =
                 folders.service_hint("status").is_some() || !folders.mistakes.is_empty();
             if last_run.at.is_none() && !has_advice {
@@ -233,6 +248,11 @@ pub async fn run(
             }
         }
         OutputFormat::Json => {
+            // This user does not know the names of a hidden daemon.
+            if !has_hidden_daemon && let Err(exit) = check_names() {
+                return exit;
+            }
+
             let mut value = json!({
                 "running": has_hidden_daemon, "why": reason,
                 "last_run": last_run.at, "records": last_run.records.to_json(arguments.filter()),

@@ -20,7 +20,7 @@ pub struct ConfigArguments {
     /// The name of the argument, and its value.
     credentials: Vec<(&'static str, Secret)>,
     /// The arguments whose values before the command were replaced by those after it.
-    pub replaced_lists: Vec<&'static str>,
+    pub replaced_lists: Vec<String>,
 }
 
 impl ConfigArguments {
@@ -59,6 +59,11 @@ impl ConfigArguments {
         !self.credentials.is_empty()
     }
 
+    /// The names of the arguments with credentials.
+    pub fn credential_options(&self) -> impl Iterator<Item = &'static str> {
+        self.credentials.iter().map(|(argument, _)| *argument)
+    }
+
     /// The credentials as they were written.
     pub fn credential_texts(&self) -> impl Iterator<Item = String> {
         self.credentials.iter().map(|(_, text)| text.expose().to_owned())
@@ -69,6 +74,12 @@ impl ConfigArguments {
     pub fn without_file_and_records(&self) -> Self {
         let values = self.values.iter().filter(|(key, ..)| *key != "records").cloned().collect();
         Self { config: None, values, ..self.clone() }
+    }
+
+    /// A copy with only the path of the file.
+    #[must_use]
+    pub fn only_file(&self) -> Self {
+        Self { config: self.config.clone(), ..Self::default() }
     }
 
     /// The given values, by their keys in the file.

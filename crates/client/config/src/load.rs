@@ -47,6 +47,15 @@ pub fn config_path(environment: &Environment, arguments: &ConfigArguments) -> Op
     file::find(arguments.file(), environment).map(|file| file.path)
 }
 
+/// The path that `--config` or `DYNFLARE_CONFIG` names. The file need not exist.
+pub fn chosen_config_path(
+    environment: &Environment,
+    arguments: &ConfigArguments,
+) -> Option<PathBuf> {
+    let file = file::find(arguments.file(), environment)?;
+    file.location.is_some().then_some(file.path)
+}
+
 /// The note for a user whose own configuration is used, although the installed service has another
 /// one.
 pub fn service_notice(

@@ -101,6 +101,17 @@ fn parse_key_kind(text: &str) -> Result<SigningKeyKind, String> {
 }
 
 impl Args {
+    /// A sentence for each word that has no effect.
+    pub fn ignored_words(&self) -> Vec<String> {
+        let has_server_options =
+            !self.listen.is_empty() || self.tls_cert.is_some() || !self.trusted_proxy.is_empty();
+        if has_server_options && self.new_key.is_some() {
+            vec!["`--new-key` starts no server, so its other options have no effect".to_owned()]
+        } else {
+            Vec::new()
+        }
+    }
+
     /// Whether the command can change records, accounts or files.
     pub fn makes_changes(&self) -> bool {
         match &self.command {

@@ -152,7 +152,8 @@ pub async fn run(
     let mut findings = progress::show_while(message, &output, config.check(arguments)).await;
 
     service::add_daemon_problems(&mut findings, &folders).await;
-    let daemon_config = DaemonConfig::find(environment, &invocation.arguments).await;
+    let config_file = config::config_path(environment, &invocation.arguments);
+    let daemon_config = DaemonConfig::find_in(&folders, config_file.as_deref()).await;
     findings.extend(service::judge_daemon_config(&daemon_config));
     findings.extend(service::check_version(machine));
     #[cfg(unix)]

@@ -21,7 +21,7 @@ use choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
 use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
-use dynflare_config::{Environment, Installation, SERVICE_CONFIG};
+use dynflare_config::{self as config, Environment, Installation, SERVICE_CONFIG};
 use dynflare_edit::EditError;
 use dynflare_edit::add::AddOptions;
 use dynflare_edit::draft::{ConfigDraft, default_path, has_records_variable};
@@ -34,7 +34,6 @@ use dynflare_messages::problem::Problem;
 pub use first_start::prepare_first_start;
 use questions::{ask_names, ask_start, confirm_overwriting, offer_notifications, offer_page};
 use std::net::SocketAddr;
-use std::path::PathBuf;
 
 const INTRODUCTION: &str = "Nothing is written before the last answer. Ctrl-C cancels.";
 
@@ -85,6 +84,21 @@ pub struct Args {
 }
 
 impl Args {
+    /// A sentence for each word that has no effect.
+    pub fn ignored_words(&self) -> Vec<String> {
+        let mut notes = self.credentials.ignored_words();
+        notes.extend(manage::ignored_type(self.types.as_deref(), &self.names));
+        notes
+    }
+
+    /// Whether an option describes the account or the types of the names.
+    fn has_name_options(&self) -> bool {
+        self.provider.is_some()
+            || self.credentials.is_given()
+            || self.base_url.is_some()
+            || self.types.is_some()
+    }
+
     fn has_relative_names(&self) -> bool {
         !self.name.is_empty() || self.zone.is_some()
     }
@@ -100,9 +114,11 @@ pub async fn run(
     let mut terminal = TerminalSession::new(invocation, environment, output);
     terminal.is_interactive &= !arguments.browser;
 
+    let chosen = config::chosen_config_path(environment, &invocation.arguments);
     let extends_service = terminal.is_interactive
         && !arguments.force
         && invocation.arguments.file().is_none()
+        && chosen.is_none_or(|path| Installation::current().is_service_config(&path))
         && Installation::current().system_config.is_some();
     let result = if extends_service {
         add_to_service(arguments, &terminal).await
@@ -135,6 +151,11 @@ async fn add_to_service(
             AddArgs { names, provider, credentials, base_url, types, moves_names: false, yes };
         manage::run(EditCommand::Add(&add), terminal).await
     } else {
+        if arguments.has_name_options() || terminal.invocation.arguments.values().next().is_some() {
+            terminal.say(
+                "note: only the names are passed on; to use the options, run `sudo dynflare add`",
+            );
+        }
         service::add_names(&names, terminal.output)
     };
 
@@ -292,7 +313,8 @@ fn new_draft(terminal: &TerminalSession<'_>) -> Result<ConfigDraft, EditError> {
     let arguments = &terminal.invocation.arguments;
     credentials::reject_arguments(arguments)?;
 
-    let path = arguments.file().map_or_else(|| default_path(terminal.environment), PathBuf::from);
+    let path = config::chosen_config_path(terminal.environment, arguments)
+        .unwrap_or_else(|| default_path(terminal.environment));
     let mut draft = ConfigDraft::new(path, &terminal.environment.without_accounts(), arguments);
     draft.adapters = terminal.adapters.clone();
     // Reports errors in the arguments and the environment now, so that they do not seem to come

@@ -10,9 +10,11 @@ mod login;
 pub(crate) mod names;
 pub mod page;
 mod removal;
+mod unsaved_options;
 
 use crate::prompt;
 use crate::terminal::TerminalSession;
+pub(crate) use arguments::ignored_type;
 pub use arguments::{AddArgs, EditCommand, LoginArgs, RemoveArgs, SetArgs};
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
@@ -74,6 +76,8 @@ async fn change_until_accepted(
     terminal: &TerminalSession<'_>,
     interrupt: &Interrupt,
 ) -> Result<(), EditError> {
+    until_set(interrupt, Box::pin(unsaved_options::warn(command, terminal))).await?;
+
     let mut answers = EarlierAnswers::default();
     let mut questions = prompt::questions_asked();
     loop {
@@ -153,8 +157,10 @@ async fn change(
         service::let_page_save(&edit.draft)?;
     }
 
-    let end = if result.has_changed_config {
+    let end = if edit.draft.has_changes() {
         format!("{} ({})", edit.summary, edit.draft.path.display())
+    } else if result.has_changed_config {
+        edit.summary.to_string()
     } else {
         NOT_CHANGED.to_owned()
     };

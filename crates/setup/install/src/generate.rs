@@ -36,6 +36,18 @@ pub struct Args {
     pub output: Option<PathBuf>,
 }
 
+impl Args {
+    /// A sentence for each word that has no effect.
+    pub fn ignored_words(&self) -> Vec<String> {
+        let has_image = matches!(self.kind, DeploymentKind::Compose | DeploymentKind::Kubernetes);
+        if has_image && self.program.is_some() {
+            vec!["`--program` has no effect, because the image contains its own program".to_owned()]
+        } else {
+            Vec::new()
+        }
+    }
+}
+
 /// A configuration file that the user has named.
 #[derive(Debug)]
 pub struct SelectedConfig {

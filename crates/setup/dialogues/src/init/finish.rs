@@ -110,7 +110,9 @@ pub(super) async fn write(
 
     let service = if let StartMethod::Service(_) = choices.start {
         // The service gets a copy. Only a file that the user has named is kept next to it.
-        let is_kept = terminal.invocation.arguments.file().is_some() || draft.is_of_service();
+        let chosen =
+            config::chosen_config_path(terminal.environment, &terminal.invocation.arguments);
+        let is_kept = chosen.is_some() || draft.is_of_service();
         let obsolete =
             if is_kept { Vec::new() } else { files.iter().map(|file| file.path.clone()).collect() };
         let pages = settings.page_addresses().into_iter();

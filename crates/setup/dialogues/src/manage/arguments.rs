@@ -3,12 +3,15 @@
 use crate::manage::credentials::{self, CredentialArgs};
 use crate::manage::page;
 use crate::terminal::TerminalSession;
+use dynflare_config::record::is_record_option;
+use dynflare_core::record_notation::RecordNotation;
 use dynflare_edit::add::AddOptions;
 use dynflare_edit::config_keys::names_account;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::entries::{append_options, parse_address_types, require_names, split_records};
 use dynflare_edit::{EditError, options};
 use dynflare_provider::registry;
+use itertools::Itertools as _;
 
 /// The options of `dynflare add`.
 #[derive(clap::Args, Debug, PartialEq, Eq)]
@@ -136,12 +139,59 @@ impl EditCommand<'_> {
     }
 }
 
+impl SetArgs {
+    /// A sentence for each word that has no effect.
+    pub fn ignored_words(&self) -> Vec<String> {
+        let types = given_types(self.options.iter().chain([&self.name]));
+        let mut notes = Vec::new();
+        if self.keep_records && types.is_empty() {
+            notes.push("`--keep-records` has no effect without `type=…`".to_owned());
+        }
+        if !types.iter().all_equal() {
+            notes.push(REPEATED_TYPE.to_owned());
+        }
+        notes
+    }
+}
+
+const REPEATED_TYPE: &str = "`type` is set more than once, and only one value counts";
+
+/// The values of the option `type` in these names and options.
+fn given_types<'w>(words: impl IntoIterator<Item = &'w String>) -> Vec<&'w str> {
+    let options = words.into_iter().flat_map(|word| word.split(['?', '&']));
+    options.filter_map(|option| option.strip_prefix("type=")).collect()
+}
+
+/// The sentence if `--type` loses against the type in one of these names or options.
+pub(crate) fn ignored_type(types: Option<&str>, words: &[String]) -> Option<String> {
+    let is_complete = |word: &String| {
+        RecordNotation::parse(word).is_some_and(|record| record.zone_and_types.is_some())
+    };
+    let has_own_type = !given_types(words).is_empty() || words.iter().any(is_complete);
+    (types.is_some() && has_own_type)
+        .then(|| "`--type` has no effect on a name that has a type of its own".to_owned())
+}
+
 impl AddArgs {
+    /// A sentence for each word that has no effect.
+    pub fn ignored_words(&self) -> Vec<String> {
+        let (options, names): (Vec<_>, Vec<_>) =
+            self.names.iter().partition(|word| is_record_option(word));
+        let shared = given_types(options);
+        let has_two_types =
+            |name: &&String| !given_types([*name]).iter().chain(&shared).all_equal();
+
+        let mut notes = self.credentials.ignored_words();
+        notes.extend(ignored_type(self.types.as_deref(), &self.names));
+        if names.iter().any(has_two_types) {
+            notes.push(REPEATED_TYPE.to_owned());
+        }
+        notes
+    }
+
     pub(super) fn to_options(&self, draft: &ConfigDraft) -> Result<AddOptions, EditError> {
-        let is_option =
-            |word: &String| word.split_once('=').is_some_and(|(key, _)| !key.contains(['.', '?']));
         let (words, names): (Vec<String>, Vec<String>) =
-            self.names.iter().cloned().partition(is_option);
+            self.names.iter().cloned().partition(|word| is_record_option(word));
         let shared = options::encode(&words)?;
 
         let mut records = split_records(names);

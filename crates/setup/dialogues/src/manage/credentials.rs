@@ -9,11 +9,13 @@ use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::config_keys::is_reference;
 use dynflare_edit::draft::has_records_argument;
 use dynflare_edit::providers::{self, asked_fields};
+use dynflare_messages::problem::Problem;
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest::nearest;
 use dynflare_provider::registry::{
     self, AccountField, FieldChoice, FieldRequirement, FieldVisibility, ProviderInfo,
 };
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::PathBuf;
@@ -147,6 +149,13 @@ impl CredentialArgs {
         *self != Self::default()
     }
 
+    /// A sentence for each credential that is given twice.
+    pub fn ignored_words(&self) -> Vec<String> {
+        let pairs = self.credential.iter().unique().filter_map(|text| text.split_once('='));
+        let repeated = pairs.map(|(key, _)| key.trim()).duplicates();
+        repeated.map(|key| format!("only the first `--credential {key}=…` counts")).collect()
+    }
+
     /// The texts that can refer to a secret.
     pub fn references(&self) -> Vec<String> {
         let file = self.token_file.iter().map(|path| format!("file:{}", path.display()));
@@ -196,6 +205,12 @@ impl CredentialArgs {
         });
 
         let arguments = self.fields();
+        if self.token_file.is_some()
+            && let Some(key) = token_file_key(info).filter(|key| arguments.contains_key(*key))
+        {
+            let note = format!("`--token-file` has no effect beside `--credential {key}=…`");
+            terminal.invocation.note_ignored_word(&Problem::note(note));
+        }
 
         let mut values = BTreeMap::new();
         for field in fields {

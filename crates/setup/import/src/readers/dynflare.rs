@@ -7,7 +7,7 @@
 use crate::draft::{DraftValue, Families, ImportDraft, VERBATIM_OPTION};
 use crate::env::{self, EnvFileSyntax};
 use crate::error::{ImportError, check_readable};
-use crate::finding::ImportRemark::{self, Changed, Lost, Needless};
+use crate::finding::ImportRemark::{self, Caution, Lost, Needless};
 use crate::ledger::{ImportedCredentials, KnownSettings, SettingTable};
 use crate::record::{ImportedOptions, ImportedRecord, ImportedZone};
 use crate::render::is_reference;
@@ -30,7 +30,7 @@ const KNOWN: KnownSettings = &[
         "only records and credentials are imported: add this setting to the configuration yourself",
     ),
     ("-p", Needless, "use `dynflare records` to show the records of a zone"),
-    ("dry", Changed, "to show changes without applying them, use `dynflare plan`"),
+    ("dry", Caution, "an update applies its changes; to only show them, use `dynflare plan`"),
     ("-q -v json quiet verbose vv", ImportRemark::None, ""),
 ];
 

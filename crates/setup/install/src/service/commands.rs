@@ -37,6 +37,13 @@ pub(super) fn run(
     output: &Output,
     change_config: ConfigChanger<'_>,
 ) -> Exit {
+    // The command in the next error has no `--config`, so this comes first.
+    if matches!(command, ServiceCommand::Uninstall { purge: true })
+        && let Err(problem) = uninstall::check_chosen_config(invocation, environment)
+    {
+        return output.fail(&problem, Exit::Usage);
+    }
+
     let is_reading = matches!(command, ServiceCommand::Status | ServiceCommand::Logs { .. });
     if !is_reading && invocation.steps == StepMode::Apply && !is_root() {
         let command = sudo_command(command, invocation, environment);

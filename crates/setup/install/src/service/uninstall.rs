@@ -11,7 +11,9 @@ use dynflare_command::other_instances;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{FileError, paths_in};
 use dynflare_command::state_dirs::SERVICE_FILE_LIST;
-use dynflare_config::{Environment, SERVICE_CONFIG, SERVICE_CONFIG_DIR};
+use dynflare_config::{
+    Environment, Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR, chosen_config_path,
+};
 use dynflare_messages::problem::Problem;
 use dynflare_net::atomic_file;
 use dynflare_net::error::os_error_text;
@@ -23,6 +25,30 @@ use std::path::{Path, PathBuf};
 
 /// Where the steps of `dynflare generate systemd` install the optional unit for the status page.
 const SOCKET_UNIT: &str = "/etc/systemd/system/dynflare.socket";
+
+/// Fails if the user has chosen another configuration than the one that `--purge` deletes.
+pub(super) fn check_chosen_config(
+    invocation: &Invocation,
+    environment: &Environment,
+) -> Result<(), Problem> {
+    let Some(path) = chosen_config_path(environment, &invocation.arguments) else { return Ok(()) };
+    let is_same_file = path
+        .canonicalize()
+        .is_ok_and(|path| Path::new(SERVICE_CONFIG).canonicalize().is_ok_and(|own| own == path));
+    if is_same_file || Installation::current().is_service_config(&path) {
+        return Ok(());
+    }
+
+    let hint = if invocation.arguments.file().is_some() {
+        "to delete the files of the service, leave out `--config`"
+    } else {
+        "to delete the files of the service, unset DYNFLARE_CONFIG"
+    };
+    Err(Problem::error(format!("cannot purge {}", path.display()))
+        .with_cause(format!("`--purge` only deletes the service's own {SERVICE_CONFIG} and state"))
+        .with_hint(hint)
+        .with_line("nothing was changed"))
+}
 
 /// Removes the service. With `purge`, also its configuration and its state.
 pub(super) fn run(

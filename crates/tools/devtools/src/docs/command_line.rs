@@ -3,6 +3,7 @@
 use crate::docs::{add_table, anchor, start_page, write_to};
 use clap::{Arg, Command};
 use dynflare::cli;
+use dynflare::cli::general_options::COMMAND_OPTIONS;
 
 /// Generates the page.
 pub(super) fn page() -> String {
@@ -20,8 +21,9 @@ pub(super) fn page() -> String {
         vec![format!("[`{name}`](#{})", anchor(&format!("dynflare {name}"))), description(sub)]
     });
     add_table(&mut page, &["command", "description"], rows);
-    page.push_str("\n## Options for all commands\n");
+    page.push_str("\n## General options\n");
     add_options(command.get_arguments(), &mut page);
+    add_used_options(&command, &mut page);
     add_commands(&command, "dynflare", 2, &mut page);
     page.push_str("\n## Exit codes\n");
     let rows = cli::exit::MEANINGS
@@ -29,6 +31,45 @@ pub(super) fn page() -> String {
         .map(|(exit, meaning)| vec![exit.code().to_string(), (*meaning).to_owned()]);
     add_table(&mut page, &["code", "meaning"], rows);
     page
+}
+
+/// Adds which general options each command uses.
+fn add_used_options(root: &Command, page: &mut String) {
+    page.push_str(
+        "\nEach command uses those in this table. [The others](rules.md#words-without-an-effect) \
+         get a note.\n",
+    );
+
+    let mut rows = Vec::new();
+    for row in COMMAND_OPTIONS {
+        let shown = row.commands.iter().filter(|path| !is_hidden(root, path));
+        let commands: Vec<String> = shown.map(|path| format!("`{path}`")).collect();
+
+        let general = root.get_arguments().filter(|argument| argument.is_global_set());
+        let (used, unused): (Vec<&Arg>, Vec<&Arg>) =
+            general.partition(|argument| row.uses(argument.get_id().as_str()));
+        let options = if used.is_empty() {
+            "none".to_owned()
+        } else if unused.is_empty() {
+            "all".to_owned()
+        } else if unused.len() < used.len() {
+            format!("all but {}", list_options(&unused))
+        } else {
+            list_options(&used)
+        };
+        rows.push(vec![commands.join(", "), options]);
+    }
+    add_table(page, &["command", "general options"], rows);
+}
+
+fn is_hidden(root: &Command, path: &str) -> bool {
+    let command = path.split(' ').try_fold(root, |parent, name| parent.find_subcommand(name));
+    command.is_some_and(Command::is_hide_set)
+}
+
+fn list_options(options: &[&Arg]) -> String {
+    let names = options.iter().filter_map(|option| option.get_long());
+    names.map(|name| format!("`--{name}`")).collect::<Vec<_>>().join(", ")
 }
 
 /// Adds a section for each command, and for the commands below it.

@@ -1,0 +1,209 @@
+//! The general options with the real program: their effects, and what the user learns if they have
+//! none, or none that lasts.
+
+use crate::cli::terminal::at_terminal;
+use crate::support::daemon::Daemon;
+use crate::support::lab::{Lab, TOKEN, program};
+use crate::tasks::everyday::Home;
+use crate::tasks::init::talk;
+use dynflare::cli::args::clap_command;
+use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+
+const HOME: &str = "records = [\"cloudflare:example.org:A:home\"]";
+
+/// A command, the option that is added to it, and a text that only this option causes.
+const EFFECTS: &[(&str, &str, &str)] = &[
+    ("plan", "--record nas.example.org", "nas.example.org A: create"),
+    ("plan --panel 1", "--source static:203.0.113.9", "203.0.113.9"),
+    ("check", "--privacy provider-only", "would reveal this machine's address"),
+    ("sources", "--panel 3", "each check asks 3 services"),
+    ("plan", "--quorum 5", "cannot"),
+    ("check --panel 5 --quorum 2", "--rule plurality", "the configuration is valid"),
+    ("config", "--deadline 37s", "37s"),
+    ("plan --panel 1 --source static:192.0.2.9", "--allow 192.0.2.0/24", "-> 192.0.2.9"),
+    ("plan", "--deny 203.0.113.7/32", "cannot"),
+    ("plan -r new.example.org", "--owner office", "dynflare:office"),
+    ("check", "--config missing.toml", "cannot read the configuration file `missing.toml`"),
+    ("history", "--state-dir /nonexistent/state", "recorded in /nonexistent/state"),
+    ("check", "--ca-file /nonexistent/ca.pem", "/nonexistent/ca.pem"),
+    ("", "--print", "198.51.100.4"),
+    ("check", "--json", "\"right\": true"),
+    ("detect", "--verbose", "mullvad"),
+    (
+        "plan",
+        "--cloudflare-api-token cfut_anotherToken0123456789abcdefghijklmnopqrs",
+        "cannot read",
+    ),
+    ("plan --cloudflare-api-key 0123abcd", "--cloudflare-email ada@example.org", "cannot read"),
+    ("plan --cloudflare-email ada@example.org", "--cloudflare-api-key 0123abcd", "cannot read"),
+];
+
+/// One source differs from the others, and the record is outdated.
+async fn lab() -> Lab {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    let record = FakeRecord::new("A", "home.example.org", "198.51.100.4");
+    lab.cloudflare.add_record("example.org", record);
+    lab.say(0, "203.0.113.8");
+    lab
+}
+
+async fn output(lab: &Lab, config: &str, line: &str) -> String {
+    let ran = lab.run(config, &line.split_whitespace().collect::<Vec<_>>()).await;
+    ran.stdout + &ran.stderr
+}
+
+#[tokio::test]
+async fn every_general_option_has_its_effect() {
+    let lab = lab().await;
+    for (command, option, expected) in EFFECTS {
+        // Without a command, the program would update the record.
+        let plain = if command.is_empty() { "check" } else { command };
+        let without = output(&lab, HOME, plain).await;
+        assert!(!without.contains(expected), "{command}: {without}");
+
+        let with = output(&lab, HOME, &format!("{command} {option}")).await;
+        assert!(with.contains(expected), "{command} {option}: {with}");
+    }
+
+    assert!(output(&lab, HOME, "update --dry-run").await.contains("1 change pending"));
+    assert!(lab.cloudflare.writes().is_empty());
+    assert_eq!(output(&lab, HOME, "update --quiet").await, "");
+    assert_eq!(lab.cloudflare.contents("example.org", "home.example.org", "A"), ["203.0.113.7"]);
+
+    let options = EFFECTS.iter().filter_map(|(_, option, _)| option.split(' ').next());
+    let tested: Vec<&str> = options.chain(["--dry-run", "--quiet"]).collect();
+    for option in clap_command().get_arguments().filter(|option| option.is_global_set()) {
+        let name = format!("--{}", option.get_long().expect("a long name"));
+        assert!(tested.contains(&name.as_str()), "{name} has no test");
+    }
+}
+
+#[tokio::test]
+async fn an_unused_option_gets_a_note_at_a_terminal_or_with_verbose_and_the_command_runs() {
+    let note = "`--owner` has no effect on `providers`";
+    let words = ["providers", "desec", "--owner", "office"];
+    let piped = program(words.map(str::to_owned).to_vec(), Vec::new()).await.exits(0).warns("");
+
+    let verbose = words.into_iter().chain(["-v"]).map(str::to_owned).collect();
+    program(verbose, Vec::new()).await.says(&piped.stdout).warns(&format!("note: {note}\n"));
+
+    let Some((shown, code)) = at_terminal(100, &words, &[("NO_COLOR", "1")]).await else { return };
+    assert_eq!((shown.matches(note).count(), code), (1, 0), "{shown}");
+}
+
+#[tokio::test]
+async fn an_option_that_loses_against_the_configuration_gets_a_note() {
+    let lab = lab().await;
+    let fixed = "records = [\"home.example.org?source=203.0.113.9\"]";
+    let note = "`--quorum` has no effect, because each name has its own `source`";
+    assert!(output(&lab, fixed, "check --quorum 4 -v").await.contains(note));
+    assert!(!output(&lab, fixed, "check --quorum 4").await.contains(note));
+    assert!(!output(&lab, HOME, "check --quorum 4 -v").await.contains(note));
+
+    let own_name = format!(
+        "records = [\"work:home.example.org\"]\n\
+         providers.work = {{ type = \"cloudflare\", token = \"{TOKEN}\" }}"
+    );
+    let line = format!("check -v --cloudflare-api-token {TOKEN}");
+    let note = "`--cloudflare-api-token` has no effect, because no name uses the account";
+    let shown = output(&lab, &own_name, &line).await;
+    assert!(shown.contains(note), "{shown}");
+    assert!(!output(&lab, HOME, &line).await.contains("no effect"));
+
+    let shown = output(&lab, HOME, "check -v --cloudflare-email ada@example.org").await;
+    assert!(
+        shown.contains("`--cloudflare-email` has no effect, because a token is used"),
+        "{shown}"
+    );
+}
+
+#[tokio::test]
+async fn a_token_file_that_loses_against_a_credential_gets_a_note() {
+    let home = Home::new().await;
+    let file = home.path("token").display().to_string();
+    let credential = format!("token=file:{file}");
+    let ran = home.run(&["login", "-v", "--token-file", &file, "--credential", &credential]).await;
+    let note = "`--token-file` has no effect beside `--credential token=…`";
+    assert_eq!(ran.exits(0).stderr.matches(note).count(), 1);
+}
+
+#[tokio::test]
+async fn add_and_set_warn_about_options_that_later_checks_lack() {
+    let home = Home::new().await;
+
+    // The warning comes before the error that the option causes.
+    let ran = home.run(&["add", "lan.example.org", "--source", "interface:lo"]).await.exits(2);
+    let expected = "warning: `--source` is not saved, so later checks may undo this change\n  hint: \
+                    write `source=interface:lo` after the name instead\n";
+    assert!(ran.stderr.starts_with(expected), "{ran:?}");
+
+    let ran = home.run(&["add", "nas.example.org", "--owner", "office"]).await.exits(0);
+    assert!(ran.stderr.contains("hint: set `owner` in the configuration instead"), "{ran:?}");
+    assert_eq!(home.addresses("nas.example.org"), ["203.0.113.7"]);
+
+    let ran = home.run(&["set", "home.example.org", "ttl=120", "--deny", "192.0.2.0/24"]).await;
+    assert!(ran.exits(0).stderr.contains("`--deny` is not saved"));
+
+    let same = ["set", "home.example.org", "ttl=60", "--privacy", "open", "--deadline", "20s"];
+    assert!(!home.run(&same).await.exits(0).stderr.contains("not saved"));
+}
+
+#[tokio::test]
+async fn at_a_terminal_add_asks_before_it_uses_an_option_that_is_not_saved() {
+    let home = Home::new().await;
+    let question = "Continue anyway? [y/N]: ";
+    let add =
+        |more: &[&str]| home.words(&[&["add", "nas.example.org", "--owner", "a"], more].concat());
+
+    let before = home.everything();
+    let Some((shown, code, _)) = talk("dumb", &add(&[]), &[(question, "")]).await else { return };
+    assert_eq!((code, home.everything()), (1, before), "{shown}");
+
+    for option in ["--dry-run", "--yes"] {
+        let (shown, code, _) = talk("dumb", &add(&[option]), &[]).await.expect("a terminal");
+        assert!(code == 0 && shown.contains("not saved") && !shown.contains(question), "{shown}");
+    }
+}
+
+#[tokio::test]
+async fn commands_say_that_the_daemon_has_another_configuration() {
+    let mut daemon = Daemon::start(&[]).await;
+    daemon.says("203.0.113.7").await;
+    let own = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
+    let other = daemon.lab.folder.file("other.toml", "version = 1\n").display().to_string();
+
+    for command in ["kick", "status", "history"] {
+        for (config, is_other) in [(&own, false), (&other, true)] {
+            let ran = daemon.asked(&[command, "--config", config]).await.exits(0);
+            let says_so = (ran.stdout + &ran.stderr).contains("has another configuration");
+            assert_eq!(says_so, is_other, "{command} {config}");
+        }
+    }
+    daemon.asked(&["kick", "--config", &other]).await.warns("");
+
+    let ran = daemon.asked(&["status", "-v", "-r", "nas.example.org"]).await.exits(0);
+    assert!(ran.stderr.contains("`--record` has no effect on the status of a daemon"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn without_a_daemon_only_the_status_of_an_unknown_name_is_an_error() {
+    let lab = lab().await;
+    for _ in ["before the first run", "after it"] {
+        for format in [&[][..], &["--json"]] {
+            lab.run(HOME, &[&["status", "home.example.org"], format].concat()).await.exits(0);
+            lab.run(HOME, &[&["status", "nas.example.org"], format].concat()).await.exits(2);
+        }
+        lab.run(HOME, &["update"]).await.exits(0);
+    }
+}
+
+#[tokio::test]
+async fn a_dry_run_in_the_crontab_of_the_original_program_gets_a_note() {
+    let lab = lab().await;
+    let line = "*/5 * * * * dynflare -dry -r cloudflare:example.org:A:home";
+    let crontab = lab.folder.file("crontab", &format!("CLOUDFLARE_API_TOKEN={TOKEN}\n{line}\n"));
+    let words = vec!["check".to_owned(), "--config".to_owned(), crontab.display().to_string()];
+    let ran = program(words, Vec::new()).await.exits(0);
+    assert!(ran.stderr.contains("`-dry`: an update applies its changes"), "{ran:?}");
+}
