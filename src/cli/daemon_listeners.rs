@@ -90,6 +90,10 @@ pub(super) struct StatusPageListeners {
     data: StatusPageData,
     log: NoticeSink,
     open: BTreeMap<SocketAddr, ListenerTask>,
+    /// What was logged about the routes that need no login.
+    open_routes_note: Option<&'static str>,
+    /// How to move the page away from an address that cannot be opened.
+    remedy: &'static str,
 }
 
 /// Serves the pages at one address, or keeps trying to listen there.
@@ -101,7 +105,7 @@ struct ListenerTask {
 
 impl StatusPageListeners {
     pub(super) fn new(data: StatusPageData, log: NoticeSink) -> Self {
-        Self { data, log, open: BTreeMap::new() }
+        Self { data, log, open: BTreeMap::new(), open_routes_note: None, remedy: "" }
     }
 
     /// Opens the configured addresses and closes the others. If an address cannot be opened, the
@@ -112,6 +116,13 @@ impl StatusPageListeners {
             tasks.reconfigure(settings);
         }
 
+        let earlier_note =
+            std::mem::replace(&mut self.open_routes_note, settings.open_routes_note());
+        if let (None, Some(note)) = (earlier_note, self.open_routes_note) {
+            (self.log)(note.to_owned());
+        }
+
+        self.remedy = move_hint(settings);
         let addresses = &settings.page_addresses();
         self.open.retain(|address, _| addresses.contains(address));
         for address in addresses {
@@ -135,7 +146,7 @@ impl StatusPageListeners {
                 data: self.data.clone(),
                 log: Arc::clone(&self.log),
             };
-            self.open.insert(*address, listener.start());
+            self.open.insert(*address, listener.start(self.remedy));
         }
     }
 
@@ -143,15 +154,25 @@ impl StatusPageListeners {
     pub(super) fn problems(&self) -> impl Iterator<Item = DaemonProblem> {
         self.open.iter().filter_map(|(address, task)| {
             let hint =
-                "choose another address with `listen`, or make this one available; Dynflare keeps \
-                 trying";
+                format!("{}, or make this one available; Dynflare keeps trying", self.remedy);
             let cause = task.error.borrow().clone()?;
-            Some(
-                DaemonProblem::new(
-                    format!("the page cannot listen on {address}"), cause, Some(hint)
-                )
-            )
+            Some(DaemonProblem::new(
+                format!("the page cannot listen on {address}"),
+                cause,
+                Some(&hint),
+            ))
         })
+    }
+}
+
+/// How to move the page without changing who can open it.
+fn move_hint(settings: &Settings) -> &'static str {
+    if settings.has_full_page_address() {
+        "choose another address with `listen`"
+    } else if container::current().is_some() {
+        "choose another port with `listen`, as in `DYNFLARE_LISTEN=:PORT`"
+    } else {
+        "choose another port with `listen = \":PORT\"`"
     }
 }
 
@@ -176,11 +197,11 @@ impl PageListener {
     }
 
     /// Tries until it can listen, and keeps the server open until the task is dropped.
-    fn start(self) -> ListenerTask {
+    fn start(self, remedy: &str) -> ListenerTask {
         let mut server = self.open();
         if let Err(error) = &server {
             (self.log)(format!(
-                "cannot listen on {}: {error}; Dynflare keeps trying",
+                "cannot listen on {}: {error}; Dynflare keeps trying, or you can {remedy}",
                 self.address
             ));
         }

@@ -33,8 +33,8 @@ const TRIGGER_QUEUE: usize = 64;
 /// The options of `dynflare run`.
 #[derive(clap::Args, Debug, PartialEq, Eq)]
 pub struct Args {
-    /// Serve the status page, /healthz, /metrics and /status on this address; may be repeated
-    /// [default: off]
+    /// Serve the status page, /healthz, /metrics and /status on this address; may be repeated. A
+    /// port alone, such as :8001, only moves the page that a password opens [default: off]
     #[arg(long, value_name = "ADDRESS:PORT")]
     pub listen: Vec<String>,
     /// If started as root, continue as this user, unless the configuration needs root

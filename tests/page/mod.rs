@@ -11,6 +11,8 @@ mod forms;
 mod interaction;
 #[cfg(unix)]
 mod login;
+#[cfg(target_os = "linux")]
+mod port;
 #[cfg(unix)]
 mod setup;
 #[cfg(unix)]

@@ -9,11 +9,6 @@ use std::sync::OnceLock;
 /// is installed as usual.
 pub const CONTAINER_VARIABLE: &str = "DYNFLARE_IN_CONTAINER";
 
-/// How to begin without any settings.
-pub const FIRST_STEP: &str = "set the variable DYNFLARE_PAGE_PASSWORD, and add your names in a \
-                              browser at port 9153; or set RECORDS and the credentials of your \
-                              provider, such as CLOUDFLARE_API_TOKEN";
-
 /// How to create a configuration while the container cannot start.
 pub const NEW_CONFIG: &str =
     "restore the configuration, or create a new one with `docker compose run --rm dynflare init`";
@@ -51,6 +46,14 @@ pub fn current() -> Option<ContainerUser> {
 /// What messages call the system on which this process runs.
 pub fn machine() -> &'static str {
     if current().is_some() { "this container" } else { "this machine" }
+}
+
+/// How to begin without any settings, if the page has this port.
+pub fn first_step(port: u16) -> String {
+    format!(
+        "set the variable DYNFLARE_PAGE_PASSWORD, and add your names in a browser at port {port}; \
+         or set RECORDS and the credentials of your provider, such as CLOUDFLARE_API_TOKEN"
+    )
 }
 
 /// What to do about a missing address family, if the container is the likely reason.

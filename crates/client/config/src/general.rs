@@ -7,6 +7,7 @@
 use crate::diagnostic::Diagnostic;
 use crate::key::{ConfigKey, parse_default};
 use crate::origin::Setting;
+use crate::page_address::{self, PageAddress};
 use crate::reader::ConfigReader;
 use crate::shown_value::{EffectiveSetting, ShownValue};
 use crate::value::LocatedValue;
@@ -15,7 +16,6 @@ use dynflare_core::address::Prefix;
 use dynflare_core::quorum::VotingRule;
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_provider::registry::FieldVisibility;
-use std::net::SocketAddr;
 use std::time::Duration;
 
 /// Creates [`KEYS`] and [`GeneralSettings`] from declarations.
@@ -212,12 +212,13 @@ declare_settings! {
                       only the replica that holds it changes records, and another one takes over \
                       within 20 s",
     }
-    listen: Vec<SocketAddr> {
-        parse: |value| value.socket_addresses(&["127.0.0.1:9153", "[::1]:9153"]),
+    listen: Vec<PageAddress> {
+        parse: page_address::parse_list,
         default: "none",
         argument: "--listen",
-        description: "address of the status page, such as `127.0.0.1:9153`; also serves /healthz, \
-                      /metrics and /status; plain HTTP, and without `page_password` no login",
+        description: "port of the page that `page_password` opens, such as `:8001`; or full \
+                      addresses, such as `127.0.0.1:9153`, where every sender can read /metrics \
+                      and /status, and without `page_password` the whole page; plain HTTP",
     }
     listen_names: Vec<String> {
         parse: names::parse_hostnames,

@@ -43,6 +43,7 @@ mod notify;
 mod numbered_names;
 mod options;
 pub mod origin;
+mod page_address;
 mod pasted;
 mod paths;
 mod privacy;
@@ -110,6 +111,7 @@ pub use load::{
 pub use numbered_names::unused_name;
 pub use options::{AUTOMATIC_TTL, OPTIONS};
 pub use origin::{Origin, Setting};
+pub use page_address::PageAddress;
 pub use provider_support::supports_option;
 pub use record::RecordSettings;
 pub use secret::{

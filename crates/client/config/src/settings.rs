@@ -6,6 +6,7 @@ use crate::discovery::{DiscoverySettings, PlatformSettings};
 use crate::general::GeneralSettings;
 use crate::installation::Installation;
 use crate::origin::{Origin, Setting};
+use crate::page_address::{DEFAULT_PAGE_PORT, PageAddress};
 use crate::paths::NamedFile;
 use crate::proxies::ProxySettings;
 use crate::record::RecordSettings;
@@ -29,11 +30,9 @@ use dynflare_source::Source;
 use dynflare_source::router::events::RouterEventMode;
 use itertools::Itertools;
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-
-const DEFAULT_PAGE_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 9153);
 
 /// The effective configuration.
 #[derive(Clone, Debug)]
@@ -225,22 +224,46 @@ impl Settings {
         self.is_without_records() && !self.has_record_list && self.page_password.is_none()
     }
 
-    /// The addresses of the status page. A password alone also opens it.
+    /// The addresses of the status page. A password or a full address opens it.
     pub fn page_addresses(&self) -> Vec<SocketAddr> {
-        match (self.general.listen.value.as_slice(), &self.page_password) {
-            ([], Some(_)) => vec![DEFAULT_PAGE_ADDRESS],
-            (addresses, _) => addresses.to_vec(),
+        if self.page_password.is_none() && !self.has_full_page_address() {
+            return Vec::new();
         }
+        self.page_addresses_with_password()
+    }
+
+    /// The addresses that the page has as soon as it has a password. There is at least one.
+    pub fn page_addresses_with_password(&self) -> Vec<SocketAddr> {
+        let addresses = match self.general.listen.value.as_slice() {
+            [] => &[PageAddress::Port(DEFAULT_PAGE_PORT)],
+            addresses => addresses,
+        };
+        addresses.iter().map(|address| address.socket_address()).collect()
+    }
+
+    /// Whether `listen` has full addresses. Otherwise, the page is only for the own network, and
+    /// programs need the login, too.
+    pub fn has_full_page_address(&self) -> bool {
+        self.general.listen.value.iter().any(|address| address.is_full())
+    }
+
+    /// The note if the page has a password that does not protect the routes for programs.
+    pub fn open_routes_note(&self) -> Option<&'static str> {
+        (self.page_password.is_some() && self.has_full_page_address()).then_some(
+            "because `listen` has a full address, programs can read /status and /metrics without a \
+             login",
+        )
     }
 
     /// The error if no records are configured.
     pub fn no_records(&self) -> Diagnostic {
+        let in_container = container::first_step(self.page_addresses_with_password()[0].port());
         let hint = match self.config_file() {
             None if self.has_leftover_variables => {
                 "replace the variables of the other client, or convert its Compose file with \
                  `dynflare import FILE`"
             }
-            None if Installation::current().container().is_some() => container::FIRST_STEP,
+            None if Installation::current().container().is_some() => &in_container,
             Some(_) if cfg!(feature = "setup") => {
                 "run `dynflare add home.example.org` with your own name"
             }

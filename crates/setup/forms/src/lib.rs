@@ -66,8 +66,7 @@ type PageLog = Arc<dyn Fn(String) + Send + Sync>;
 #[debug("BrowserTasks {{ .. }}")]
 pub struct BrowserTasks {
     login: PageLogin,
-    /// Whether the user has chosen the addresses with `listen`. Otherwise, only the password has
-    /// opened the page.
+    /// Whether `listen` has full addresses. Otherwise, only the password has opened the page.
     has_chosen_address: AtomicBool,
     /// Only one request at a time changes the configuration.
     pages: Arc<tokio::sync::Mutex<TaskPages>>,
@@ -218,7 +217,7 @@ impl BrowserTasks {
 impl PageTasks for BrowserTasks {
     fn reconfigure(&self, settings: &Settings) {
         self.login.reconfigure(settings);
-        self.has_chosen_address.store(!settings.general.listen.value.is_empty(), Ordering::Relaxed);
+        self.has_chosen_address.store(settings.has_full_page_address(), Ordering::Relaxed);
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {
@@ -242,7 +241,8 @@ impl PageTasks for BrowserTasks {
 
         let has_chosen_address = self.has_chosen_address.load(Ordering::Relaxed);
         if !has_chosen_address && check_publishable(request.peer.ip().to_canonical()).is_ok() {
-            let text = "this page is only for the own network; set `listen` to change that";
+            let text =
+                "this page is only for the own network; a full address in `listen` changes that";
             return RoutingOutcome::Answer(ServerResponse::text(403, text).into());
         }
 

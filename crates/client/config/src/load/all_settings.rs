@@ -10,6 +10,7 @@ use crate::layers::Layers;
 use crate::load::records::SelectedRecords;
 use crate::load::secrets_to_read::SecretsToRead;
 use crate::origin::{ConfigLocation, Origin, Setting};
+use crate::page_address::closed_page_notice;
 use crate::paths::NamedFile;
 use crate::privacy::AllowedOperators;
 use crate::proxies::ProxySettings;
@@ -87,6 +88,7 @@ impl<'a> ConfigReader<'a> {
         let notify = self.notification_targets(&proxies, secrets);
         let serve = serve::read(secrets.for_serve(), self);
         let page_password = self.page_password(secrets.for_page());
+        self.add_all(closed_page_notice(&general.listen.value, layers));
 
         // The vote, which the sources must be able to decide for each record.
         let rules = self.quorum_rules(panel.value, quorum.value, &general, privacy_limit.as_ref());

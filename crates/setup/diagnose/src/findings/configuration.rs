@@ -31,6 +31,12 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
         findings.push(Finding::note(Configuration, message).hint(hint));
     }
 
+    if let Some(note) = settings.open_routes_note() {
+        let hint = "to require the login, write a port alone, such as `:9153`; every device in \
+                    your own network can then connect";
+        findings.push(Finding::note(Configuration, note).hint(hint));
+    }
+
     let has_server = settings.serve_zone_and_account_counts().is_some();
     if settings.is_without_records() && !has_server {
         return [findings, error_findings(&[settings.no_records()], cleaner)].concat();

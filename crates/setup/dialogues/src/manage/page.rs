@@ -2,6 +2,7 @@
 
 use crate::manage::credentials::read_file;
 use crate::terminal::TerminalSession;
+use dynflare_config::PageAddress;
 use dynflare_edit::EditError;
 use dynflare_edit::draft::{BackupPolicy, ConfigDraft};
 use dynflare_edit::prepared::{PreparedEdit, TaskKind};
@@ -21,9 +22,10 @@ pub struct Args {
     /// File with the password; - for standard input [default: asks for it]
     #[arg(long, value_name = "FILE")]
     pub password_file: Option<PathBuf>,
-    /// Address of the page [default: port 9153, for devices in your own network]
+    /// Port of the page, such as :8001, or a full address [default: :9153, for devices in your own
+    /// network]
     #[arg(long, value_name = "ADDRESS:PORT")]
-    pub listen: Option<SocketAddr>,
+    pub listen: Option<PageAddress>,
     /// Remove the password, which turns changes in the browser off
     #[arg(long, conflicts_with_all = ["password_file", "listen"])]
     pub off: bool,
@@ -45,9 +47,8 @@ pub(super) async fn prepare(
 
     change_password(&mut edit, arguments, terminal).await?;
     let settings = edit.draft.settings_without_secrets()?;
-    let has_chosen_address = !settings.general.listen.value.is_empty();
     if arguments.off {
-        if has_chosen_address {
+        if settings.has_full_page_address() {
             edit.note(format!("the page stays open, and {}", password::NO_LOGIN));
         }
         return Ok(edit);
@@ -55,10 +56,8 @@ pub(super) async fn prepare(
 
     note_addresses(&mut edit)?;
     note_unusable_addresses(&mut edit, &settings.page_addresses(), &earlier_addresses);
-    if has_chosen_address {
-        edit.note(
-            "because `listen` is set, programs can read /status and /metrics without a login",
-        );
+    if let Some(note) = settings.open_routes_note() {
+        edit.note(note);
     }
     Ok(edit)
 }
@@ -112,7 +111,7 @@ fn note_unusable_addresses(
         let is_new_port = earlier.iter().all(|other| other.port() != address.port());
         if is_new_port && let Err(error) = TcpListener::bind(address) {
             let remedy =
-                "unless Dynflare itself has this port, choose another address with `--listen`";
+                "unless Dynflare itself has this port, choose another one with `--listen :PORT`";
             edit.note(format!(
                 "the page may not start, because {address} cannot be used ({}); {remedy}",
                 os_error_text(&error)

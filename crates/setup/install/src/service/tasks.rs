@@ -74,8 +74,8 @@ pub fn check_page_is_possible(draft: &ConfigDraft) -> Result<(), EditError> {
     let settings = draft.settings_without_secrets()?;
 
     // The user's additions to the unit can allow this.
-    let has_low_port =
-        settings.page_addresses().iter().any(|address| is_privileged_port(address.port()));
+    let addresses = settings.page_addresses_with_password();
+    let has_low_port = addresses.iter().any(|address| is_privileged_port(address.port()));
     if has_low_port && init_system.kind != DeploymentKind::Launchd && !systemd::has_additions() {
         return refuse(
             "the service cannot listen on a port below 1024",
