@@ -3,6 +3,8 @@
 mod completions;
 #[cfg(unix)]
 mod configuration_check;
+#[cfg(target_os = "linux")]
+mod container_ids;
 mod demo;
 #[cfg(unix)]
 mod documented;

@@ -1,6 +1,9 @@
 //! The hints that differ in a container. Its user has no `sudo` and no service there, and changes
 //! variables, mounts and user IDs instead.
 
+mod engine;
+
+use crate::container::engine::ContainerEngine;
 use dynflare_core::address::Family;
 use std::path::Path;
 use std::sync::OnceLock;
@@ -22,8 +25,16 @@ static CONTAINER: OnceLock<Option<ContainerUser>> = OnceLock::new();
 
 /// The IDs with which a container runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
-#[display("{user}:{group}")]
+#[display("{ids}")]
 pub struct ContainerUser {
+    ids: Ids,
+    engine: ContainerEngine,
+}
+
+/// A user and a group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{user}:{group}")]
+struct Ids {
     user: u32,
     group: u32,
 }
@@ -32,9 +43,12 @@ pub struct ContainerUser {
 /// value of an environment variable.
 pub fn detect<'e>(variable: impl Fn(&str) -> Option<&'e str>) {
     CONTAINER.get_or_init(|| {
-        variable(CONTAINER_VARIABLE)
-            .filter(|value| *value != "false")
-            .and(ContainerUser::of_process())
+        variable(CONTAINER_VARIABLE).filter(|value| *value != "false")?;
+
+        // The sandbox hides the mapping of the IDs later.
+        let ids = Ids::of_process()?;
+        let is_podman = variable("container") == Some("podman");
+        Some(ContainerUser { ids, engine: ContainerEngine::detect(ids, is_podman) })
     });
 }
 
@@ -73,7 +87,10 @@ fn short_id(mounts: &str) -> Option<&str> {
     id.get(..12)
 }
 
-impl ContainerUser {
+impl Ids {
+    /// What a user namespace shows for IDs that it does not map (`user_namespaces(7)`).
+    const UNMAPPED: Self = Self { user: 65534, group: 65534 };
+
     #[cfg(unix)]
     #[expect(clippy::unnecessary_wraps, reason = "other systems have no such IDs")]
     fn of_process() -> Option<Self> {
@@ -100,17 +117,28 @@ impl ContainerUser {
         #[cfg(not(unix))]
         return Self::of_process().map(|owner| (path, owner));
     }
+}
 
+impl ContainerUser {
     /// How to get access to a path after "permission denied". The command changes the mount that
     /// contains the path.
     pub fn access_hint(self, path: &Path, quoted_mount: &str) -> String {
         let mounts = std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
         let id = short_id(&mounts).unwrap_or("CONTAINER");
+        let (program, image, ids) = match self.engine {
+            ContainerEngine::RootlessPodman(ids) => ("podman", "docker.io/library/busybox", ids),
+            ContainerEngine::Rootful | ContainerEngine::Rootless(_) => {
+                ("docker", "busybox", self.ids)
+            }
+        };
         let command =
-            format!("docker run --rm --volumes-from {id} busybox chown -R {self} {quoted_mount}");
+            format!("{program} run --rm --volumes-from {id} {image} chown -R {ids} {quoted_mount}");
 
-        match Self::of_owner(path) {
-            Some((path, owner)) if owner.user == self.user => {
+        match Ids::of_owner(path) {
+            Some((_, owner)) if self.engine.is_unmapped(owner) => {
+                self.unmapped_owner_hint(path, "the mounted folder")
+            }
+            Some((path, owner)) if owner.user == self.ids.user => {
                 format!("correct the permissions of {} on the host", path.display())
             }
             Some((path, owner)) if owner.user != 0 => format!(
@@ -119,17 +147,24 @@ impl ContainerUser {
                 path.display()
             ),
             _ => format!(
-                "the container runs as {self}, but {} belongs to root; on the host, run \
-                 `{command}`",
-                path.display()
+                "the container runs as {self}, but {} belongs to {}; on the host, run `{command}`",
+                path.display(),
+                if self.engine == ContainerEngine::Rootful {
+                    "root"
+                } else {
+                    "the container's root"
+                }
             ),
         }
     }
 
     /// The same for a single file, whose mount can be read-only.
     pub fn file_hint(self, path: &Path) -> String {
-        let (hidden, owner) = Self::of_owner(path).unwrap_or((path, self));
-        if self.user == 0 && owner.user != 0 {
+        let (hidden, owner) = Ids::of_owner(path).unwrap_or((path, self.ids));
+        if self.engine.is_unmapped(owner) {
+            return self.unmapped_owner_hint(hidden, "it");
+        }
+        if self.ids.user == 0 && owner.user != 0 {
             return format!(
                 "root has no special rights in this container; use the owner of {}, which is \
                  {owner}",
@@ -138,15 +173,45 @@ impl ContainerUser {
         }
 
         format!(
-            "the container runs as {self}, but {} belongs to {owner}; on the host, run `chown -R \
-             {self}` for it",
-            hidden.display()
+            "the container runs as {self}, but {} belongs to {owner}; on the host, run {} for it",
+            hidden.display(),
+            self.chown_commands("chown -R", owner)
         )
     }
 
     /// The commands that hide a mounted file from other users, in backquotes.
-    pub fn protect_commands(self) -> String {
-        format!("`chown {self}` and `chmod 600` for this file on the host")
+    pub fn protect_commands(self, path: &Path) -> String {
+        let owner = Ids::of_owner(path).map_or(self.ids, |(_, owner)| owner);
+        let chown = self.chown_commands("chown", owner);
+        format!("{chown} and {} for this file on the host", self.engine.host_command("chmod 600"))
+    }
+
+    /// The hint for a path whose owner has no ID in the container. No `user:` can select it, and no
+    /// other container can change it.
+    fn unmapped_owner_hint(self, path: &Path, on_host: &str) -> String {
+        format!(
+            "the container runs as {self}, but {} belongs to a user of the host that it does not \
+             know; on the host, run {} for {on_host}",
+            path.display(),
+            self.chown_commands("chown -R", Ids::UNMAPPED)
+        )
+    }
+
+    /// The commands on the host that give a file of `owner` to this user, in backquotes.
+    fn chown_commands(self, chown: &str, owner: Ids) -> String {
+        let ids = match self.engine {
+            ContainerEngine::Rootful => self.ids,
+            ContainerEngine::RootlessPodman(ids) | ContainerEngine::Rootless(ids) => ids,
+        };
+        let command = self.engine.host_command(&format!("{chown} {ids}"));
+
+        // `podman unshare` has no rights over the files of other users.
+        if matches!(self.engine, ContainerEngine::RootlessPodman(_))
+            && self.engine.is_unmapped(owner)
+        {
+            return format!("`{chown} $USER:` with `sudo`, and then {command}");
+        }
+        command
     }
 
     /// The note and its hint if `PUID` or `PGID`, which the images of other projects read, name
@@ -158,7 +223,7 @@ impl ContainerUser {
         let id = |name, own: u32| {
             variable(name).map_or_else(|| own.to_string(), |id| id.trim().to_owned())
         };
-        let wanted = format!("{}:{}", id("PUID", self.user), id("PGID", self.group));
+        let wanted = format!("{}:{}", id("PUID", self.ids.user), id("PGID", self.ids.group));
 
         (wanted != self.to_string()).then(|| {
             let note = format!("PUID and PGID have no effect, so the container runs as {self}");

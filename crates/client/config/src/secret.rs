@@ -594,7 +594,7 @@ pub(super) fn passed_credential(path: &Path, environment: &Environment) -> Optio
 /// The command that hides a file from other users, but not from the service, in backquotes.
 pub(super) fn protect_command(path: &Path) -> String {
     if let Some(container) = Installation::current().container() {
-        return container.protect_commands();
+        return container.protect_commands(path);
     }
     #[cfg(unix)]
     if path.starts_with(SERVICE_CONFIG_DIR) && Installation::current().service_user.is_some() {

@@ -96,7 +96,9 @@ fn compose_steps(folder: &Path, content: DeploymentContent<'_>) -> String {
             quote_file(folder, "compose.yaml")
         ),
         DeploymentContent::Complete(_) => format!(
-            "As root, give the configuration to the container: chown -R 65532:65532 {}",
+            "As root, give the configuration to the container: chown -R 65532:65532 {}\n     \
+             If the engine runs without root, put `podman unshare` or Docker's `rootlesskit` in \
+             front instead.",
             quote_file(folder, "config")
         ),
     };
