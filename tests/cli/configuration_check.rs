@@ -27,3 +27,47 @@ async fn the_check_refuses_a_ca_file_without_a_certificate() {
     let ran = run(&words, &[("DYNFLARE_CA_FILE", &page)]).await.exits(2);
     assert!(ran.stderr.contains(&page) && ran.stderr.contains("no certificate"), "{}", ran.stderr);
 }
+
+/// The errors and notes about `[discovery]` with these domains.
+async fn check_domains(domains: &str, variables: &[(&str, &str)]) -> Ran {
+    let folder = Folder::new();
+    let text = format!(
+        "version = 1\n[discovery]\ndocker = \"http://127.0.0.1:2375\"\ntake_over = true\n\
+         domains = [{domains}]\n"
+    );
+    let config = folder.file("dynflare.toml", &text).display().to_string();
+    let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+    program(vec!["check".into(), "--config".into(), config], variables.collect()).await
+}
+
+const CLOUDFLARE: (&str, &str) = ("CLOUDFLARE_API_TOKEN", "test-token");
+const DUCKDNS: (&str, &str) = ("DUCKDNS_TOKEN", "test-token");
+
+#[tokio::test]
+async fn the_hint_for_several_accounts_only_has_entries_that_work() {
+    let ran = check_domains("\"example.com\"", &[CLOUDFLARE, DUCKDNS]).await.exits(2);
+    assert!(ran.stderr.contains("in front of the name: `cloudflare:example.com`\n"), "{ran:?}");
+    check_domains("\"cloudflare:example.com\"", &[CLOUDFLARE, DUCKDNS]).await.exits(0).warns("");
+
+    for (name, entries) in [
+        ("home.example.com", "`cloudflare:home.example.com`\n"),
+        ("home.duckdns.org", "`cloudflare:home.duckdns.org` or `duckdns:home.duckdns.org`\n"),
+    ] {
+        let ran = run(&["check", name], &[DUCKDNS]).await.exits(2);
+        assert!(ran.stderr.contains(&format!("in front of the name: {entries}")), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn messages_about_a_domain_of_services_invent_no_name() {
+    let freedns = ("FREEDNS_TOKEN", "test-token");
+    for (domains, variables, expected) in [
+        ("\"example.com\"", &[][..], "cannot update example.com without the credentials"),
+        ("\"duckdns:example.com\"", &[DUCKDNS], "use an account at the provider of example.com"),
+        ("\"home.duckdns.org\"", &[DUCKDNS], "remove home.duckdns.org from `domains`"),
+        ("\"example.com\"", &[freedns], "use an account that can update all names of the domain"),
+    ] {
+        let ran = check_domains(domains, variables).await;
+        assert!(ran.stderr.contains(expected) && !ran.stderr.contains("service."), "{ran:?}");
+    }
+}

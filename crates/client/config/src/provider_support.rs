@@ -46,12 +46,15 @@ fn refusals(record: &RecordSettings, info: &ProviderInfo) -> Vec<String> {
 fn foreign_name(record: &RecordSettings, info: &ProviderInfo) -> Option<Diagnostic> {
     let reason = update_url::unsupported_name_reason(info.id, record.name())?;
     let message = format!("{} does not support {reason}", info.name);
-    let hint = format!(
-        "if {} is an alias (CNAME) of your name at {}, remove it from the list, because it already \
-         follows that name; otherwise, use the provider of its domain",
-        record.name(),
-        info.name
-    );
+    let hint = match record.example_domain() {
+        Some(domain) => format!("use an account at the provider of {domain}"),
+        None => format!(
+            "if {} is an alias (CNAME) of your name at {}, remove it from the list, because it \
+             already follows that name; otherwise, use the provider of its domain",
+            record.name(),
+            info.name
+        ),
+    };
     Some(Diagnostic::error(message, &record.location).with_hint(hint))
 }
 

@@ -63,6 +63,9 @@ pub struct RecordSettings {
     /// Whether the public name servers are asked for the record: its option `confirm`, or else the
     /// setting.
     pub is_compared_with_dns: bool,
+    /// Whether it stands for all names in a domain of `[discovery]`. The user has not written its
+    /// own name, so messages must not contain that.
+    pub(super) is_example: bool,
     /// The options as written.
     pub(super) options: Arc<RecordOptions>,
 }
@@ -76,6 +79,24 @@ impl RecordSettings {
     /// The complete name.
     pub fn name(&self) -> &DomainName {
         &self.key().name
+    }
+
+    /// The domain in `[discovery]`, if this is its example.
+    pub(super) fn example_domain(&self) -> Option<DomainName> {
+        if self.is_example { self.name().parent() } else { None }
+    }
+
+    /// The name in messages about the configuration.
+    pub(super) fn shown_name(&self) -> String {
+        match self.example_domain() {
+            Some(domain) => format!("*.{domain}"),
+            None => self.name().to_string(),
+        }
+    }
+
+    /// The same with the type.
+    pub(super) fn shown_key(&self) -> String {
+        format!("{} {}", self.shown_name(), self.key().rtype)
     }
 
     /// The key in the saved state.
@@ -212,6 +233,7 @@ pub(super) fn parse_record_settings(
                 attributes: options.attributes.clone(),
                 text: text.to_owned(),
                 duplicate_texts: Vec::new(),
+                is_example: false,
                 location: value.location.part(0..text.len()),
                 options: Arc::clone(&options),
             }),

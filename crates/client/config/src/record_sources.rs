@@ -112,7 +112,7 @@ fn check_families(
     record: &RecordSettings,
     value: &LocatedValue,
 ) -> Result<Source, Diagnostic> {
-    let key = record.key();
+    let key = record.shown_key();
     let families = record.template.families();
     if families.is_empty() {
         return Err(value.error(format!("it has no effect, because {key} contains no address")));

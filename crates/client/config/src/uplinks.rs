@@ -206,7 +206,7 @@ fn ineffective_provider_calls_notice(
     let message = format!(
         "`provider_calls` of the uplink `{name}` has no effect for {}, which uses several uplinks: \
          its provider is contacted over the default route",
-        record.key()
+        record.shown_key()
     );
     Some(Diagnostic::note(message, &record.location))
 }

@@ -7,6 +7,7 @@ use crate::record::RecordSettings;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_net::suggest;
 use dynflare_provider::registry::{self, AccountField, FieldRequirement, ProviderInfo};
+use dynflare_provider::update_url;
 use itertools::Itertools;
 use std::collections::BTreeSet;
 
@@ -76,7 +77,11 @@ impl ConfigReader<'_> {
 
     /// The only account that can update this record.
     fn default_account(&self, record: &RecordSettings) -> Result<String, Diagnostic> {
-        let name = record.text.split('?').next().unwrap_or_default().trim();
+        let name = match record.example_domain() {
+            Some(domain) => domain.to_string(),
+            None => record.text.split('?').next().unwrap_or_default().trim().to_owned(),
+        };
+
         match self.candidate_accounts(record).as_slice() {
             [account] => Ok((*account).to_owned()),
             [] => {
@@ -86,21 +91,44 @@ impl ConfigReader<'_> {
                             all others";
                 Err(Diagnostic::without_location(message).with_hint(hint))
             }
-            accounts => {
-                let described =
-                    accounts.iter().map(|account| self.describe_account(account)).collect_vec();
-                let list = suggest::list(&described, "and");
-                let message = format!("several accounts can update {name}: {list}");
-
-                let records =
-                    accounts.iter().map(|account| format!("{account}:{name}")).collect_vec();
-                let hint = format!(
-                    "write the account in front of the name: {}",
-                    suggest::quoted_alternatives(records.iter().map(String::as_str))
-                );
-                Err(Diagnostic::error(message, &record.location).with_hint(hint))
-            }
+            accounts => Err(self.several_accounts_error(record, &name, accounts)),
         }
+    }
+
+    /// The error if a record must name one of these accounts. `name` is what the user has written.
+    fn several_accounts_error(
+        &self,
+        record: &RecordSettings,
+        name: &str,
+        accounts: &[&str],
+    ) -> Diagnostic {
+        let supports_name = |account: &&str| {
+            self.layers.provider(account).is_none_or(|info| {
+                update_url::unsupported_name_reason(info.id, record.name()).is_none()
+            })
+        };
+        let suitable = accounts.iter().copied().filter(supports_name).collect_vec();
+
+        let list = |accounts: &[&str]| {
+            let described = accounts.iter().map(|account| self.describe_account(account));
+            suggest::list(&described.collect_vec(), "and")
+        };
+        let message = match suitable.len() {
+            0 => format!("none of the accounts can update {name}: {}", list(accounts)),
+            1 => format!("{name} needs its account, because there are several: {}", list(accounts)),
+            _ => format!("several accounts can update {name}: {}", list(&suitable)),
+        };
+
+        let records = suitable.iter().map(|account| format!("{account}:{name}")).collect_vec();
+        let hint = if records.is_empty() {
+            "add an account at the provider of its domain; `dynflare providers` lists them".into()
+        } else {
+            format!(
+                "write the account in front of the name: {}",
+                suggest::quoted_alternatives(records.iter().map(String::as_str))
+            )
+        };
+        Diagnostic::error(message, &record.location).with_hint(hint)
     }
 
     /// The quoted name of an account, with the name of its provider. Several services of a provider

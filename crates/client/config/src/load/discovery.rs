@@ -94,15 +94,16 @@ impl ConfigReader<'_> {
 
         let location = item.location.clone().into_indivisible();
         let parse = |text: String| {
-            record::parse_record_settings(
-                &LocatedValue::new_untyped(text, location.clone()),
-                &[],
-                owner,
-            )
+            let value = LocatedValue::new_untyped(text, location.clone());
+            let mut examples = record::parse_record_settings(&value, &[], owner).ok()?;
+            for example in &mut examples {
+                example.is_example = true;
+            }
+            Some(examples)
         };
 
         let mut examples = match parse(format!("{account}{separator}{name}")) {
-            Ok(examples) if domain.contains('.') => examples,
+            Some(examples) if domain.contains('.') => examples,
             _ => {
                 let message =
                     format!("`domains`: `{domain}` is not a domain such as `example.org`");

@@ -59,7 +59,7 @@ impl ConfigReader<'_> {
             };
             let Some(record) = records.iter().find(requires_family) else { continue };
 
-            let key = record.key();
+            let key = record.shown_key();
             if operators == 0 {
                 let hint =
                     format!("add a source that supports {family}; `dynflare sources` lists them");

@@ -79,7 +79,7 @@ impl ConfigReader<'_> {
 
     /// A record that is listed twice is only an error if its settings differ.
     fn report_duplicate(&mut self, first: &mut RecordSettings, second: RecordSettings) {
-        let message = format!("{} at {} is listed twice", second.key(), second.account);
+        let message = format!("{} at {} is listed twice", second.shown_key(), second.account);
         if first.is_equivalent(&second) {
             self.add(Diagnostic::note(message, &second.location));
             first.duplicate_texts.push(second.text);
@@ -88,7 +88,8 @@ impl ConfigReader<'_> {
 
         let message = format!("{message} with different settings");
         let origin = first.location.origin();
-        let hint = format!("remove one of them; the first is `{}` ({origin})", first.text);
+        let text = if first.is_example { first.shown_name() } else { first.text.clone() };
+        let hint = format!("remove one of them; the first is `{text}` ({origin})");
         self.add_error(message, &second.location, hint);
     }
 
@@ -120,6 +121,16 @@ impl ConfigReader<'_> {
             let keys =
                 of_account.iter().map(|record| (record.key(), record.zone.as_ref())).collect_vec();
             let Some(noun) = update_url::excess_records(scope, &keys) else { continue };
+
+            if let Some(example) = of_account.iter().find(|record| record.is_example) {
+                let message = format!(
+                    "the credentials of `{account}` are for one {noun}, but each service needs its \
+                     own"
+                );
+                let hint = "use an account that can update all names of the domain";
+                self.add_error(message, &example.location, hint);
+                continue;
+            }
 
             let message = format!(
                 "the credentials of `{account}` are for one {noun}, but {} records use them",
@@ -162,7 +173,7 @@ impl ConfigReader<'_> {
                 let message = format!(
                     "{} was shut down on {date}: {} cannot be updated",
                     info.name,
-                    record.key()
+                    record.shown_key()
                 );
                 let hint = "move the name to another provider, or remove the record";
                 self.add_note(message, &record.location, hint);
@@ -184,14 +195,17 @@ impl ConfigReader<'_> {
             let name = record.name();
 
             if let Some(fault) = update_url::subdomain_fault(info.id, name) {
-                self.add(
-                    Diagnostic::note(fault.what, &record.location).with_optional_hint(fault.hint),
-                );
+                let hint = match record.example_domain() {
+                    Some(domain) => Some(format!("remove {domain} from `domains`")),
+                    None => fault.hint,
+                };
+                self.add(Diagnostic::note(fault.what, &record.location).with_optional_hint(hint));
             }
             if let Some(warning) = update_url::ipv6_only_warning(info.id)
                 && !with_ipv4.contains(&(&record.account, name))
             {
-                let message = format!("{name} only gets an IPv6 address: {warning}");
+                let message =
+                    format!("{} only gets an IPv6 address: {warning}", record.shown_name());
                 self.add(Diagnostic::note(message, &record.location).before_changes());
             }
         }

@@ -83,12 +83,11 @@ fn a_name_without_credentials_results_in_one_error_with_the_next_step() {
 fn a_name_needs_its_account_if_there_are_several() {
     let home = ("RECORDS", "home.example.org?ttl=300");
     let (message, hint) = records([home, TOKEN, DUCKDNS]).expect_err("two accounts");
-    assert_eq!(message, "several accounts can update home.example.org: `cloudflare` and `duckdns`");
     assert_eq!(
-        hint,
-        "write the account in front of the name: `cloudflare:home.example.org` or \
-         `duckdns:home.example.org`"
+        message,
+        "home.example.org needs its account, because there are several: `cloudflare` and `duckdns`"
     );
+    assert_eq!(hint, "write the account in front of the name: `cloudflare:home.example.org`");
     let named = ("RECORDS", "cloudflare:home.example.org");
     assert_eq!(records([named, TOKEN, DUCKDNS]), Ok(both("cloudflare", "home.example.org")));
 }
@@ -109,8 +108,7 @@ fn variables_do_not_change_the_account_of_a_name_in_a_file_with_accounts() {
         load(file, &[("records", "command line", "www.example.org")]).expect_err("three accounts");
     assert_eq!(
         message,
-        "several accounts can update www.example.org: `cloudflare`, `duckdns` and `work` \
-         (Cloudflare)"
+        "several accounts can update www.example.org: `cloudflare` and `work` (Cloudflare)"
     );
     let lists = "\n[providers.cloudflare-list]\naccount_id = \"0\"\ntoken = \"env:WORK\"\n";
     assert_eq!(load(&format!("{file}{lists}"), &[]), Ok(both("work", "home.example.org")));
