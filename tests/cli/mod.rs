@@ -14,6 +14,8 @@ mod general_options;
 mod limits;
 mod lost_output;
 mod machine_readable;
+#[cfg(unix)]
+mod ordinary_input;
 mod providers;
 mod records;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]

@@ -139,12 +139,15 @@ impl Environment {
         if has_inner_quote || std::path::Path::new(value).exists() {
             return Some(value);
         }
-        if inner.is_empty() { None } else { Some(inner) }
+        Some(inner)
     }
 
-    /// The value of a variable. An empty value counts as not set.
+    /// The value of a variable. An empty value counts as not set, also with the quotes that
+    /// `docker run --env-file` keeps.
     pub fn get(&self, name: &str) -> Option<&str> {
-        self.values.get(name).map(String::as_str).filter(|value| !value.is_empty())
+        let value = self.values.get(name)?;
+        let is_empty = value.is_empty() || crate::pasted::unquoted(value.trim()) == Some("");
+        if is_empty { None } else { Some(value) }
     }
 }
 

@@ -240,7 +240,7 @@ fn reports_invalid_references() {
              directory",
         ),
         ("cmd:false", "cannot read the token: the command `false` failed (exit status: 1)"),
-        ("\"\"", "the token is empty"),
+        ("\" \"", "the token is empty"),
         ("a\nb", "the token contains a line break or another control character"),
         ("/etc/token", "this is a path, not a token"),
     ] {
@@ -388,7 +388,7 @@ fn reads_an_rfc_2136_account_from_variables_or_its_table() {
         ),
         (
             "key a {\nsecret \"s3cret\";\n};\nkey b {\nsecret \"s3cret\";\n};",
-            "the TSIG key must be one complete `key` statement, without comments",
+            "the TSIG key must be one complete `key` statement",
         ),
     ] {
         let environment = [("RFC2136_SERVER", "ns1.example.org"), ("RFC2136_KEY", key), record];

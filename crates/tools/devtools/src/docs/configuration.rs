@@ -54,9 +54,11 @@ In place of a secret, you can write a [reference](../guide/configuration.md#secr
 * Surrounding spaces, line breaks and quotes are removed, and a leading `Bearer `, too. A note \
 tells you about it.
 * A secret has one line. Only keys that come as a file can have several: PEM, JSON and the output \
-of `tsig-keygen`. Save or paste them as they are.
+of `tsig-keygen`, `ddns-confgen` or `keymgr -t`. Save or paste them as they are; a TSIG key may \
+have comments.
 * The environment variables of credentials are listed with each [provider](providers.md). With \
-`_FILE` at the end, they contain the path of a file.
+`_FILE` at the end, they contain the path of a file. An empty one counts as not set, also as \
+`\"\"`.
 ";
 
 /// Generates the page about the client.
