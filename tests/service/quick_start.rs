@@ -200,7 +200,7 @@ fn add_name_with_long_ttl(home: &NewHome) {
     home.cloudflare.add_record("example.org", record);
 
     let command = "sudo dynflare service install nas.example.org";
-    let shown = home.talk(command, &[["(ttl=60)? [y/N]: ", "y"]], 0);
+    let shown = home.talk(command, &[["(ttl=60)? [Y/n]: ", "y"]], 0);
 
     let records = home.cloudflare.records("example.org");
     let record = records.iter().find(|record| record.name == "nas.example.org");

@@ -169,7 +169,7 @@ async fn an_existing_record_is_only_redirected_after_a_confirmation() {
         };
         assert_eq!((code, home.everything()), (1, before.clone()), "{shown}");
     }
-    let steps = [("Continue? [y/N]: ", "y"), ("(ttl=60)? [y/N]: ", "y")];
+    let steps = [("Continue? [y/N]: ", "y"), ("(ttl=60)? [Y/n]: ", "y")];
     let Some((shown, code, _)) = talk("dumb", &words, &steps).await else { return };
     let record = home.record("www.example.org").expect("a record");
     assert_eq!((code, record.content.as_str(), record.ttl), (0, ADDRESS, 60), "{shown}");

@@ -460,7 +460,7 @@ async fn a_dialogue_at_a_terminal_never_shows_the_token_and_creates_a_working_co
         ("token or file:PATH (not shown): ", TOKEN),
         ("other credentials [home.exmaple.org]: ", "home.example.org"),
         ("Continue? [y/N]: ", "y"),
-        ("(ttl=60)? [y/N]: ", ""),
+        ("(ttl=60)? [Y/n]: ", "n"),
         NOTIFICATION,
         PAGE,
         START,
@@ -492,7 +492,7 @@ async fn an_accepted_ttl_is_written_after_the_last_answer_and_the_address_stays(
         let steps = [
             ("(not shown): ", TOKEN),
             ("Continue? [y/N]: ", "y"),
-            ("(ttl=60)? [y/N]: ", "y"),
+            ("(ttl=60)? [Y/n]: ", ""),
             NOTIFICATION,
             PAGE,
             (START.0, start),
@@ -532,7 +532,7 @@ async fn an_accepted_ttl_does_not_reach_the_records_of_another_machine() {
     let steps = [
         ("(not shown): ", TOKEN),
         ("Continue? [y/N]: ", "y"),
-        ("(ttl=60)? [y/N]: ", "y"),
+        ("(ttl=60)? [Y/n]: ", "y"),
         NOTIFICATION,
         PAGE,
         START,
@@ -563,7 +563,7 @@ async fn each_name_gets_its_own_true_result_of_an_accepted_ttl() {
     lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::json(500, "{}"));
 
     let given = ["a.example.org", "b.example.org", "c.example.org", "--provider", "cloudflare"];
-    let steps = [("(not shown): ", TOKEN), ("(ttl=60)? [y/N]: ", "y"), NOTIFICATION, PAGE, START];
+    let steps = [("(not shown): ", TOKEN), ("(ttl=60)? [Y/n]: ", "y"), NOTIFICATION, PAGE, START];
     let Some((shown, ..)) = conversation(&lab, &steps, &given).await else { return };
 
     let mut records = lab.cloudflare.records("example.org");

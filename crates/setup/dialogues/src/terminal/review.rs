@@ -132,7 +132,7 @@ impl TerminalSession<'_> {
             self.say(&long.description());
         }
 
-        let is_accepted = prompt::confirm(&format!("Shorten this to {ttl} s (ttl={ttl})?")).await?;
+        let is_accepted = prompt::offer(&format!("Shorten this to {ttl} s (ttl={ttl})?")).await?;
         if is_accepted {
             edit.shorten_ttls()?;
         }
