@@ -91,3 +91,15 @@ async fn a_secret_file_that_comes_after_its_configuration_is_loaded_without_a_co
     daemon.lab.folder.file("topic", "home");
     daemon.says("the configuration is valid again and active").await;
 }
+
+#[tokio::test]
+async fn a_suggestion_for_a_mistyped_setting_ends_with_its_question_mark() {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    let config = lab.config("records = ['cloudflare:example.org:A:home']\ninterval = '10s'");
+    let daemon = Daemon::start_in(lab, &Start { config: &config, ..Start::default() });
+    daemon.shows("203.0.113.7").await;
+
+    daemon.lab.folder.file("dynflare.toml", &config.replace("interval", "intervall"));
+    daemon.shows("did you mean `interval`? Until this is corrected, the previous").await;
+}

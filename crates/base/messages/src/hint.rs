@@ -136,9 +136,16 @@ impl Hint {
     }
 }
 
+/// A semicolon separates clauses. After a question, a new sentence begins.
 fn join(first: &str, second: &str) -> String {
-    let separator = if first.is_empty() || second.is_empty() { "" } else { "; " };
-    format!("{first}{separator}{second}")
+    let mut rest = second.chars();
+    match rest.next() {
+        Some(initial) if first.ends_with('?') => {
+            format!("{first} {}{}", initial.to_ascii_uppercase(), rest.as_str())
+        }
+        Some(_) if !first.is_empty() => format!("{first}; {second}"),
+        _ => format!("{first}{second}"),
+    }
 }
 
 impl From<String> for Hint {

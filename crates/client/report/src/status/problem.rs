@@ -3,6 +3,7 @@
 use crate::status::{DaemonStatus, LeaseStatus};
 use crate::time_format::format_ago;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
 use serde::{Deserialize, Serialize};
 
@@ -78,7 +79,8 @@ impl DaemonStatus {
                 .config_hint
                 .as_deref()
                 .unwrap_or("correct the file; `dynflare check` shows all errors");
-            let hint = format!("{hint}; until then, the previous configuration stays active");
+            let hint = Hint::from(hint)
+                .and("until this is corrected, the previous configuration stays active");
             problems.push(DaemonProblem::new(
                 "the new configuration is invalid",
                 reason,
