@@ -9,10 +9,14 @@
 use crate::draft::{AddressSource, DraftEntry, DraftRecord, Families, ImportDraft, ImportedSource};
 use crate::numbering::NameCounts;
 use crate::toml_text::TomlValues;
+use crate::tree::NamedScalar;
 use dynflare_core::account_field::FieldVisibility;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use toml_writer::{ToTomlKey, TomlKeyBuilder};
+
+/// How many replaced web services a remark names.
+const MAX_NAMED_SOURCES: usize = 4;
 
 /// The user's own sources for one address family of a record, in order of priority. Without any,
 /// the record uses the panel of public services.
@@ -278,19 +282,37 @@ impl ImportDraft {
         self.sources.iter().filter(is_used).cloned().collect()
     }
 
-    /// Reports that the panel replaces the web services of these records.
+    /// Reports that the panel replaces the web services of these records. All settings with the
+    /// same key get the same remark, which the report shows once.
     fn report_panel(&mut self, records: &[DraftRecord]) {
-        for source in self.sources_of(records) {
-            let reason = match &source.source {
-                AddressSource::Public(name) => format!(
-                    "instead of {name}, Dynflare asks several independent services and requires a \
-                     majority to agree"
-                ),
-                _ => "instead of this web service and the public one next to it, Dynflare asks \
-                      several independent services"
-                    .to_owned(),
+        let sources = self.sources_of(records);
+        let last_key = |scalar: &NamedScalar| scalar.key.rsplit('.').next().map(str::to_owned);
+
+        let mut names: BTreeMap<_, Vec<String>> = BTreeMap::new();
+        for ImportedSource { source, scalar, .. } in &sources {
+            let of_key = names.entry(last_key(scalar)).or_default();
+            let name = match source {
+                AddressSource::Public(name) => name.clone(),
+                _ => "your own web service".to_owned(),
             };
-            self.report_changed(&source.scalar, reason);
+            if of_key.len() <= MAX_NAMED_SOURCES && !of_key.contains(&name) {
+                of_key.push(name);
+            }
+        }
+
+        for ImportedSource { scalar, .. } in &sources {
+            let replaced = match names[&last_key(scalar)].as_slice() {
+                names if names.len() > MAX_NAMED_SOURCES => "these web services".to_owned(),
+                [first @ .., last] if !first.is_empty() => {
+                    format!("{} and {last}", first.join(", "))
+                }
+                names => names.concat(),
+            };
+            let reason = format!(
+                "instead of {replaced}, Dynflare asks several independent services and requires a \
+                 majority to agree"
+            );
+            self.report_changed(scalar, reason);
         }
     }
 }

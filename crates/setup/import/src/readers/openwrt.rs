@@ -12,7 +12,7 @@ use crate::readers::reasons::{
     FAMILY_OF_REQUESTS, LOG, NO_PROVIDER, PRIVATE_ADDRESSES, RESOLVER, RETRIES, STATE,
 };
 use crate::readers::update_url::{self, UpdateUrl};
-use crate::record::ImportedRecord;
+use crate::record::{ImportedRecord, ImportedZone};
 use crate::shell::quoted_words;
 use crate::substitution::escaped;
 use crate::tree::{NamedScalar, NodeEntry};
@@ -194,11 +194,18 @@ fn read_service(
     let domain =
         if ["record", "zone_id"].iter().any(is_id) { Domain::Id } else { Domain::Name(&host) };
     let account = mapping::account(draft, &service, &credentials)?;
-    let (name, zone) = name::of_service(draft, options, &word, domain)?;
+    let (name, mut zone) = name::of_service(draft, options, &word, domain)?;
+    if word == "netcup.com"
+        && zone == ImportedZone::Unknown
+        && let Some(option) = options.scalar("param_opt")
+    {
+        zone = ImportedZone::OfAbsoluteName(option.text);
+    }
 
     let refresh =
         duration(options, "force", "hours").and_then(|option| draft.refresh_option(&option));
-    let options = refresh.into_iter().collect();
+    let ttl = if word == "transip.nl" { options.scalar("param_opt") } else { None };
+    let options = refresh.into_iter().chain(ttl.map(|ttl| ("ttl", ttl))).collect();
     draft.add_host(account, ImportedRecord { name, zone, families, options });
     Some(())
 }
@@ -237,7 +244,9 @@ fn service_credentials(
         _ => {}
     }
 
-    if let Some(option) = options.scalar("param_opt") {
+    // There, it is the zone or the TTL.
+    let is_part_of_record = matches!(service, "netcup.com" | "transip.nl");
+    if !is_part_of_record && let Some(option) = options.scalar("param_opt") {
         let is_id = |word: &str| word.starts_with("zone_id=") || word.starts_with("dns_record_id=");
         if service == "pdns" && option.text.starts_with("http") {
             mapping::insert_credential(&mut credentials, "server", &option);

@@ -247,3 +247,25 @@ fn the_placeholder_of_a_ddns_key_is_not_the_name() {
         service("no-ip.com", "domain=all.ddnskey.com lookup_host=home.ddns.net username=me");
     assert_eq!(records(&imported), ["noip:auto:A:home.ddns.net 6"]);
 }
+
+#[test]
+fn the_further_parameters_are_host_and_ttl_at_transip_and_the_zone_at_netcup() {
+    for (name, options, record) in [
+        (
+            "transip.nl",
+            "domain=example.com lookup_host=probe.example.com param_enc=home param_opt=300",
+            "transip:example.com:A:home?ttl=300 7",
+        ),
+        (
+            "netcup.com",
+            "domain=home.lab.example.com lookup_host=home.lab.example.com param_enc=key \
+             param_opt=lab.example.com",
+            "netcup:lab.example.com:A:home 5",
+        ),
+    ] {
+        let imported = service(name, &format!("{options} username=12345"));
+
+        assert_eq!(records(&imported), [record], "{}", imported.report());
+        assert!(!imported.report().contains("not supported"), "{}", imported.report());
+    }
+}

@@ -27,7 +27,7 @@ const UNCONFIRMED: &str = "aliyun.com bind-nsupdate cloud.google.com-v1 dnsimple
                            dnsmadeeasy.com dnspod.cn dnspod.cn-v3 gandi.net gandi.net-v2 \
                            godaddy.com-v1 huaweicloud.com ionos.com luadns.com-v1 mydns.ip \
                            netcup.com pdns route53-v1 scaleway.com schokokeks.org sitelutions.com \
-                           spaceship.com-v1 transip.nl";
+                           spaceship.com-v1";
 
 /// The value of `domain` in the file that `OpenWrt` installs.
 const SAMPLE_DOMAIN: &str = "yourhost.example.com";
@@ -82,7 +82,15 @@ fn is_lookup_host_updated(service: &str, domain: &str) -> bool {
     is_ddns_key || (is_unused && has_word(WITHOUT_DOMAIN, service))
 }
 
-/// The name and the zone in `domain` and `username`. `None` if they are not certain.
+/// The option with the host, if `domain` is only the zone at this service.
+fn host_key(service: &str) -> Option<&'static str> {
+    match service {
+        "transip.nl" => Some("param_enc"),
+        _ => has_word(HOST_IN_USERNAME, service).then_some("username"),
+    }
+}
+
+/// The name and the zone in `domain` and the option with the host. `None` if they are not certain.
 fn of_options(
     options: &SettingTable,
     service: &str,
@@ -98,8 +106,9 @@ fn of_options(
     }
 
     let has_host = domain.text.contains('@');
-    let needs_host = has_word(HOST_IN_USERNAME, service) && !has_host;
-    let host = options.scalar("username").filter(|_| needs_host && options.has("domain"));
+    let host_key = host_key(service).filter(|_| !has_host);
+    let needs_host = host_key.is_some();
+    let host = host_key.and_then(|key| options.scalar(key)).filter(|_| options.has("domain"));
     // With `home` and `home.example.org`, which is also looked up, `domain` is the full name.
     let is_in_domain = |host: &NamedScalar| {
         domain.text.starts_with(&format!("{}.", host.text))
