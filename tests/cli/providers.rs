@@ -108,3 +108,13 @@ async fn init_says_that_the_credentials_of_a_write_only_provider_are_not_tested(
         "{ran:?}"
     );
 }
+
+#[tokio::test]
+async fn a_provider_that_users_report_as_closed_has_a_note_and_stays_usable() {
+    let words = |line: &str| line.split(' ').map(str::to_owned).collect();
+    let ran = program(words("providers dnsomatic"), Vec::new()).await.exits(0);
+    assert!(ran.stdout.contains("users report that DNS-O-Matic closed"), "{ran:?}");
+
+    let login = ["DNSOMATIC_USERNAME", "DNSOMATIC_PASSWORD"].map(|name| (name.into(), "a".into()));
+    program(words("check home.example.org"), login.into()).await.exits(0).warns("");
+}
