@@ -6,8 +6,10 @@ use crate::lab::{Lab, LabBind, LabHost, LabProcess};
 use crate::nameserver::ZONE;
 use crate::requirements::installed;
 use crate::tls::TestCertificate;
-use hyper::Request;
 use hyper::body::Bytes;
+use hyper::header::{CONTENT_TYPE, HeaderValue};
+use hyper::{Request, Response};
+use std::future::ready;
 use std::net::{IpAddr, SocketAddr};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
@@ -123,35 +125,42 @@ fn octets(address: IpAddr) -> Vec<u8> {
     }
 }
 
-/// Answers in the format of the service that the request names.
 fn web_server(listener: TcpListener, identity: &TestCertificate) -> TestHttpServer {
     let acceptor = TlsAcceptor::from(identity.server_config());
     TestHttpServer::with_connection_handler("https", listener, move |tcp| {
         let acceptor = acceptor.clone();
         async move {
-            let (Ok(peer), Ok(stream)) =
-                (tcp.peer_addr().map(|peer| peer.ip()), acceptor.accept(tcp).await)
-            else {
+            let (Ok(peer), Ok(stream)) = (tcp.peer_addr(), acceptor.accept(tcp).await) else {
                 return;
             };
-            let respond = move |request: Request<Bytes>| {
-                let target = format!("{} {:?}", request.uri(), request.headers().get("host"));
-                let host =
-                    request.uri().host().or_else(|| request.headers().get("host")?.to_str().ok());
-                let text = if target.contains("/cdn-cgi/trace") {
-                    format!("h={}\nip={peer}\nwarp=off\n", host.unwrap_or_default())
-                } else if target.contains("dynu.com") {
-                    format!("Current IP Address: {peer}")
-                } else if target.contains("mullvad.net") || target.contains("api.myip.com") {
-                    format!("{{\"ip\":\"{peer}\",\"mullvad_exit_ip\":false}}")
-                } else {
-                    format!("{peer}\n")
-                };
-                async move { reply(200, text) }
-            };
+            let respond = move |request| ready(web_response(&request, peer));
             serve_http(stream, handler(respond)).await;
         }
     })
+}
+
+/// Answers in the format of the service that the request names.
+fn web_response(request: &Request<Bytes>, peer: SocketAddr) -> Response<Bytes> {
+    if request.uri().path() == "/dns-query" {
+        let mut response = reply(200, dns_response(request.body(), peer).unwrap_or_default());
+        let media_type = HeaderValue::from_static("application/dns-message");
+        response.headers_mut().insert(CONTENT_TYPE, media_type);
+        return response;
+    }
+
+    let peer = peer.ip();
+    let target = format!("{} {:?}", request.uri(), request.headers().get("host"));
+    let host = request.uri().host().or_else(|| request.headers().get("host")?.to_str().ok());
+    let text = if target.contains("/cdn-cgi/trace") {
+        format!("h={}\nip={peer}\nwarp=off\n", host.unwrap_or_default())
+    } else if target.contains("dynu.com") {
+        format!("Current IP Address: {peer}")
+    } else if target.contains("mullvad.net") || target.contains("api.myip.com") {
+        format!("{{\"ip\":\"{peer}\",\"mullvad_exit_ip\":false}}")
+    } else {
+        format!("{peer}\n")
+    };
+    reply(200, text)
 }
 
 fn dns_over_tls(listener: TcpListener, identity: &TestCertificate) -> TestHttpServer {
