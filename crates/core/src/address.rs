@@ -8,7 +8,7 @@ use core::str::FromStr;
 
 mod special;
 pub(crate) use special::is_proxy_address;
-pub use special::{SpecialPurposeBlock, check_publishable};
+pub use special::{SpecialPurposeBlock, check_publishable, proxy_blocks};
 
 #[doc(hidden)]
 pub use crate::renamed::address::*;

@@ -43,16 +43,28 @@ pub(crate) fn is_proxy_address(address: IpAddr) -> bool {
     check_publishable(address).is_err_and(|block| block.purpose == PROXY)
 }
 
+/// The blocks of Cloudflare's proxy, for a comparison with the published ones.
+#[doc(hidden)]
+pub fn proxy_blocks() -> impl Iterator<Item = Prefix> {
+    let all = blocks(BLOCKS4).chain(blocks(BLOCKS6));
+    all.filter(|special| special.purpose == PROXY).map(|special| special.block)
+}
+
 /// The first block of a table that contains the address.
 fn find_block<A: Copy + Into<IpAddr>>(
     table: &[(A, u8, &'static str)],
     address: IpAddr,
 ) -> Option<SpecialPurposeBlock> {
-    let mut blocks = table.iter().map(|&(first, length, purpose)| SpecialPurposeBlock {
+    blocks(table).find(|special| special.block.contains(address))
+}
+
+fn blocks<A: Copy + Into<IpAddr>>(
+    table: &[(A, u8, &'static str)],
+) -> impl Iterator<Item = SpecialPurposeBlock> {
+    table.iter().map(|&(first, length, purpose)| SpecialPurposeBlock {
         purpose,
         block: Prefix { address: first.into(), length },
-    });
-    blocks.find(|special| special.block.contains(address))
+    })
 }
 
 /// Global unicast addresses have only been assigned from `2000::/3` (RFC 4291 §2.4, RFC 3587).

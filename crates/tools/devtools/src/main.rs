@@ -8,6 +8,7 @@
 
 mod bench;
 mod docs;
+mod live;
 
 use std::process::ExitCode;
 
@@ -22,6 +23,7 @@ fn main() -> ExitCode {
         ["docs"] => docs::run(docs::DocsMode::Write),
         ["docs", "--check"] => docs::run(docs::DocsMode::Check),
         ["home", program] => bench::home(std::path::Path::new(program)),
+        ["live", program] => live::run(program),
         // `scale` starts this process for each of its runs.
         ["measure", until, program, arguments @ ..] => {
             bench::measure_for_parent(until, program, arguments)

@@ -48,6 +48,8 @@ const USAGE: &str = "usage: cargo xtask COMMAND
       and update
                   docs/performance.md
   install         install what the tests need, so that `cargo test` skips none of them
+  live PROGRAM    check the default address services and Cloudflare on the Internet; with
+                  LIVE_CLOUDFLARE_TOKEN and LIVE_CLOUDFLARE_NAME, also write a test record
   package KIND PROGRAM DIRECTORY
                   package an existing program: deb, rpm, ipk (OpenWrt), image, or image-files \
                       (only the files of the
@@ -93,7 +95,7 @@ fn main() -> ExitCode {
             &["--package", "dynflare-authoritative-dns", "--example", "compare"],
             &arguments,
         ),
-        ["docs", ..] => run_program(&["--package", "devtools"], &arguments),
+        ["docs" | "live", ..] => run_program(&["--package", "devtools"], &arguments),
         ["bench" | "cluster" | "dns" | "home" | "reaction" | "scale" | "soak", ..] => {
             run_program(&["--profile", "measure", "--package", "devtools"], &arguments)
         }

@@ -1,0 +1,28 @@
+//! `cargo xtask live`: checks what Dynflare assumes about the default address services and about
+//! Cloudflare, and prints one table. Nothing is repeated after a failure.
+
+mod cloudflare;
+mod program;
+mod row;
+mod services;
+
+use program::IsolatedProgram;
+use row::{LiveOutcome, LiveRow};
+
+/// Runs all checks with this program. Fails if one of them does.
+pub(crate) fn run(program: &str) -> Result<(), String> {
+    let program = IsolatedProgram::new(program)?;
+
+    let mut rows = services::check(&program)
+        .unwrap_or_else(|reason| vec![LiveRow::new("address services", Err(reason))]);
+    rows.push(LiveRow::new("Cloudflare, invalid token", cloudflare::check_refusal(&program)));
+    rows.push(LiveRow::new("Cloudflare, address ranges", cloudflare::check_ranges()));
+    rows.push(cloudflare::check_writing(&program));
+
+    row::print_table(&rows);
+
+    match rows.iter().filter(|row| row.outcome == LiveOutcome::Failed).count() {
+        0 => Ok(()),
+        failed => Err(format!("{failed} of {} checks failed", rows.len())),
+    }
+}

@@ -1,0 +1,281 @@
+//! Runs `cargo xtask live` in a lab whose servers have the names of the real services. The tests
+//! need the program, which `cargo test --workspace` builds.
+
+use dynflare_source::SOURCES;
+use dynflare_testkit::cloudflare::{
+    FakeCloudflare, FakePermissions, FakeZone, RequestFilter, ScriptedFailure,
+};
+use dynflare_testkit::folder::Folder;
+use dynflare_testkit::http_server::{Handler, TestHttpServer, handler, reply};
+use dynflare_testkit::lab::{
+    Lab, LabBind, LabHost, LabTopology, LabUnbound, PacketAction, PublicServices,
+};
+use dynflare_testkit::nameserver::ZONE;
+use dynflare_testkit::requirements::installed;
+use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
+use serde_json::json;
+use std::fs;
+use std::future::ready;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
+const NAME: &str = "home.example.org";
+
+/// They must look public, because the default settings refuse those for documentation. No packet
+/// leaves the lab.
+const HOME_ADDRESSES: [&str; 2] = ["11.22.33.1", "2a00:1122:1::50"];
+
+/// This host is also the address service `cloudflare`.
+const API: &str = "api.cloudflare.com";
+const API_ADDRESSES: [&str; 2] = ["198.51.100.40", "2001:db8:cafe::40"];
+const TRACE_PATH: &str = "/cdn-cgi/trace";
+const RANGES_PATH: &str = "/client/v4/ips";
+
+/// The list at <https://www.cloudflare.com/ips/>.
+const RANGES: &str = "173.245.48.0/20 103.21.244.0/22 103.22.200.0/22 103.31.4.0/22 \
+    141.101.64.0/18 108.162.192.0/18 190.93.240.0/20 188.114.96.0/20 197.234.240.0/22 \
+    198.41.128.0/17 162.158.0.0/15 104.16.0.0/13 104.24.0.0/14 172.64.0.0/13 131.0.72.0/22 \
+    2400:cb00::/32 2606:4700::/32 2803:f800::/32 2405:b500::/32 2405:8100::/32 2a06:98c0::/29 \
+    2c0f:f248::/32";
+
+const REFUSAL_ROW: &str = "Cloudflare, invalid token";
+const RANGES_ROW: &str = "Cloudflare, address ranges";
+const WRITE_ROW: &str = "Cloudflare, doctor --write";
+
+/// What the host [`API`] answers apart from zones and records, and the paths of its requests.
+struct ApiState {
+    reported_addresses: [&'static str; 2],
+    ranges: String,
+    paths: Vec<String>,
+}
+
+/// A machine with both families, and the services on its Internet.
+struct Setup {
+    cloudflare: FakeCloudflare,
+    state: Arc<Mutex<ApiState>>,
+    /// Replaces the machine's `/etc`.
+    etc: Folder,
+    _servers: (PublicServices, [TestHttpServer; 2], LabBind, LabUnbound),
+    lab: Lab,
+}
+
+impl Setup {
+    fn new() -> Option<Self> {
+        let lab = Lab::new(LabTopology::Plain)?;
+        if !installed(&["mount", "sh", "unshare"]) {
+            return None;
+        }
+        for address in HOME_ADDRESSES {
+            lab.set_wan(address.parse().expect("an address"));
+        }
+
+        // The fake API publishes nothing, so the zone already has the last value of the write test.
+        let bind = LabBind::start(&lab)?;
+        let server =
+            format!("update delete ns1.{ZONE}\nupdate add ns1.{ZONE} 60 A {}", LabBind::V4);
+        bind.change(
+            &lab,
+            &format!("{server}\nupdate add dynflare-write-test.{ZONE} 60 A 192.0.2.2"),
+        );
+        let resolver = LabUnbound::without_cache(&lab)?;
+
+        let urls = SOURCES.iter().flat_map(|source| [source.v4, source.v6]).flatten();
+        let hosts: Vec<&str> =
+            urls.filter_map(|url| url.split('/').nth(2)?.rsplit('#').next()).collect();
+        let authority = CertificateAuthority::new();
+        let identity = authority.issue(&hosts, CertificateValidity::Current);
+        let services = PublicServices::start(&lab, &identity);
+
+        let cloudflare = FakeCloudflare::new();
+        cloudflare.add_token(TOKEN, FakePermissions::all());
+        cloudflare.add_zone(FakeZone::new(ZONE));
+        let state = Arc::new(Mutex::new(ApiState {
+            reported_addresses: HOME_ADDRESSES,
+            ranges: RANGES.to_owned(),
+            paths: Vec::new(),
+        }));
+        let [v4, v6] = API_ADDRESSES;
+        let api =
+            [(0, format!("{v4}:443")), (1, format!("[{v6}]:443"))].map(|(family, address)| {
+                let handler = api_handler(&cloudflare, Arc::clone(&state), family);
+                TestHttpServer::https_on(
+                    lab.listen(LabHost::INTERNET, &address),
+                    &identity,
+                    handler,
+                )
+            });
+
+        let etc = Folder::new();
+        for folder in ["dynflare", "ssl/certs"] {
+            fs::create_dir_all(etc.path().join(folder)).expect("a new folder");
+        }
+        etc.file("dynflare/dynflare.toml", "this file must not be read");
+        etc.file("host.conf", "multi on\n");
+        etc.file("hosts", &format!("{v4} {API}\n{v6} {API}\n"));
+        etc.file("nsswitch.conf", "hosts: files dns\n");
+        etc.file("resolv.conf", &format!("nameserver {}\n", LabBind::RESOLVER));
+        etc.file("ssl/certs/ca-certificates.crt", authority.pem());
+
+        Some(Self { cloudflare, state, etc, _servers: (services, api, bind, resolver), lab })
+    }
+
+    fn state(&self) -> MutexGuard<'_, ApiState> {
+        self.state.lock().expect("no handler panics")
+    }
+
+    /// Runs the task, and checks that it prints no secret and that its exit code fits the table.
+    #[track_caller]
+    fn run(&self, token: &str, name: &str) -> Table {
+        let devtools = Path::new(env!("CARGO_BIN_EXE_devtools"));
+        let mut command = self.lab.command_in(LabHost::HOME, "unshare");
+        command.args(["--mount", "sh", "-c", r#"mount -n --bind "$0" /etc && exec "$@""#]);
+        command.arg(self.etc.path()).arg(devtools).arg("live");
+        command.arg(devtools.with_file_name("dynflare"));
+        command.env("LIVE_CLOUDFLARE_TOKEN", token).env("LIVE_CLOUDFLARE_NAME", name);
+        // The machine's own variables must have no effect.
+        command.env("CLOUDFLARE_API_TOKEN", TOKEN).env("DYNFLARE_PANEL", "invalid");
+
+        let output = command.output().expect("the task can be started");
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        assert!(text.starts_with("CHECK "), "{text}");
+        assert!(!text.contains(TOKEN) && !text.contains(ZONE), "{text}");
+
+        let table = Table(text);
+        assert_eq!(output.status.success(), table.checks("FAILED").is_empty(), "{}", table.0);
+        table
+    }
+}
+
+/// The host [`API`]. `family` is 0 for IPv4 and 1 for IPv6.
+fn api_handler(cloudflare: &FakeCloudflare, state: Arc<Mutex<ApiState>>, family: usize) -> Handler {
+    let zones_and_records = cloudflare.handler();
+    handler(move |request| {
+        let mut state = state.lock().expect("no test panics with the lock");
+        state.paths.push(request.uri().path().to_owned());
+
+        let body = match request.uri().path() {
+            TRACE_PATH => format!("h={API}\nip={}\nwarp=off\n", state.reported_addresses[family]),
+            RANGES_PATH => {
+                let (v6, v4): (Vec<_>, Vec<_>) =
+                    state.ranges.split_whitespace().partition(|range| range.contains(':'));
+                json!({ "result": { "ipv4_cidrs": v4, "ipv6_cidrs": v6 } }).to_string()
+            }
+            _ => return zones_and_records(request),
+        };
+        Box::pin(ready(reply(200, body)))
+    })
+}
+
+/// The output of a run.
+struct Table(String);
+
+impl Table {
+    /// The checks with this result.
+    fn checks(&self, result: &str) -> Vec<&str> {
+        let rows = self.0.lines().filter_map(|line| line.split_once("  "));
+        rows.filter(|(_, rest)| rest.trim_start().starts_with(result)).map(|row| row.0).collect()
+    }
+
+    /// Expects that only this check has failed, with these details.
+    #[track_caller]
+    fn assert_failure(&self, check: &str, details: &str) {
+        assert_eq!(self.checks("FAILED"), [check], "{}", self.0);
+        let row = self.0.lines().find(|line| line.starts_with(check)).expect("it has a row");
+        assert!(row.contains(details), "{row}");
+    }
+}
+
+/// The checks of the default services for IPv4, and those for IPv6.
+fn service_checks() -> [Vec<String>; 2] {
+    let pool = || SOURCES.iter().filter(|source| source.in_default_pool);
+    [
+        pool().filter(|one| one.v4.is_some()).map(|one| format!("{}, IPv4", one.id)).collect(),
+        pool().filter(|one| one.v6.is_some()).map(|one| format!("{}, IPv6", one.id)).collect(),
+    ]
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_default_service_and_cloudflare_pass() {
+    let Some(setup) = Setup::new() else { return };
+
+    let table = setup.run(TOKEN, NAME);
+
+    let mut expected = service_checks().concat();
+    expected.extend([REFUSAL_ROW, RANGES_ROW, WRITE_ROW].map(str::to_owned));
+    assert_eq!(table.checks("ok"), expected, "{}", table.0);
+    assert!(table.0.contains("create ok, change ok, name servers ok, delete ok"), "{}", table.0);
+    assert!(setup.cloudflare.records(ZONE).is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_missing_family_and_empty_secrets_are_not_checked_and_no_request_is_repeated() {
+    let Some(setup) = Setup::new() else { return };
+    setup.lab.ip(LabHost::HOME, "route del ::/0\naddr flush dev lan0 to ::/0");
+
+    let table = setup.run("", "");
+
+    assert_eq!(table.checks("not checked"), ["address services, IPv6", WRITE_ROW], "{}", table.0);
+    assert!(table.checks("FAILED").is_empty(), "{}", table.0);
+    assert_eq!(setup.state().paths, [TRACE_PATH, "/client/v4/zones", RANGES_PATH]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_service_with_another_address_or_without_one_fails() {
+    let Some(setup) = Setup::new() else { return };
+
+    setup.state().reported_addresses = ["11.22.44.55", HOME_ADDRESSES[1]];
+    setup.run("", "").assert_failure("cloudflare, IPv4", "11.22.44.55, but the others 11.22.33.1");
+
+    setup.state().reported_addresses = [HOME_ADDRESSES[0], "unknown"];
+    setup.run("", "").assert_failure("cloudflare, IPv6", "unexpected");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_family_with_a_route_but_no_answers_fails_and_so_does_a_machine_without_a_network() {
+    let Some(setup) = Setup::new() else { return };
+
+    setup.lab.block(LabHost::INTERNET, "meta nfproto ipv6 meta l4proto tcp", PacketAction::Reject);
+    let table = setup.run("", "");
+    assert_eq!(table.checks("FAILED"), service_checks()[1], "{}", table.0);
+
+    setup.lab.link(LabHost::HOME, "lan0", "down");
+    let table = setup.run("", "");
+    assert_eq!(
+        table.checks("FAILED"),
+        ["address services", REFUSAL_ROW, RANGES_ROW],
+        "{}",
+        table.0
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_refusal_with_another_class_or_from_a_firewall_fails() {
+    let Some(setup) = Setup::new() else { return };
+
+    for (failure, details) in [
+        (ScriptedFailure::refusal(400, 12345, "Unknown token"), "HTTP 400, 12345"),
+        (ScriptedFailure::html(403, "<p>Forbidden</p>"), "does not come from the API"),
+    ] {
+        setup.cloudflare.fail_next(RequestFilter::Any, failure);
+        setup.run("", "").assert_failure(REFUSAL_ROW, details);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_or_withdrawn_range_fails() {
+    let Some(setup) = Setup::new() else { return };
+    setup.state().ranges = RANGES.replace("2c0f:f248::/32", "198.51.100.0/24");
+
+    let details = "198.51.100.0/24 is not built in; 2c0f:f248::/32 is not published";
+    setup.run("", "").assert_failure(RANGES_ROW, details);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_token_that_cannot_write_or_an_invalid_name_fails() {
+    let Some(setup) = Setup::new() else { return };
+    setup.cloudflare.add_token(TOKEN, FakePermissions::all().read_only());
+
+    setup.run(TOKEN, NAME).assert_failure(WRITE_ROW, "create failed (denied)");
+    setup.run(TOKEN, "home..example.org").assert_failure(WRITE_ROW, "did not start");
+}
