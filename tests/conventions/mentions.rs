@@ -8,10 +8,11 @@ use dynflare_testkit::folder::Folder;
 use proc_macro2::{Group, TokenStream, TokenTree};
 use std::collections::BTreeSet;
 
-/// The pages of the manual, the definitions of providers, and each string of the program, with the
-/// path of their file.
+/// The pages of the manual, the issue forms, the definitions of providers, and each string of the
+/// program, with the path of their file.
 fn texts() -> Vec<(String, String)> {
     let mut texts = files("docs", "md");
+    texts.extend(files(".github/ISSUE_TEMPLATE", "yml"));
     texts.extend(files("crates/client/provider", "toml"));
 
     let folders = crates().into_iter().filter(|folder| !folder.starts_with("crates/tools/"));

@@ -36,7 +36,7 @@ pub(super) fn print_findings(findings: &[Finding], report: &[String], exit: Exit
         }
         OutputFormat::Text => {
             output.blocks(&blocks(findings, DetailLevel::Verbose));
-            let issues = concat!(env!("CARGO_PKG_REPOSITORY"), "/issues");
+            let issues = concat!(env!("CARGO_PKG_REPOSITORY"), "/issues/new?template=provider.yml");
             let request = format!(
                 "\nThis report contains no names, addresses or secrets. Please share it at {issues}"
             );

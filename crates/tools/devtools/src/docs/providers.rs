@@ -23,7 +23,9 @@ variable contains the path of a file. Some settings [exist for most \
 providers](configuration.md#accounts-providersname).
 
 Each section says what the support for a provider was tested with. The best grade is a live \
-account: a user has run `dynflare doctor --write` and shared its report. With old recordings, \
+account: a user has run `dynflare doctor --write` and [shared its \
+report](https://github.com/dynflare/dynflare/issues/new?template=provider.yml). \
+With old recordings, \
 \"compared\" is the year in which the requests were last compared with the provider's description \
 or with maintained clients. \"Published replies\" are single ones, mostly errors, from the logs of \
 other clients, from their tests, or from the provider's own source. Those that are \"rebuilt\" \
