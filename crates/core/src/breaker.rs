@@ -141,8 +141,10 @@ impl SourceBreaker {
     pub fn priority(&self, now: u64) -> SourcePriority {
         match self.state(now) {
             BreakerState::Open(_) => SourcePriority::Last,
-            _ if self.was_asked_lately(now) => SourcePriority::Rested,
-            _ => SourcePriority::Drawn,
+            BreakerState::Closed | BreakerState::OnTrial if self.was_asked_lately(now) => {
+                SourcePriority::Rested
+            }
+            BreakerState::Closed | BreakerState::OnTrial => SourcePriority::Drawn,
         }
     }
 

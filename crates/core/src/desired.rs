@@ -91,7 +91,9 @@ fn of_family(family: Family, known: DetectedAddress) -> DetectedAddress {
         DetectedAddress::Address(address) if Family::of(address) != family => {
             DetectedAddress::Unknown("the address belongs to the other address family".to_owned())
         }
-        _ => known,
+        DetectedAddress::Address(_) | DetectedAddress::NoAddress | DetectedAddress::Unknown(_) => {
+            known
+        }
     }
 }
 

@@ -74,7 +74,8 @@ impl DnsFacts<'_> {
         let finding = match earlier.finding {
             Some(DnsFinding::Unknown { reason: DnsObstacle::Proxy }) if !self.is_proxied => None,
             Some(DnsFinding::Unknown { reason }) => Some(reason.into()),
-            _ => None,
+            Some(DnsFinding::Agrees | DnsFinding::Publishing { .. } | DnsFinding::Differs(_))
+            | None => None,
         };
 
         // If DNS later returns the old values, that proves that the record is public.
@@ -101,19 +102,19 @@ impl DnsFacts<'_> {
             warning: match verdict {
                 Warning(kind) => Some(kind),
                 AsBefore => earlier.warning,
-                _ => None,
+                Agrees | BehindProxy | CannotTell(_) | Recent | Error => None,
             },
             differs_since: match verdict {
                 Recent | Warning(_) | Error => earlier.differs_since.or(Some(self.now)),
                 AsBefore => earlier.differs_since,
-                _ => None,
+                Agrees | BehindProxy | CannotTell(_) => None,
             },
             last_difference: match verdict {
                 // DNS is not overdue while the provider may still be publishing.
                 Recent | Warning(DnsWarningKind::UnknownAge) => earlier.last_difference,
                 Warning(_) | Error => self.renewed_hourly(earlier.last_difference),
                 AsBefore => earlier.last_difference.or(Some(self.now)),
-                _ => self.end_of_alarm(&earlier),
+                Agrees | BehindProxy | CannotTell(_) => self.end_of_alarm(&earlier),
             },
             // `None` makes the next look due at once.
             last_look: match verdict {
@@ -121,7 +122,9 @@ impl DnsFacts<'_> {
                 // At a write-only provider, only DNS shows that a record is lost.
                 Agrees | BehindProxy if self.provider == DnsProvider::WriteOnly => None,
                 CannotTell(DnsObstacle::NotAsked) => earlier.last_look,
-                _ => self.renewed_hourly(earlier.last_look),
+                Agrees | BehindProxy | CannotTell(_) | AsBefore => {
+                    self.renewed_hourly(earlier.last_look)
+                }
             },
             is_proven: earlier.is_proven || has_proof,
             previous: if has_proof { Vec::new() } else { earlier.previous },

@@ -32,7 +32,9 @@ impl PlannedChange {
                 let ownership = desired.owner.ownership_of(comment.map_or("", String::as_str));
                 (ownership != Ownership::Ours).then(|| content.clone())
             }
-            _ => None,
+            RecordChange::Update { content: None, .. }
+            | RecordChange::Create { .. }
+            | RecordChange::Delete { .. } => None,
         };
         Self {
             effect: plan.effect(desired),
@@ -65,8 +67,8 @@ impl PlannedChange {
                 let done = changes.iter().zip(is_done).filter(|(_, is_done)| **is_done);
                 self.before.after(self.effect.key.rtype, done.map(|(change, _)| change))
             }
-            _ if is_done.contains(&true) => self.after.clone(),
-            _ => self.before.clone(),
+            Steps::RrSet(_) | Steps::Push(_) if is_done.contains(&true) => self.after.clone(),
+            Steps::RrSet(_) | Steps::Push(_) => self.before.clone(),
         }
     }
 }

@@ -30,7 +30,13 @@ pub fn are_contents_exclusive(rtype: RecordType, one: &str, other: &str) -> bool
     match rtype {
         RecordType::Cname => true,
         RecordType::Txt => kind(one).is_some_and(|one| Some(one) == kind(other)),
-        _ => false,
+        RecordType::A
+        | RecordType::Aaaa
+        | RecordType::Caa
+        | RecordType::Https
+        | RecordType::Mx
+        | RecordType::Srv
+        | RecordType::Svcb => false,
     }
 }
 
@@ -71,7 +77,12 @@ pub fn presentation_form(rtype: RecordType, content: &str) -> String {
     match rtype {
         RecordType::A | RecordType::Aaaa => comparison_form(rtype, content),
         RecordType::Txt => quoted(&text_of(content)),
-        _ => content.to_owned(),
+        RecordType::Caa
+        | RecordType::Cname
+        | RecordType::Https
+        | RecordType::Mx
+        | RecordType::Srv
+        | RecordType::Svcb => content.to_owned(),
     }
 }
 

@@ -125,7 +125,17 @@ impl Scheduler {
         let read_policy = |record: usize| match cause {
             RoundCause::Schedule => self.jobs[record].read_policy(now, audit),
             // There is a reason to expect differences, so the records are always read.
-            _ => ReadPolicy::Always,
+            RoundCause::Start
+            | RoundCause::Retry
+            | RoundCause::Address
+            | RoundCause::Sentinel
+            | RoundCause::Interfaces
+            | RoundCause::Router
+            | RoundCause::Resumed
+            | RoundCause::ClockSet
+            | RoundCause::Reload
+            | RoundCause::WriterChanged
+            | RoundCause::Kick => ReadPolicy::Always,
         };
         (0..self.jobs.len()).filter(is_ready).map(|record| (record, read_policy(record))).collect()
     }

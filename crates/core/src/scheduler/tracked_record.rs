@@ -199,7 +199,15 @@ impl TrackedRecord {
             AttemptOutcome::Failed(..) if is_held && self.fault.is_some() => {}
             AttemptOutcome::Failed(class, _) => self.fault = Some((class, now.at)),
             AttemptOutcome::Unanswered => {}
-            _ => self.fault = None,
+            AttemptOutcome::Right
+            | AttemptOutcome::AsBefore
+            | AttemptOutcome::Changed
+            | AttemptOutcome::Absent
+            | AttemptOutcome::LeftOver
+            | AttemptOutcome::LeftToWriter
+            | AttemptOutcome::NotAgreed
+            | AttemptOutcome::Refused
+            | AttemptOutcome::Guarded(_) => self.fault = None,
         }
         // Without an address, the outcome does not show whether the provider was read. It was if
         // the round required it.
@@ -212,7 +220,16 @@ impl TrackedRecord {
             let threshold = if is_held { (threshold.0, timing::WAIT_DELAY) } else { threshold };
             return match outcome {
                 AttemptOutcome::Failed(class, _) => self.notify_fault(class, now, threshold),
-                _ => self.notify_refused(),
+                AttemptOutcome::Right
+                | AttemptOutcome::AsBefore
+                | AttemptOutcome::Changed
+                | AttemptOutcome::Absent
+                | AttemptOutcome::LeftOver
+                | AttemptOutcome::LeftToWriter
+                | AttemptOutcome::NotAgreed
+                | AttemptOutcome::Refused
+                | AttemptOutcome::Guarded(_)
+                | AttemptOutcome::Unanswered => self.notify_refused(),
             };
         }
 
@@ -403,11 +420,12 @@ impl TrackedRecord {
 /// account no longer fails in the first way. A limit on requests, and what concerns a single
 /// record, say nothing about others.
 fn is_same_outage(ended: FaultClass, other: FaultClass) -> bool {
-    let is_outage = |class| {
-        matches!(class, FaultClass::Unavailable | FaultClass::Unconfirmed | FaultClass::Unexpected)
-    };
     match ended {
         FaultClass::Denied | FaultClass::NoSuchZone | FaultClass::Barred => ended == other,
-        _ => is_outage(ended) && is_outage(other),
+        FaultClass::Unavailable | FaultClass::Unconfirmed | FaultClass::Unexpected => matches!(
+            other,
+            FaultClass::Unavailable | FaultClass::Unconfirmed | FaultClass::Unexpected
+        ),
+        FaultClass::NoSuchName | FaultClass::Invalid | FaultClass::RateLimited => false,
     }
 }

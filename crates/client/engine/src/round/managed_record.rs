@@ -111,7 +111,7 @@ impl ManagedRecord {
     pub(super) fn value_count(&self) -> usize {
         let count = match &self.uplink_selection {
             UplinkSelection::All(names) => names.len(),
-            _ => 1,
+            UplinkSelection::Default | UplinkSelection::InTurn(_) => 1,
         };
         self.template.value_count().saturating_mul(count)
     }

@@ -191,7 +191,17 @@ fn note_left_over_time(record: RoundRecord, event: &mut RecordEvent) {
         }
         // The record was already without values.
         RecordOutcome::Absent(_) => {}
-        _ => record.context.note(|state| state.note_values_current(&key)),
+        RecordOutcome::Unchanged(_)
+        | RecordOutcome::Changed(..)
+        | RecordOutcome::Pending(..)
+        | RecordOutcome::Grace(..)
+        | RecordOutcome::NotAgreed(_)
+        | RecordOutcome::Refused(..)
+        | RecordOutcome::Guarded(..)
+        | RecordOutcome::Failed(..)
+        | RecordOutcome::Unconfirmed(..) => {
+            record.context.note(|state| state.note_values_current(&key))
+        }
     }
 }
 

@@ -165,7 +165,9 @@ impl UplinkSelector<'_> {
             DetectionProgress::Finished(report) if self.needs_family(Family::V6) => {
                 report.add_networks_to(addresses)
             }
-            _ => addresses,
+            DetectionProgress::Pending
+            | DetectionProgress::Failed
+            | DetectionProgress::Finished(_) => addresses,
         }
     }
 
@@ -176,7 +178,7 @@ impl UplinkSelector<'_> {
             UplinkSelection::All(names) => {
                 names.iter().position(|name| Some(name) == report.uplink.as_ref()).unwrap_or(0)
             }
-            _ => 0,
+            UplinkSelection::Default | UplinkSelection::InTurn(_) => 0,
         }
     }
 

@@ -97,7 +97,7 @@ fn needs_look(record: RoundRecord, event: &RecordEvent, has_changes: bool) -> bo
     match earlier.finding() {
         Some(DnsFinding::Differs(_) | DnsFinding::Publishing { .. }) => true,
         Some(_) if has_turn_in_other_checks(record) => false,
-        _ => !has_changes,
+        Some(DnsFinding::Agrees | DnsFinding::Unknown { .. }) | None => !has_changes,
     }
 }
 

@@ -136,7 +136,12 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
                 // Other records have appeared, which the user must resolve in any case.
                 Ok(refusal @ UpdateDecision::Refuse(_)) => self.report_decision(pending, refusal),
                 // The change is still missing, or the listing has failed.
-                _ => self.report_unconfirmed(&pending),
+                Ok(
+                    UpdateDecision::Change(_)
+                    | UpdateDecision::DeleteLater(_)
+                    | UpdateDecision::Block(_),
+                )
+                | Err(_) => self.report_unconfirmed(&pending),
             }
         }
 

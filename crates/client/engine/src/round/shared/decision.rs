@@ -55,7 +55,9 @@ impl<'a> DecisionBasis<'a> {
         let RecordTarget { record, desired, absent } = self.target;
         let removal = match record.addresses {
             AddressInput::Withdrawn => Some(RemovalCause::Stop),
-            _ => absent.map(|_| RemovalCause::NoAddress),
+            AddressInput::Pool | AddressInput::Source(_) | AddressInput::Given(_) => {
+                absent.map(|_| RemovalCause::NoAddress)
+            }
         };
 
         let mut facts = RecordFacts::new(DecisionInput {

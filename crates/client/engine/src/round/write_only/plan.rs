@@ -136,7 +136,9 @@ pub(super) fn follow_risk<'a>(
             // A refusal is the more important news, and lasts longer.
             let event = match waits::find_wait(&push.target) {
                 wait @ Some(Wait::ForUser) => failure_events::held_event(&push.target, wait),
-                _ => push.target.record.event(RecordOutcome::NotAgreed(family)),
+                Some(Wait::Timed { .. }) | None => {
+                    push.target.record.event(RecordOutcome::NotAgreed(family))
+                }
             };
             pass.events.insert(push.target.record, event);
         }
