@@ -135,9 +135,23 @@ impl Dyndns2Line {
 /// A response with these lines.
 pub fn lines(lines: &[Dyndns2Line]) -> ServerResponse {
     let text = |Dyndns2Line { code, details }: &Dyndns2Line| {
+        let details = mask_success_codes(details);
         if details.is_empty() { code.to_string() } else { format!("{code} {details}") }
     };
     ServerResponse::text(200, lines.iter().map(text).join("\n"))
+}
+
+/// Replaces the codes of a success with question marks, in upper and lower case. Details can quote
+/// what the client has sent.
+fn mask_success_codes(details: &str) -> String {
+    let lower_case = details.to_ascii_lowercase();
+    let mut masked = details.to_owned();
+    for code in Dyndns2Code::VARIANTS.iter().filter(|code| code.is_success()) {
+        for (start, word) in lower_case.match_indices(&code.to_string()) {
+            masked.replace_range(start..start + word.len(), &"?".repeat(word.len()));
+        }
+    }
+    masked
 }
 
 /// Requests credentials by HTTP authentication.
@@ -173,27 +187,33 @@ mod tests {
     fn a_failure_never_contains_the_code_of_a_success() {
         let address = IpAddr::from([10, 0, 0, 1]);
         let special = check_publishable(address).expect_err("private");
-        let failures = [
-            Dyndns2Line::dns_error(format!("{address} is not public: {special}")),
-            Dyndns2Line::dns_error(Dyndns2RequestError::NoAddress("good".into())),
-            Dyndns2Line::dns_error(Dyndns2RequestError::Offline),
-            Dyndns2Line::for_outcome(
-                &UpdateOutcome::Refused(UpdateRefusal::Rejected("good".into())),
-                std::iter::empty(),
+        let invalid =
+            |text: &str| Dyndns2Line::dns_error(Dyndns2RequestError::NoAddress(text.into()));
+        let refused = |refusal| {
+            Dyndns2Line::for_outcome(&UpdateOutcome::Refused(refusal), std::iter::empty())
+        };
+        let changed = Dyndns2Line::for_outcome(&UpdateOutcome::Changed, std::iter::once(address));
+
+        for (line, expected) in [
+            (invalid("good"), "dnserr invalid address ????\n"),
+            (invalid("NoChg,xGOODgood"), "dnserr invalid address ?????,x????????\n"),
+            (
+                Dyndns2Line::dns_error(Dyndns2RequestError::NoLanPrefix("nochg".into())),
+                "dnserr ????? is not an IPv6 prefix with a length of up to 64\n",
             ),
-            Dyndns2Line::for_outcome(
-                &UpdateOutcome::Refused(UpdateRefusal::Foreign("nochg".into())),
-                std::iter::empty(),
+            (
+                changed.with_refused_family(&invalid("good")),
+                "dnserr invalid address ????; 10.0.0.1 is published\n",
             ),
-        ];
-        for line in failures.iter().skip(2) {
-            let body = lines(std::slice::from_ref(line)).body;
-            assert!(!body.contains("good") && !body.contains("nochg"), "{body}");
+            (
+                Dyndns2Line::dns_error(format!("{address} is not public: {special}")),
+                "dnserr 10.0.0.1 is not public: private use (RFC 1918) (10.0.0.0/8)\n",
+            ),
+            (refused(UpdateRefusal::Rejected("good".into())), "dnserr\n"),
+            (refused(UpdateRefusal::Foreign("nochg".into())), "!yours\n"),
+        ] {
+            assert_eq!(lines(&[line]).body, expected);
         }
-        assert_eq!(
-            lines(&failures[..1]).body,
-            "dnserr 10.0.0.1 is not public: private use (RFC 1918) (10.0.0.0/8)\n"
-        );
     }
 
     #[test]

@@ -303,6 +303,7 @@ async fn an_unpublishable_address_is_refused_and_never_replaced_by_the_clients()
             "dnserr fd00::1 is not public: unique local (RFC 4193) (fc00::/7)\nnohost\n",
         ),
         ("myip=<ipaddr>", "dnserr invalid address ?ipaddr?\nnohost\n"),
+        ("myip=good", "dnserr invalid address ????\nnohost\n"),
         (
             "myip=::ffff:203.0.113.7",
             "dnserr ::ffff:203.0.113.7 is not public: IPv4-mapped (RFC 4291) (::ffff:0.0.0.0/96)\n\
