@@ -1,4 +1,5 @@
-//! The test cases that every REST adapter must pass.
+//! The test cases that every REST adapter must pass. A case that does not apply to all providers
+//! belongs in the table of `applicability`, and must not return early.
 
 use crate::fake::Fake;
 use crate::running_fake::{NAME, Trouble, With, World, keeps_secrets, key, name};
@@ -7,7 +8,6 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType::{A, Aaaa, Cname, Https, Mx, Srv, Txt};
 use dynflare_core::record::{RrSet, comparison_form};
-use dynflare_provider::registry::ADDRESSES;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -108,9 +108,6 @@ pub(crate) async fn changes_one_of_several_values_and_keeps_the_others(fake: Thi
         store.add(NAME, "A", "192.0.2.9", 3600);
     })
     .await;
-    if !world.info.capabilities.multiple_values {
-        return;
-    }
     let foreign =
         || world.records(NAME, "A").into_iter().find(|record| record.value == "192.0.2.9");
     let before = foreign();
@@ -129,10 +126,6 @@ pub(crate) async fn changes_one_of_several_values_and_keeps_the_others(fake: Thi
 
 pub(crate) async fn reads_texts_as_they_were_written(fake: This) {
     let world = World::new(fake).await;
-    if !world.info.types.contains(&Txt) {
-        assert_eq!(world.info.types, ADDRESSES);
-        return;
-    }
     let key = key("_spf.example.org", Txt);
     let value = "\"v=spf1 ip4:192.0.2.1 -all\"";
     world.put(&key, &[value], 3600).await.expect("the record is created");
@@ -142,9 +135,6 @@ pub(crate) async fn reads_texts_as_they_were_written(fake: This) {
 
 pub(crate) async fn respects_the_minimum_ttl_of_the_provider(fake: This) {
     let world = World::new(fake).await;
-    if !world.info.supports(dynflare_provider::registry::AttributeKind::Ttl) {
-        return;
-    }
     let usual = world.get(&key(NAME, A)).await.ttl.expect("the TTL of a new RRset");
     let put = world.put(&key(NAME, A), &["192.0.2.1"], 1).await;
     if world.info.has_variable_min_ttl() {
@@ -186,13 +176,7 @@ pub(crate) async fn reads_all_pages_of_long_lists(fake: This) {
 }
 
 pub(crate) async fn reports_a_missing_zone(fake: This) {
-    if !fake.has_zones() {
-        return;
-    }
     let world = World::new(fake).await;
-    if !fake.knows_zones() {
-        return;
-    }
     let tried = async {
         let key = key("home.example.edu", A);
         let zone = world.adapter.find_zone(Some(&name("example.edu")), &key.name).await?;
@@ -363,7 +347,7 @@ pub(crate) async fn does_not_overwrite_a_concurrent_change(fake: This) {
 }
 
 pub(crate) async fn keeps_the_record_of_another_line(fake: This) {
-    let Some(line) = fake.features().line else { return };
+    let line = fake.features().line.expect("a line");
     if !fake.mixes_lines() {
         return keeps_the_other_of_two_lines(fake, line).await;
     }
@@ -428,7 +412,7 @@ async fn keeps_the_other_of_two_lines(fake: This, line: &str) {
 }
 
 pub(crate) async fn updates_the_old_address_on_every_line(fake: This) {
-    let Some(line) = fake.features().line else { return };
+    let line = fake.features().line.expect("a line");
     for has_default in [true, false] {
         if has_default && !fake.mixes_lines() {
             continue;
@@ -455,9 +439,6 @@ pub(crate) async fn updates_the_old_address_on_every_line(fake: This) {
 }
 
 pub(crate) async fn ignores_disabled_records(fake: This) {
-    if !fake.features().disabled {
-        return;
-    }
     let disabled = || FakeRecord { is_disabled: true, ..FakeRecord::address("192.0.2.1") };
     let world = World::filled(fake, |store| {
         store.insert(disabled());
@@ -493,9 +474,6 @@ pub(crate) async fn ignores_disabled_records(fake: This) {
 }
 
 pub(crate) async fn hides_records_of_the_provider(fake: This) {
-    if !fake.features().foreign {
-        return;
-    }
     let world = World::filled(fake, |store| {
         store.insert(FakeRecord { is_foreign: true, ..FakeRecord::address("192.0.2.50") });
     })
@@ -512,9 +490,6 @@ pub(crate) async fn hides_records_of_the_provider(fake: This) {
 }
 
 pub(crate) async fn keeps_an_inherited_ttl(fake: This) {
-    if !fake.features().inherited_ttl {
-        return;
-    }
     let world = World::filled(fake, |store| {
         store.insert(FakeRecord { ttl: INHERITED, ..FakeRecord::address("192.0.2.1") });
     })
@@ -528,7 +503,7 @@ pub(crate) async fn keeps_an_inherited_ttl(fake: This) {
 }
 
 pub(crate) async fn keeps_a_short_ttl(fake: This) {
-    let Some(ttl) = fake.features().short_ttl else { return };
+    let ttl = fake.features().short_ttl.expect("a short TTL");
     let world = World::filled(fake, |store| {
         store.insert(FakeRecord { ttl, ..FakeRecord::address("192.0.2.1") });
     })
@@ -541,9 +516,6 @@ pub(crate) async fn keeps_a_short_ttl(fake: This) {
 
 pub(crate) async fn keeps_other_attributes(fake: This) {
     let attributes = fake.features().attributes;
-    if attributes.is_empty() {
-        return;
-    }
     let extra: serde_json::Value = serde_json::from_str(attributes).expect("a JSON object");
     let world = World::filled(fake, |store| {
         store.insert(FakeRecord { extra: extra.clone(), ..FakeRecord::address("192.0.2.1") });
@@ -592,9 +564,6 @@ pub(crate) async fn sends_old_values_as_the_api_wrote_them(fake: This) {
         store.add(NAME, "AAAA", long, 3600);
     })
     .await;
-    if !world.info.types.contains(&Aaaa) {
-        return;
-    }
     assert_eq!(world.get(&key(NAME, Aaaa)).await.values, ["2001:db8::1"]);
     world.change(&key(NAME, Aaaa), &["2001:db8::2"]).await.expect("the record is changed");
     assert_eq!(world.values(NAME, "AAAA"), ["2001:db8::2"]);

@@ -131,9 +131,10 @@ macro_rules! cases {
     };
 }
 
-/// Creates a test for every case.
+/// Creates a test for every case that applies to a provider.
 macro_rules! all_cases {
-    ($fake:expr) => {
+    ($provider:ident $fake:ident) => {
+        conditional_cases! { $provider $fake }
         cases! { $fake, cases, run_case;
             a_change_never_leaves_the_name_without_an_address
             a_refused_aaaa_record_does_not_stop_the_others
@@ -142,40 +143,22 @@ macro_rules! all_cases {
             a_write_during_an_outage_is_unconfirmed
             a_write_whose_connection_closes_is_unconfirmed
             a_write_without_a_response_is_unconfirmed
-            changes_one_of_several_values_and_keeps_the_others
             completes_an_update_after_each_failed_request
-            counts_a_record_that_is_listed_twice_once
             creates_an_address_record
             deletes_a_record_and_nothing_else
             does_not_overwrite_a_concurrent_change
             finds_an_alias
-            hides_records_of_the_provider
-            ignores_disabled_records
-            keeps_a_short_ttl
-            keeps_an_inherited_ttl
-            keeps_other_attributes
-            keeps_the_record_of_another_line
             reading_sends_no_write_request
             reads_all_pages_of_long_lists
-            reads_texts_as_they_were_written
             rejects_an_html_page_instead_of_a_response
-            reports_a_missing_zone
-            reports_a_value_that_is_no_address
             reports_refused_credentials
-            respects_the_minimum_ttl_of_the_provider
-            sends_old_values_as_the_api_wrote_them
             supports_internationalized_zone_names
-            supports_the_apex_and_wildcards
-            updates_the_old_address_on_every_line
             waits_after_a_rate_limit
             waits_for_a_record_that_is_listed_late
-            writes_complete_host_names
         }
         cases! { $fake, overload, run_overload_case;
             gives_up_on_refused_writes
-            recovers_after_an_hour_of_503
             reports_an_error_page_as_temporary_without_html
-            updates_eight_names_at_one_request_a_second
             writes_no_duplicate_after_an_error_page
         }
     };
@@ -189,12 +172,18 @@ macro_rules! fakes {
             vec![$(&$provider::$fake),*]
         }
 
+        /// Each fake that runs the cases, with the name of the module that has its tests.
+        pub(crate) const BY_MODULE: &[(&str, &dyn Fake)] = &[
+            $((stringify!($provider), &$provider::$fake),)*
+            ("classic_godaddy", &godaddy::ClassicGoDaddy),
+        ];
+
         mod each {
             $(
                 mod $provider {
                     use crate::fakes::$provider::$fake;
 
-                    all_cases! { $fake }
+                    all_cases! { $provider $fake }
                 }
             )*
         }
@@ -297,5 +286,5 @@ fakes! {
 mod classic_godaddy {
     use super::godaddy::ClassicGoDaddy;
 
-    all_cases! { ClassicGoDaddy }
+    all_cases! { classic_godaddy ClassicGoDaddy }
 }

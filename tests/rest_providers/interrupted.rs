@@ -5,7 +5,7 @@
 mod providers;
 
 use crate::fake::{Fake, Reply};
-use crate::overload::has_long_cases;
+use crate::overload::is_typical;
 use crate::running_fake::{NAME, ZONE, key, name};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, OwnerMark, RecordTemplate};
@@ -28,6 +28,7 @@ use dynflare_provider::{Adapter, registry};
 use dynflare_source::AddressFilters;
 use dynflare_testkit::cloudflare::FakeCloudflare;
 use dynflare_testkit::http_server::{TestHttpServer, handler, loopback};
+use dynflare_testkit::length::is_long_run;
 use hyper::Request;
 use hyper::body::Bytes;
 use providers::{NEIGHBOUR, NameServer, Provider, RestFake, sorted};
@@ -348,7 +349,7 @@ pub(crate) async fn completes_an_update_after_each_failed_request(fake: &'static
     for update in UPDATES {
         let is_supported = (update.name != ZONE || capabilities.apex)
             && (!update.name.starts_with('*') || capabilities.wildcard);
-        if is_supported && (update.name == NAME || has_long_cases(fake)) {
+        if is_supported && (update.name == NAME || is_typical(fake) || is_long_run()) {
             lab.fail_each_request(update).await;
         }
     }

@@ -2,8 +2,10 @@
 //! fake API based on its documentation and on recorded exchanges.
 //!
 //! A new provider needs a file in `fakes/`, a line in `fakes!`, and a file in `recorded/` if
-//! exchanges with the real API were recorded.
+//! exchanges with the real API were recorded. `applicability` says which cases apply to it.
 
+#[macro_use]
+mod applicability;
 mod cases;
 mod fake;
 mod fake_request;

@@ -20,7 +20,6 @@ use dynflare_engine::event::RecordOutcome;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
 use dynflare_testkit::http_server::reply;
-use dynflare_testkit::length::is_long_run;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -36,16 +35,12 @@ const MAX_REQUESTS_IN_OUTAGE: usize = 7;
 const KINDS: [&str; 8] =
     ["porkbun", "gandi", "route53", "cpanel", "netcup", "hetzner-cloud", "ovh", "godaddy"];
 
-/// Whether the cases with many requests run for this provider.
-pub(crate) fn has_long_cases(fake: &dyn Fake) -> bool {
-    is_long_run() || KINDS.contains(&fake.id())
+/// Whether the usual run has the cases with many requests for this provider.
+pub(crate) fn is_typical(fake: &dyn Fake) -> bool {
+    KINDS.contains(&fake.id())
 }
 
 pub(crate) async fn updates_eight_names_at_one_request_a_second(fake: &'static dyn Fake) {
-    if !has_long_cases(fake) {
-        return;
-    }
-
     for (status, body) in [(429, ""), (503, PAGE)] {
         let rounds =
             ZoneRounds::new(Gateway::new(fake, Refusals::AboveOneASecond, status, body), 8, 6)
@@ -86,10 +81,6 @@ pub(crate) async fn gives_up_on_refused_writes(fake: &'static dyn Fake) {
 }
 
 pub(crate) async fn recovers_after_an_hour_of_503(fake: &'static dyn Fake) {
-    if !has_long_cases(fake) {
-        return;
-    }
-
     let gateway = Gateway::new(fake, Refusals::All, 503, PAGE);
     let mut daemon = Daemon::new(ZoneRounds::new(gateway, 1, 1).await);
     while daemon.start.elapsed() < HOUR {

@@ -76,11 +76,6 @@ async fn a_run_that_ends_while_it_waits_has_noted_the_unlisted_record() {
 }
 
 pub(crate) async fn counts_a_record_that_is_listed_twice_once(fake: &'static dyn Fake) {
-    // They have no pages, and their fakes derive the version of the zone from its records.
-    if matches!(fake.id(), "cpanel" | "externaldns") {
-        return;
-    }
-
     let mut lab = SurpriseLab::new(fake, Surprise::DoubleListing).await;
     lab.api().store.add(NAME, "A", FIRST[0], 3600);
 
@@ -116,11 +111,6 @@ async fn other_name_servers_at_porkbun_fail_every_run_but_no_deletion() {
 }
 
 pub(crate) async fn reports_a_value_that_is_no_address(fake: &'static dyn Fake) {
-    // Their entries have no type. Only an address makes one an A record.
-    if matches!(fake.id(), "adguard-home" | "pihole") {
-        return;
-    }
-
     let mut lab = SurpriseLab::new(fake, Surprise::None).await;
     lab.api().store.add(NAME, "A", "website-builder", 3600);
 

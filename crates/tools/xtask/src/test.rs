@@ -10,6 +10,9 @@
 mod debian;
 mod downloads;
 mod failures;
+#[path = "../../testkit/src/length.rs"]
+#[expect(unreachable_pub, dead_code, reason = "the testkit exports the same file")]
+mod length;
 mod output;
 mod slowest;
 
@@ -80,6 +83,9 @@ const HEAVY_TESTS: &[&str] = &[
     "update::",
 ];
 
+/// The end of the names of the tests that are ignored because they wait for the long run.
+const LONG_RUN_FILTER: &str = "::long_run";
+
 /// How many heavy tests run at once, and how many others.
 const HEAVY_THREADS: usize = 3;
 const OTHER_THREADS: usize = 4;
@@ -135,7 +141,14 @@ pub(crate) fn run() -> Result<(), String> {
         report.check("dependencies", Command::new(downloads::cargo_deny()).args(DENY));
     }
 
-    report.run_all_tests(if in_ci() { "complete" } else { "" });
+    let level = if in_ci() { "complete" } else { "" };
+    report.run_all_tests(level);
+    if length::is_long_run() {
+        let mut cargo = test_command(&["--tests"], level, OTHER_THREADS);
+        println!("== tests of the long run");
+        report.check("tests of the long run", cargo.args(["--ignored", LONG_RUN_FILTER]));
+    }
+
     for (name, output) in
         report.time("rest of the lints", || checks.join().expect("they do not panic"))
     {
