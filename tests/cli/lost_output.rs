@@ -32,7 +32,7 @@ async fn run(lab: &Lab, command: &str, output: Stdio) -> (Option<i32>, String) {
 async fn a_full_disk_fails_a_command_whose_result_is_its_output_and_a_closed_pipe_does_not() {
     let lab = Lab::new().await;
     lab.cloudflare.add_zone(FakeZone::new("example.org"));
-    let Ok(full) = File::options().write(true).open("/dev/full") else { return };
+    let full = File::options().write(true).open("/dev/full").expect("Linux has this device");
 
     for (command, code) in [("update", 0), ("records", 1), ("history --json", 1), ("--help", 1)] {
         let (exit, errors) = run(&lab, command, full.try_clone().expect("a file").into()).await;

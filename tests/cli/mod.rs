@@ -12,6 +12,7 @@ mod documented;
 mod general_options;
 #[cfg(target_os = "linux")]
 mod limits;
+#[cfg(target_os = "linux")]
 mod lost_output;
 mod machine_readable;
 #[cfg(unix)]

@@ -1,6 +1,7 @@
 //! Tests expressions, clock changes and error messages.
 
 use super::*;
+use dynflare_testkit::requirements::installed;
 
 /// The time zone rule of Berlin. The name is not used, because the time zone database may be
 /// missing.
@@ -65,10 +66,11 @@ fn a_minute_interval_continues_through_clock_changes() {
 
 #[test]
 fn finds_a_time_zone_by_name() {
-    let Ok(zone) = ScheduleTimeZone::parse("Europe/Berlin") else {
-        // The system has no time zone database.
+    if !installed(&["/usr/share/zoneinfo/Europe/Berlin"]) {
         return;
-    };
+    }
+
+    let zone = ScheduleTimeZone::parse("Europe/Berlin").expect("a time zone");
     let by_name = CronSchedule::parse("30 2 * * *", &zone).expect("an expression");
     for start in [SPRING - DAY, AUTUMN - DAY] {
         assert_eq!(

@@ -126,6 +126,7 @@ pub const FILES: &[(&str, &str)] = &[
     ("/usr/share/pdns-backend-pgsql/schema/schema.pgsql.sql", "pdns-backend-pgsql"),
     ("/usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql", "pdns-backend-sqlite3"),
     ("/etc/ssl/certs/ca-certificates.crt", "ca-certificates"),
+    ("/usr/share/zoneinfo/Europe/Berlin", "tzdata"),
     ("/usr/lib/python3/dist-packages/aiosmtpd/smtp.py", "python3-aiosmtpd"),
     // The system for the OpenWrt package has no libraries, so the BusyBox of the package `busybox`
     // is not enough.
