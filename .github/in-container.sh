@@ -1,6 +1,8 @@
 #!/bin/sh
 # Runs a command as root in Debian 12, with the compiler that the project is tested with, in a copy of the repository.
 # The runner's own Rust may be newer and have more lints, and its AppArmor would confine the servers of the tests.
+#
+# This changes the machine, so it is only for GitHub's runners. On your own machine, use tests/in-container.sh.
 set -eu
 
 # Debian does not have micromamba.

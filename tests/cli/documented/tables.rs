@@ -307,6 +307,7 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         SEPARATE_SYSTEM,
         None,
     ),
+    ("CONTRIBUTING.md", "tests/in-container.sh$", "it downloads an image and runs all tests", None),
     ("CONTRIBUTING.md", "diff -r /tmp/before /tmp/after$", "it needs two builds", None),
     (
         "docs/guide/kubernetes.md",
