@@ -136,6 +136,12 @@ pub fn with_variables(names: &[&str]) -> Vec<&'static ProviderInfo> {
     with_update_urls(update_url::with_variables(names))
 }
 
+/// The providers that have [zones of their own](ProviderInfo::own_zones), sorted by ID. After
+/// [`all`], a daemon would keep the definitions of all the others in memory.
+pub fn with_own_zones() -> Vec<&'static ProviderInfo> {
+    update_url::with_own_zones().collect()
+}
+
 fn with_update_urls(
     infos: impl Iterator<Item = &'static ProviderInfo>,
 ) -> Vec<&'static ProviderInfo> {
@@ -159,7 +165,16 @@ pub fn find(id: &str) -> Option<&'static ProviderInfo> {
 
 #[cfg(test)]
 mod tests {
-    use super::{AdapterKind, all, find, with_variables};
+    use super::{AdapterKind, all, find, with_own_zones, with_variables};
+
+    #[test]
+    fn the_search_in_the_text_finds_exactly_the_providers_with_own_zones() {
+        let found: Vec<_> = with_own_zones().iter().map(|info| info.id).collect();
+
+        let owners = all().into_iter().filter(|info| !info.own_zones().is_empty());
+        assert_eq!(found, owners.map(|info| info.id).collect::<Vec<_>>());
+        assert!(found.contains(&"duckdns"), "{found:?}");
+    }
 
     #[test]
     fn each_variable_of_a_field_leads_to_its_provider() {

@@ -45,7 +45,7 @@ pub(super) use builtins::builtin;
 pub use definition::UpdateUrlDefinition;
 pub use definition_error::DefinitionError;
 pub use info::OWN;
-pub(super) use info::{all as infos, find as info, with_variables};
+pub(super) use info::{all as infos, find as info, with_own_zones, with_variables};
 pub use reply_rule::ReplyMeaning;
 pub use stored_definition::{CredentialReach, UpdateUrlField};
 

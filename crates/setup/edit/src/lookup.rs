@@ -250,7 +250,8 @@ impl FoundRecords {
 
 /// The provider that owns the domain of a name, such as `duckdns.org`.
 pub(crate) fn domain_owner(name: &DomainName) -> Option<&'static ProviderInfo> {
-    registry::all().into_iter().find(|info| name.longest_zone(&info.own_zones()).is_some())
+    let mut owners = registry::with_own_zones().into_iter();
+    owners.find(|info| name.longest_zone(&info.own_zones()).is_some())
 }
 
 /// The first name for which the resolvers are asked. They would remember for a while that a new

@@ -64,6 +64,11 @@ pub(crate) fn with_variables(names: &[&str]) -> impl Iterator<Item = &'static Pr
     ROWS.iter().enumerate().filter(move |(_, row)| can_match(row)).map(|(index, _)| info_at(index))
 }
 
+/// The rows of the built-in definitions that have zones of their own. The others are not parsed.
+pub(crate) fn with_own_zones() -> impl Iterator<Item = &'static ProviderInfo> {
+    (0..ROWS.len()).filter(|index| ROWS[*index].1.contains("\nzones = [")).map(info_at)
+}
+
 fn info_at(index: usize) -> &'static ProviderInfo {
     INFOS[index].get_or_init(|| provider_info(definition_at(index)))
 }
