@@ -188,6 +188,7 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
         image.contains("9153/tcp") && image.contains("org.opencontainers.image.source"),
         "{image}"
     );
+    assert!(image.contains("MALLOC_ARENA_MAX=1"), "{image}");
 
     // The first start, a task on the page and one in the terminal.
     host.up(&recommended());
