@@ -1,5 +1,5 @@
 //! The most common bad days of a daemon with default settings. `bad-days.txt` has what the
-//! user reads on each of them, and the guide repeats these words.
+//! user reads on each of them, and the guide quotes those that need an explanation.
 
 use super::home::{Home, Operation};
 use super::name_servers::{Reaction, ScriptedServer};
@@ -299,11 +299,12 @@ fn each_problem_takes_at_most_four_lines() {
 }
 
 #[test]
-fn troubleshooting_starts_with_these_days_in_the_same_words() {
-    let mut sections = GUIDE.split("\n### ").skip(1);
-    for title in TITLES {
-        let section = sections.next().unwrap_or_default();
-        assert!(section.starts_with(title), "expected {title}: {section}");
+fn the_common_problems_of_the_guide_quote_these_days_in_the_same_words() {
+    let (_, rest) = GUIDE.split_once("\n## Common problems\n\n### ").expect("a section");
+    let (problems, _) = rest.split_once("\n## ").expect("a further section");
+    for section in problems.split("\n### ") {
+        let title = section.lines().next().unwrap_or_default();
+        assert!(TITLES.contains(&title), "no day has the title {title}");
 
         let quotation = section.split("```").nth(1).unwrap_or_default().trim_start_matches("text");
         assert!(quotation.contains("hint: "), "{section}");
