@@ -75,6 +75,22 @@ fn the_compose_file_of_a_clone_has_all_settings_of_the_generated_one() {
 }
 
 #[test]
+fn the_compose_file_of_the_guide_has_all_settings_of_that_of_a_clone() {
+    let guide = document("docs/guide/containers.md");
+    let of_guide: Vec<&str> = blocks(&guide, "yaml")[0].lines().collect();
+    let of_clone = document("compose.yaml").replace("context: .", "context: source");
+    for line in of_clone.lines().filter(|line| !line.trim_start().starts_with('#')) {
+        assert!(of_guide.contains(&line) || line.contains("PASSWORD"), "{line}");
+    }
+}
+
+#[test]
+fn git_and_the_image_leave_out_the_secrets_of_compose() {
+    assert!(document(".gitignore").lines().any(|line| line == "/.env"));
+    assert!(document(".dockerignore").lines().any(|line| line == ".env"));
+}
+
+#[test]
 fn the_reference_describes_every_command() {
     let reference = document("docs/reference/cli.md");
     for command in args::clap_command().get_subcommands() {

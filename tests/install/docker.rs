@@ -37,7 +37,8 @@ fn recommended() -> String {
 }
 
 fn with_variables() -> String {
-    GENERATED.replace(PASSWORD_LINE, &block(GUIDE, "      RECORDS"))
+    let variables = format!("      CLOUDFLARE_API_TOKEN: {TOKEN}\n{}", block(GUIDE, "  RECORDS"));
+    GENERATED.replace(PASSWORD_LINE, &variables)
 }
 
 struct Host {
@@ -71,6 +72,14 @@ impl Host {
         let docker = DockerEngine::start(&lab)?;
         build_image(&docker, authority.file());
         Some(Self { docker, cloudflare, _servers: servers, lab })
+    }
+
+    /// Stands in for `git clone`, and for the download of Rust's image.
+    fn replace_image_by_clone(&self, folder: &str) {
+        self.docker.succeed(&format!(
+            "docker rmi dynflare; docker tag builder rust:1; mkdir {folder}; tar -cC '{ROOT}' \
+             .dockerignore Cargo.toml compose.yaml etc/container src | tar -xC {folder}"
+        ));
     }
 
     /// Replaces all containers by those of a Compose file. Volumes stay.
@@ -125,9 +134,13 @@ impl Host {
     }
 
     fn add_on_page(&self, name: &str) {
-        self.wait_for_log(&format!("status pages at http://{HOME}:9153"));
-        let page = self
-            .request(&format!("http://{HOME}:9153/login"), &["--data", "password=correct-horse"]);
+        self.add_at_port(9153, name);
+    }
+
+    fn add_at_port(&self, port: u16, name: &str) {
+        let url = format!("http://{HOME}:{port}");
+        self.wait_for_log(&format!("status pages at {url}"));
+        let page = self.request(&format!("{url}/login"), &["--data", "password=correct-horse"]);
         let token = page
             .split("name=\"form_token\" value=\"")
             .nth(1)
@@ -138,7 +151,7 @@ impl Host {
             "form_token={token}&names={name}.example.org&provider=cloudflare&has_credentials=true\
              &token={TOKEN}"
         );
-        let page = self.request(&format!("http://{HOME}:9153/add"), &["--data", &form]);
+        let page = self.request(&format!("{url}/add"), &["--data", &form]);
         assert!(
             page.contains(&format!("Added {name}.example.org")),
             "{}",
@@ -271,6 +284,7 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
     );
 
     docker.succeed("docker compose down --volumes");
+    docker.write(".env", &block(GUIDE, "CLOUDFLARE_API_TOKEN="));
     docker.succeed(&block(GUIDE, "docker run").replace("home.example", "run.example"));
     host.wait_for_record("run", "11.22.33.46");
 
@@ -379,13 +393,36 @@ fn home_assistant_keeps_the_configuration(host: &Host) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_guide_leads_from_an_empty_folder_to_an_updated_name_at_another_port() {
+    let Some(host) = Host::new() else { return };
+    let clone = block(GUIDE, "git clone");
+    host.replace_image_by_clone(clone.split_whitespace().last().expect("a folder"));
+
+    let file = block(GUIDE, "services:");
+    let password = block(GUIDE, "DYNFLARE_PAGE_PASSWORD=").replace(TOKEN, "correct-horse");
+    host.docker.write(".env", &password);
+    host.up(&file.replace(":9153", ":8001"));
+    host.add_at_port(8001, "home");
+    host.wait_for_record("home", "11.22.33.44");
+
+    // The guide shows the usual port and an address for documentation. Its `…` is the version.
+    let log = block(GUIDE, "status pages at");
+    let log = log.replace(":9153", ":8001").replace("203.0.113.7", "11.22.33.44");
+    for part in log.lines().flat_map(|line| line.split(TOKEN)) {
+        host.wait_for_log(part);
+    }
+
+    host.docker.write(".env", &block(GUIDE, "CLOUDFLARE_API_TOKEN="));
+    let records = block(GUIDE, "  RECORDS").replace("home.example", "variables.example");
+    host.up(&file.replace("      DYNFLARE_LISTEN: \":9153\"\n", &records));
+    host.wait_for_record("variables", "11.22.33.44");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn compose_builds_a_clone_and_reuses_the_compiled_dependencies() {
     let Some(host) = Host::new() else { return };
     let docker = &host.docker;
-    docker.succeed(&format!(
-        "docker rmi dynflare; docker tag builder rust:1; mkdir clone; \
-         tar -cC '{ROOT}' .dockerignore Cargo.toml compose.yaml etc/container src | tar -xC clone"
-    ));
+    host.replace_image_by_clone("clone");
     let up = "cd clone; docker compose up --detach";
     let (_, refusal) = docker.shell(up);
     assert!(refusal.contains("into the file .env"), "{refusal}");

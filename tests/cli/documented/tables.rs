@@ -321,6 +321,7 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "it needs a cluster",
         Some(("tests/install/kubernetes.rs", "helm")),
     ),
+    ("docs/guide/containers.md", "git clone ", DOWNLOAD, None),
     (
         "docs/guide/containers.md",
         "docker run --detach --name dynflare ",
