@@ -181,7 +181,8 @@ fn option_advice(option: &str, path: &str, root: &Command) -> Option<String> {
             record_option_advice("proxied=true", path)
         }
         "proxied" | "paused" => record_option_advice(&format!("{name}=true"), path),
-        "type" if path == "set" => record_option_advice("type=…", path),
+        "type" => type_advice("TYPE", path),
+        "port" if matches!(path, "run" | "page") => Some("use `--listen :PORT`".to_owned()),
         _ if OPTIONS.iter().any(|option| option.key == key) => {
             record_option_advice(&format!("{key}=…"), path)
         }

@@ -209,6 +209,8 @@ fn a_guess_gets_the_right_tip() {
         ("run --interval 5m", "set `interval` in the configuration, or DYNFLARE_INTERVAL"),
         ("add nas.example.org -4", "use `--type A`"),
         ("update -6", "`NAME:AAAA`"),
+        ("home.example.org --type A", "`NAME:TYPE`"),
+        ("page --port 8001", "`--listen :PORT`"),
         ("--retry-stopped", "write it after the command `update`"),
         ("stat", "'status'"),
         ("service instal", "'install'"),
