@@ -529,7 +529,15 @@ fn parse_words(
 
     let names = names(&matches);
     if let Some(word) = names.iter().find(|word| command.find_subcommand(word).is_some()) {
-        let message = format!("write the command `{word}` before the names");
+        let message = match matches.subcommand_name() {
+            Some("config") if word == "set" => {
+                "`config` only shows the settings; to change one, edit the configuration".to_owned()
+            }
+            Some(first) if !is_command_omitted => {
+                format!("`{first}` and `{word}` are both commands; run one at a time")
+            }
+            _ => format!("write the command `{word}` before the names"),
+        };
         return Err(command.error(ErrorKind::UnknownArgument, message));
     }
 

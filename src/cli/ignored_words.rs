@@ -51,6 +51,10 @@ pub(super) fn for_own_options(command: &CliCommand) -> Vec<String> {
         CliCommand::Generate(arguments) => arguments.ignored_words(),
         #[cfg(feature = "serve")]
         CliCommand::Serve(arguments) => arguments.ignored_words(),
+        #[cfg(feature = "serve")]
+        CliCommand::Demo(arguments) if arguments.at.is_some() && arguments.move_to.is_none() => {
+            vec!["`--at` has no effect without `--move-to`".to_owned()]
+        }
         _ => Vec::new(),
     }
 }

@@ -150,6 +150,51 @@ async fn add_and_set_warn_about_options_that_later_checks_lack() {
 }
 
 #[tokio::test]
+async fn an_option_that_a_change_does_not_use_is_no_reason_for_a_warning() {
+    let home = Home::new().await;
+    for (line, option) in [
+        ("add lan.example.org source=static:192.168.1.2 --rule plurality", "--rule"),
+        ("set lan.example.org ttl=120 --quorum 2", "--quorum"),
+        ("set home.example.org paused=true --allow 100.64.0.0/10", "--allow"),
+        ("set home.example.org ttl=120 --owner office", "--owner"),
+    ] {
+        let words: Vec<&str> = line.split(' ').chain(["-v"]).collect();
+        let ran = home.run(&words).await.exits(0);
+        assert!(!ran.stderr.contains("not saved"), "{line}: {ran:?}");
+        assert!(ran.stderr.contains(&format!("this change does not use `{option}`")), "{ran:?}");
+    }
+
+    let ran = home.run(&["set", "home.example.org", "paused=false", "--quorum", "2"]).await;
+    assert!(ran.exits(0).stderr.contains("`--quorum` is not saved"));
+}
+
+#[tokio::test]
+async fn page_says_that_the_daemon_or_a_variable_chooses_another_address() {
+    let mut daemon = Daemon::start(&["--listen", "127.0.0.1:0"]).await;
+    daemon.says("203.0.113.7").await;
+    let config = daemon.lab.folder.path().join("dynflare.toml").display().to_string();
+    let password = daemon.lab.folder.file("password", "correct horse").display().to_string();
+    let page = ["page", "-c", &config, "--password-file", &password, "--listen", "127.0.0.1:8006"];
+
+    let ran = daemon.asked(&page).await.exits(0);
+    assert!(ran.stderr.contains("takes the address of the page from --listen"), "{ran:?}");
+
+    let state = daemon.lab.folder.path().join("other").display().to_string();
+    let variables = [("STATE_DIRECTORY", state.as_str()), ("DYNFLARE_LISTEN", ":8007")];
+    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
+    let ran = program(page.map(str::to_owned).to_vec(), variables.to_vec()).await.exits(0);
+    assert!(ran.stderr.contains("`--listen` only applies without $DYNFLARE_LISTEN"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn a_closed_page_is_no_subject_for_a_single_run() {
+    let lab = lab().await;
+    let config = format!("{HOME}\nlisten = \":8001\"");
+    lab.run(&config, &["update"]).await.exits(0).warns("");
+    assert!(output(&lab, &config, "check").await.contains("the page stays closed"));
+}
+
+#[tokio::test]
 async fn at_a_terminal_add_asks_before_it_uses_an_option_that_is_not_saved() {
     let home = Home::new().await;
     let question = "Continue anyway? [y/N]: ";

@@ -85,3 +85,20 @@ async fn a_run_at_a_terminal_sends_no_ping_while_another_configured_record_fails
     let (shown, _) = by_hand().await.expect("a terminal");
     assert!(count_pings() > 0 && !shown.contains("no ping"), "{shown}");
 }
+
+#[tokio::test]
+async fn only_a_name_that_is_not_configured_gets_the_reminder_to_add_it() {
+    let lab = lab().await;
+    let file = lab.folder.file("dynflare.toml", &lab.config(RECORDS)).display().to_string();
+    let state = lab.folder.path().join("state").display().to_string();
+    let variables =
+        [("CLOUDFLARE_API_TOKEN", TOKEN), ("DYNFLARE_CONFIG", &file), ("STATE_DIRECTORY", &state)];
+
+    let Some((shown, _)) = at_terminal(300, &["home.example.org?ttl=120"], &variables).await else {
+        return;
+    };
+    assert!(shown.contains("created") && !shown.contains("only once"), "{shown}");
+
+    let (shown, _) = at_terminal(300, &["nas.example.org"], &variables).await.expect("a terminal");
+    assert!(shown.contains(&format!("dynflare add --config {file} nas.example.org")), "{shown}");
+}

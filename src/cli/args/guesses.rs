@@ -71,6 +71,8 @@ pub(super) fn explain(mut error: Error, words: &[OsString], mut root: Command) -
         return root.error(error.kind(), message);
     }
 
+    // The usage of clap contains its own suggestion.
+    error.insert(ContextKind::Usage, ContextValue::StyledStr(command.clone().render_usage()));
     error.remove(ContextKind::Suggested);
     error.remove(kind);
     if let Some(similar) = similar {

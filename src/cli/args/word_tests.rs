@@ -96,6 +96,7 @@ fn a_word_that_loses_against_another_one_gets_a_note() {
     for (line, expected) in [
         ("-c a check -c b", "`--config` before the command is ignored"),
         ("-q plan -v", "`--verbose` has no effect beside `--quiet`"),
+        ("demo --once --at 127.0.0.1:1", "`--at` has no effect"),
         ("generate compose --program a", "`--program` has no effect"),
         ("doctor a.example.org:443 b.example.org", "only checks a.example.org"),
         ("doctor a.example.org:443 --router", "`--router` has no effect with a port"),
@@ -212,6 +213,7 @@ fn a_guess_gets_the_right_tip() {
         ("home.example.org --type A", "`NAME:TYPE`"),
         ("page --port 8001", "`--listen :PORT`"),
         ("--retry-stopped", "write it after the command `update`"),
+        ("config set interval 5m", "edit the configuration"),
         ("stat", "'status'"),
         ("service instal", "'install'"),
         ("login --token a", "'--token-file'"),
@@ -227,6 +229,6 @@ fn a_guess_without_an_equivalent_gets_no_tip() {
     for line in ["detect -4", "status --ttl 60", "check --once", "update --port 1", "notify send"] {
         let error = error(line);
         let first = error.split("\nUsage:").next().unwrap_or_default().trim();
-        assert!(!first.contains(['\n', ';']), "{line}: {error}");
+        assert!(!first.contains(['\n', ';']) && !error.contains("--print"), "{line}: {error}");
     }
 }

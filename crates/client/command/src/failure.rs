@@ -2,7 +2,7 @@
 //! fields.
 
 use crate::exit::Exit;
-use crate::options::OutputFormat;
+use crate::options::{Invocation, OutputFormat};
 use crate::output::Output;
 use crate::terminal::colour;
 use dynflare_config::{ConfigNotice, Diagnostic};
@@ -48,6 +48,15 @@ impl Output {
         // The cursor is still behind the question.
         self.error(&format!("\n{text}"));
         Exit::Failed
+    }
+}
+
+impl Invocation {
+    /// Prints the note about a word of the command line that has no effect, if a user reads it.
+    pub fn note_ignored_word(&self, note: &Problem) {
+        if self.shows_ignored_words {
+            Output::without_masking(OutputFormat::Text).problem(note);
+        }
     }
 }
 

@@ -1,6 +1,5 @@
 //! The options that all commands have.
 
-use crate::output::Output;
 use dynflare_config::ConfigArguments;
 use dynflare_messages::problem::Problem;
 use dynflare_report::human::DetailLevel;
@@ -23,15 +22,6 @@ pub struct Invocation {
     /// Whether such notes are shown. Wrappers and cron jobs pass the same options to all commands,
     /// so they get none.
     pub shows_ignored_words: bool,
-}
-
-impl Invocation {
-    /// Prints the note about a word of the command line that has no effect, if a user reads it.
-    pub fn note_ignored_word(&self, note: &Problem) {
-        if self.shows_ignored_words {
-            Output::without_masking(OutputFormat::Text).problem(note);
-        }
-    }
 }
 
 /// Whether to apply changes.

@@ -88,7 +88,10 @@ pub(super) fn closed_page_notice(listen: &[PageAddress], layers: &Layers) -> Opt
 
     let message =
         "the page stays closed, because `listen` only has a port and there is no password";
-    let read_only = format!("to only read the page, write a full address like `127.0.0.1:{port}`");
+    let read_only = format!(
+        "to only read the page, write a full address like `127.0.0.1:{port}`; to keep it closed, \
+         remove `listen`"
+    );
     let hint = if cfg!(feature = "setup") {
         format!("run `dynflare page`, or set DYNFLARE_PAGE_PASSWORD; {read_only}")
     } else {

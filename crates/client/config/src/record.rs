@@ -56,8 +56,8 @@ pub struct RecordSettings {
     pub policy: RecordPolicy,
     /// The service that requests the name. `None` for a configured record.
     pub service: Option<ServiceRequest>,
-    /// Where the configuration has other settings for the name than this argument.
-    pub overridden_entry: Option<Origin>,
+    /// Whether the configuration or the command line has its settings.
+    pub definition: RecordDefinition,
     /// Whether the record is left as it is.
     pub is_paused: bool,
     /// Whether the public name servers are asked for the record: its option `confirm`, or else the
@@ -68,6 +68,17 @@ pub struct RecordSettings {
     pub(super) is_example: bool,
     /// The options as written.
     pub(super) options: Arc<RecordOptions>,
+}
+
+/// Where the settings of a record come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RecordDefinition {
+    /// The configuration, or an argument that does not contradict it.
+    Configured,
+    /// An argument whose name the configuration does not have.
+    NewName,
+    /// An argument that contradicts the entry at this place.
+    Overriding(Origin),
 }
 
 impl RecordSettings {
@@ -220,7 +231,7 @@ pub(super) fn parse_record_settings(
             Ok(template) => records.push(RecordSettings {
                 policy: RecordPolicy::default(),
                 service: None,
-                overridden_entry: None,
+                definition: RecordDefinition::Configured,
                 is_paused: options.paused == Some(true),
                 is_compared_with_dns: true,
                 uplink_selection: options.uplink_selection.clone(),

@@ -241,6 +241,12 @@ impl Settings {
         addresses.iter().map(|address| address.socket_address()).collect()
     }
 
+    /// The variable or argument that sets `listen`, and so has priority over the file.
+    pub fn listen_override(&self) -> Option<String> {
+        let origin = &self.general.listen.origin;
+        matches!(origin, Origin::Variable(_) | Origin::Argument(_)).then(|| origin.to_string())
+    }
+
     /// Whether `listen` has full addresses. Otherwise, the page is only for the own network, and
     /// programs need the login, too.
     pub fn has_full_page_address(&self) -> bool {

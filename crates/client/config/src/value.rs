@@ -13,7 +13,6 @@ use dynflare_core::quantity::{parse_duration, show_duration};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest;
 use std::fmt::Display;
-use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 use std::time::Duration;
@@ -204,22 +203,6 @@ impl LocatedValue {
             ConfigValue::Table(entries) => Ok(entries.clone()),
             _ => Err(self.error(format!("expected a table, such as `{example}`"))),
         }
-    }
-
-    /// A list of addresses with ports. The hint contains the examples.
-    pub(super) fn socket_addresses(
-        &self,
-        examples: &[&str],
-    ) -> Result<Vec<SocketAddr>, Diagnostic> {
-        let parse = |item: &Self| {
-            let text = item.trimmed_text()?;
-            text.parse().map_err(|_| {
-                let message = format!("expected an address and a port, found `{text}`");
-                let examples = suggest::quoted_alternatives(examples.iter().copied());
-                item.error(message).with_hint(format!("write it like {examples}"))
-            })
-        };
-        self.list(parse)
     }
 
     /// One of several words.

@@ -104,6 +104,9 @@ pub struct ConfigStatus {
     pub records_override: Option<String>,
     /// For each account, the variable or argument that sets its credentials instead of the file.
     pub credential_overrides: BTreeMap<String, String>,
+    /// The variable or argument that sets the address of the page instead of the file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub listen_override: Option<String>,
     /// Why the daemon can only use all of it after a restart.
     pub restart_reason: Option<String>,
     /// All files that were read, including those with secrets.

@@ -6,6 +6,7 @@ pub mod open_adapters;
 
 use crate::open_adapters::OpenAdapters;
 pub use crate::open_adapters::open;
+use dynflare_config::record::RecordDefinition;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::DetectedAddress;
 use dynflare_core::desired::{AgreedAddresses, RecordTemplate};
@@ -315,7 +316,9 @@ pub fn time_limit(settings: &Settings, usual: Duration) -> Duration {
 /// Adds to an outcome which service or argument has requested its record.
 pub fn note_requester(event: &mut RecordEvent, record: &RecordSettings) {
     event.service.clone_from(&record.service);
-    event.overridden_entry = record.overridden_entry.as_ref().map(ToString::to_string);
+    if let RecordDefinition::Overriding(entry) = &record.definition {
+        event.overridden_entry = Some(entry.to_string());
+    }
 }
 
 /// The guard that stops writes once these settings are replaced.

@@ -20,6 +20,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::failure::print_notices;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::other_instances;
+use dynflare_config::record::RecordDefinition;
 use dynflare_config::{self as config, ConfigNotice, Installation, InstallationKind, Settings};
 use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::concerns::NameConcern;
@@ -34,6 +35,7 @@ use dynflare_engine::round::Interrupt;
 use dynflare_install::service;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::ProblemLevel;
+use dynflare_messages::shell::quote_path;
 use dynflare_net::suggest::quoted_list;
 use dynflare_report::block::Block;
 use dynflare_report::words::join_some;
@@ -300,7 +302,7 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
     let has_service = kind == InstallationKind::Service;
     let kept = if has_service { other_instances::service_names() } else { Vec::new() };
     let records =
-        settings.records.iter().filter(|record| record.location.overriding_origin().is_some());
+        settings.records.iter().filter(|record| record.definition == RecordDefinition::NewName);
     let mut names: Vec<String> = records.map(|record| record.name().to_string()).collect();
     names.dedup();
     names.retain(|name| !kept.contains(name));
@@ -309,8 +311,15 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
         return None;
     }
     let first = names.first()?;
-    let command =
-        if kind == InstallationKind::User { "dynflare init" } else { "sudo dynflare add" };
+    let command = match (kind, settings.config_file(), settings.chosen_config_file()) {
+        // `init` would offer to replace the file.
+        (InstallationKind::User, _, Some(path)) => {
+            format!("dynflare add --config {}", quote_path(path))
+        }
+        (InstallationKind::User, Some(_), None) => "dynflare add".to_owned(),
+        (InstallationKind::User, None, None) => "dynflare init".to_owned(),
+        _ => "sudo dynflare add".to_owned(),
+    };
     let message = format!("this command updates {} only once", join_some(&names));
     let hint = format!("to follow your address, run `{command} {first}`");
     Some(ConfigNotice::new_note(message, None).with_hint(hint))

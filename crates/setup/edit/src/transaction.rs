@@ -222,7 +222,7 @@ impl<'t> Transaction<'t> {
         if draft.has_changes() {
             self.save_files()?;
         }
-        if let Some(note) = self.wait_for_daemon().await? {
+        for note in self.wait_for_daemon().await? {
             self.result.note(note);
         }
 

@@ -88,7 +88,9 @@ impl<'a> ConfigReader<'a> {
         let notify = self.notification_targets(&proxies, secrets);
         let serve = serve::read(secrets.for_serve(), self);
         let page_password = self.page_password(secrets.for_page());
-        self.add_all(closed_page_notice(&general.listen.value, layers));
+        if secrets.for_page() == SecretAccess::Read {
+            self.add_all(closed_page_notice(&general.listen.value, layers));
+        }
 
         // The vote, which the sources must be able to decide for each record.
         let rules = self.quorum_rules(panel.value, quorum.value, &general, privacy_limit.as_ref());

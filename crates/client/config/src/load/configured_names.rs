@@ -1,7 +1,7 @@
 //! Looks up the names on the command line in the configuration, so that they keep their accounts,
 //! types and options.
 
-use crate::record::{RecordSettings, option_pairs, with_options};
+use crate::record::{RecordDefinition, RecordSettings, option_pairs, with_options};
 use crate::selector::RecordSelector;
 use crate::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_core::record_notation::{RecordNotation, split_options};
@@ -49,16 +49,16 @@ impl<'l> ConfiguredNames<'l> {
     }
 }
 
-/// Notes in each argument the configured entry that says something else about its name.
-pub(super) fn note_overridden_entries(
-    arguments: &mut [RecordSettings],
-    configured: &[RecordSettings],
-) {
+/// Notes in each argument whether its name is configured, and which entry says something else.
+pub(super) fn note_definitions(arguments: &mut [RecordSettings], configured: &[RecordSettings]) {
     let by_name = configured.iter().into_group_map_by(|record| record.name());
     for argument in arguments {
         let entries = by_name.get(argument.name()).map(Vec::as_slice).unwrap_or_default();
-        let overridden = find_overridden(argument, entries);
-        argument.overridden_entry = overridden.map(|entry| entry.location.origin());
+        argument.definition = match find_overridden(argument, entries) {
+            Some(entry) => RecordDefinition::Overriding(entry.location.origin()),
+            None if entries.is_empty() => RecordDefinition::NewName,
+            None => RecordDefinition::Configured,
+        };
     }
 }
 

@@ -3,7 +3,7 @@
 
 use crate::diagnostic::Diagnostic;
 use crate::load::SecretsToRead;
-use crate::load::configured_names::{ConfiguredNames, note_overridden_entries, without_selected};
+use crate::load::configured_names::{ConfiguredNames, note_definitions, without_selected};
 use crate::origin::Origin;
 use crate::reader::ConfigReader;
 use crate::record::{self, RecordSettings};
@@ -44,7 +44,7 @@ impl ConfigReader<'_> {
             self.check_records(&mut list.records);
 
             if let Origin::Argument(_) = layer.location.origin() {
-                note_overridden_entries(&mut list.records, &below.records);
+                note_definitions(&mut list.records, &below.records);
                 unselected = without_selected(below.records, &list.records);
             }
         }

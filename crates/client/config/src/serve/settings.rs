@@ -12,6 +12,7 @@ use dynflare_core::address::Prefix;
 use dynflare_core::name::DomainName;
 use dynflare_net::http_server::client_address::ForwardingMethod;
 use dynflare_net::secret::Secret;
+use dynflare_net::suggest;
 use dynflare_server_settings::database_url;
 use dynflare_server_settings::{
     DnsKeyOptions, ServeLimits, ServeSecondarySettings, ServeTlsSettings,
@@ -58,7 +59,7 @@ declare_keys! {
                       for other machines, unless the URL ends with `?sslmode=disable`",
     }
     dns: Vec<SocketAddr> {
-        parse: |value| value.socket_addresses(&["[::]:53"]),
+        parse: |value| socket_addresses(value, &["[::]:53"]),
         default: "none",
         description: "addresses of the name server (UDP and TCP), such as `[::]:53`",
     }
@@ -84,7 +85,7 @@ declare_keys! {
         description: "limits for connections and requests: the table `[serve.limits]`",
     }
     listen: Vec<SocketAddr> {
-        parse: |value| value.socket_addresses(&["127.0.0.1:8053"]),
+        parse: |value| socket_addresses(value, &["127.0.0.1:8053"]),
         default: "127.0.0.1:8053, [::1]:8053",
         description: "addresses of the web server for echo requests and updates (default: \
                       `127.0.0.1:8053` and `[::1]:8053`); addresses other than loopback require \
@@ -104,13 +105,13 @@ declare_keys! {
                       `[serve.secondaries.NAME]`",
     }
     status: Vec<SocketAddr> {
-        parse: |value| value.socket_addresses(&["127.0.0.1:9354"]),
+        parse: |value| socket_addresses(value, &["127.0.0.1:9354"]),
         default: "none",
         description: "addresses for /healthz and /metrics, without authentication, such as \
                       `127.0.0.1:9354`",
     }
     stun: Vec<SocketAddr> {
-        parse: |value| value.socket_addresses(&["[::]:3478"]),
+        parse: |value| socket_addresses(value, &["[::]:3478"]),
         default: "none",
         description: "addresses of the STUN server (UDP and TCP), such as `[::]:3478`",
     }
@@ -189,4 +190,20 @@ fn read_database(
 fn parse_address(value: &LocatedValue) -> Result<IpAddr, Diagnostic> {
     let text = value.trimmed_text()?;
     text.parse().map_err(|_| value.error(format!("`{text}` is not an IP address")))
+}
+
+/// A list of addresses with ports. The hint contains the examples.
+fn socket_addresses(
+    value: &LocatedValue,
+    examples: &[&str],
+) -> Result<Vec<SocketAddr>, Diagnostic> {
+    let parse = |item: &LocatedValue| {
+        let text = item.trimmed_text()?;
+        text.parse().map_err(|_| {
+            let message = format!("expected an address and a port, found `{text}`");
+            let examples = suggest::quoted_alternatives(examples.iter().copied());
+            item.error(message).with_hint(format!("write it like {examples}"))
+        })
+    };
+    value.list(parse)
 }

@@ -74,6 +74,7 @@ impl Daemon {
             version: path.and_then(|path| files.get(path)).map(str::to_owned),
             records_override: self.settings.records_override.clone(),
             credential_overrides: self.settings.credential_overrides.clone(),
+            listen_override: self.settings.listen_override(),
             restart_reason: self.settings.restart_reason.clone(),
             files,
         };

@@ -54,6 +54,11 @@ pub(super) async fn prepare(
         return Ok(edit);
     }
 
+    if arguments.listen.is_some()
+        && let Some(variable) = settings.listen_override()
+    {
+        edit.note(format!("the saved value of `--listen` only applies without {variable}"));
+    }
     note_addresses(&mut edit)?;
     note_unusable_addresses(&mut edit, &settings.page_addresses(), &earlier_addresses);
     if let Some(note) = settings.open_routes_note() {

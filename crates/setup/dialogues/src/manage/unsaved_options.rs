@@ -2,7 +2,9 @@
 
 use crate::manage::EditCommand;
 use crate::terminal::{TerminalSession, require_yes};
-use dynflare_config::{ConfigArguments, Settings};
+use dynflare_config::record::is_record_option;
+use dynflare_config::{ConfigArguments, RecordSelector, RecordSettings, Settings};
+use dynflare_core::record_notation::split_options;
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_messages::problem::Problem;
@@ -15,21 +17,32 @@ struct UnsavedOption {
     key: &'static str,
     /// The name of the setting in `dynflare config`.
     row: &'static str,
-    /// Whether a record with `source` has no use for it.
-    is_for_pool: bool,
 }
 
 const OPTIONS: [UnsavedOption; 9] = [
-    UnsavedOption { option: "--source", key: "pool", row: "pool", is_for_pool: true },
-    UnsavedOption { option: "--panel", key: "panel", row: "panel", is_for_pool: true },
-    UnsavedOption { option: "--quorum", key: "quorum", row: "quorum", is_for_pool: true },
-    UnsavedOption { option: "--rule", key: "rule", row: "rule", is_for_pool: true },
-    UnsavedOption { option: "--allow", key: "allow", row: "allow", is_for_pool: true },
-    UnsavedOption { option: "--deny", key: "deny", row: "deny", is_for_pool: false },
-    UnsavedOption { option: "--privacy", key: "privacy", row: "privacy", is_for_pool: false },
-    UnsavedOption { option: "--owner", key: "owner", row: "owner_mark", is_for_pool: false },
-    UnsavedOption { option: "--ca-file", key: "ca_file", row: "ca_file", is_for_pool: false },
+    UnsavedOption { option: "--source", key: "pool", row: "pool" },
+    UnsavedOption { option: "--panel", key: "panel", row: "panel" },
+    UnsavedOption { option: "--quorum", key: "quorum", row: "quorum" },
+    UnsavedOption { option: "--rule", key: "rule", row: "rule" },
+    UnsavedOption { option: "--allow", key: "allow", row: "allow" },
+    UnsavedOption { option: "--deny", key: "deny", row: "deny" },
+    UnsavedOption { option: "--privacy", key: "privacy", row: "privacy" },
+    UnsavedOption { option: "--owner", key: "owner", row: "owner_mark" },
+    UnsavedOption { option: "--ca-file", key: "ca_file", row: "ca_file" },
 ];
+
+/// The settings for which a record with its own `source` has no use.
+const VOTE: [&str; 4] = ["pool", "panel", "quorum", "rule"];
+
+/// What a task writes to DNS.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum TaskWrites {
+    /// Its names are paused.
+    Nothing,
+    /// The addresses from the `source` of its names.
+    OwnSources,
+    PublicAddress,
+}
 
 /// Warns about the options that differ from the configuration, and asks whether to continue.
 pub(super) async fn warn(
@@ -46,8 +59,22 @@ pub(super) async fn warn(
     // The command itself reports an invalid configuration.
     let with_options = load(arguments, terminal);
     let saved = load(&arguments.only_file(), terminal);
+
+    let writes = find_writes(command, saved.as_deref());
+    let is_unused = |option: &mut &UnsavedOption| match writes {
+        TaskWrites::Nothing => true,
+        TaskWrites::OwnSources => VOTE.contains(&option.key),
+        TaskWrites::PublicAddress => false,
+    };
+    let unused: Vec<_> = unsaved.extract_if(.., is_unused).collect();
+    if !unused.is_empty() {
+        let options = quoted_list(unused.iter().map(|unused| unused.option));
+        let note = Problem::note(format!("this change does not use {options}"));
+        terminal.invocation.note_ignored_word(&note);
+    }
+
     if let (Some(with_options), Some(saved)) = (&with_options, &saved) {
-        unsaved.retain(|option| values(with_options, option.row) != values(saved, option.row));
+        unsaved.retain(|option| differs(option, arguments, with_options, saved));
     }
     if unsaved.is_empty() {
         return Ok(());
@@ -69,9 +96,58 @@ fn load(arguments: &ConfigArguments, terminal: &TerminalSession<'_>) -> Option<A
     ConfigDraft::open(terminal.environment, arguments).ok()?.settings_without_secrets().ok()
 }
 
-fn values<'s>(settings: &'s Settings, name: &str) -> Vec<&'s str> {
-    let rows = settings.effective().iter().filter(|row| row.name == name);
-    rows.map(|row| row.value.as_str()).collect()
+/// What the command writes for the most demanding of its names.
+fn find_writes(command: EditCommand<'_>, saved: Option<&Settings>) -> TaskWrites {
+    let (options, names): (Vec<&String>, Vec<&String>) = match command {
+        EditCommand::Add(add) => add.names.iter().partition(|word| is_record_option(word)),
+        EditCommand::Set(set) => (set.options.iter().collect(), vec![&set.name]),
+        _ => return TaskWrites::Nothing,
+    };
+
+    let of_name = |name: &String| {
+        let own = split_options(name).1.split('&');
+        let given: Vec<&str> = own.chain(options.iter().map(|word| word.as_str())).collect();
+        let value = |start: &str| given.iter().find_map(|option| option.strip_prefix(start));
+
+        let selector = RecordSelector::parse(name);
+        let records = saved.into_iter().flat_map(Settings::all_records);
+        let records: Vec<_> = records.filter(|record| selector.selects(record)).collect();
+        let all =
+            |has: fn(&&RecordSettings) -> bool| !records.is_empty() && records.iter().all(has);
+
+        if value("paused=").map_or_else(|| all(|record| record.is_paused), |value| value == "true")
+        {
+            TaskWrites::Nothing
+        } else if value("source=")
+            .map_or_else(|| all(|record| record.source.is_some()), |value| !value.is_empty())
+        {
+            TaskWrites::OwnSources
+        } else {
+            TaskWrites::PublicAddress
+        }
+    };
+    names.into_iter().map(of_name).max().unwrap_or(TaskWrites::Nothing)
+}
+
+/// Whether an option has another value than the configuration.
+fn differs(
+    option: &UnsavedOption,
+    arguments: &ConfigArguments,
+    with_options: &Settings,
+    saved: &Settings,
+) -> bool {
+    let shown = |settings: &Settings| -> Vec<String> {
+        let rows = settings.effective().iter().filter(|row| row.name == option.row);
+        rows.map(|row| row.value.clone()).collect()
+    };
+
+    // The row of a source leaves out the query of its URL.
+    let has_query = option.key == "pool" && sources(arguments).iter().any(|url| url.contains('?'));
+    has_query || shown(with_options) != shown(saved)
+}
+
+fn sources(arguments: &ConfigArguments) -> &[String] {
+    arguments.values().find(|(key, _)| *key == "pool").map_or(&[], |(_, sources)| sources)
 }
 
 /// The lasting form of the options.
@@ -84,14 +160,20 @@ fn hint(unsaved: &[&UnsavedOption], arguments: &ConfigArguments) -> String {
         return format!("{} instead", set(unsaved));
     }
 
-    // Other sources can contain a secret, and need a table of their own.
-    let sources = arguments.values().find(|(key, _)| *key == "pool").map(|(_, sources)| sources);
-    let source = match sources {
-        Some([source]) if source.starts_with("interface:") => source,
-        _ => return format!("{} instead, or write `source=…` after the name", set(unsaved)),
+    let source = match sources(arguments) {
+        [source] if source.starts_with("interface:") || source.starts_with("static:") => source,
+        _ => {
+            return format!(
+                "{} instead; for only this name, put the source into a table `[sources.TABLE]`, \
+                 and write `source=TABLE` after the name",
+                set(unsaved)
+            );
+        }
     };
 
-    let others: Vec<_> = unsaved.iter().copied().filter(|option| !option.is_for_pool).collect();
+    // These sources may report a private address.
+    let is_needed = |option: &&UnsavedOption| !VOTE.contains(&option.key) && option.key != "allow";
+    let others: Vec<_> = unsaved.iter().copied().filter(is_needed).collect();
     let more = if others.is_empty() { String::new() } else { format!(", and {}", set(&others)) };
     format!("write `source={source}` after the name instead{more}")
 }

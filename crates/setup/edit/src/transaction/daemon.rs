@@ -50,13 +50,32 @@ impl Transaction<'_> {
         Err(EditError::failed(&format!("{daemon} would ignore this change"), &cause, Some(&hint)))
     }
 
-    /// Lets the daemon load the files, and fails unless it accepts them. Returns a note if it
-    /// cannot be asked.
-    pub(super) async fn wait_for_daemon(&self) -> Result<Option<String>, EditError> {
+    /// Lets the daemon load the files, and fails unless it accepts them. Returns what the user
+    /// must know about it.
+    pub(super) async fn wait_for_daemon(&self) -> Result<Vec<String>, EditError> {
         let config =
             reload_daemon(self.settings.state_dir.value.as_deref(), &self.edit.draft.path).await;
         self.check_overrides(&config)?;
-        confirm_change(&config, self.edit.kind)
+
+        let mut notes = Vec::from_iter(self.other_page_note(&config));
+        notes.extend(confirm_change(&config, self.edit.kind)?);
+        Ok(notes)
+    }
+
+    /// The note if the page of the daemon is not where this command says.
+    fn other_page_note(&self, config: &DaemonConfig) -> Option<String> {
+        let DaemonConfig::Active(status) = config else { return None };
+        let origin = status.listen_override.as_ref()?;
+        let is_known = self.settings.listen_override().as_ref() == Some(origin);
+        if self.edit.kind != TaskKind::PagePassword || is_known {
+            return None;
+        }
+
+        let daemon = Installation::current().daemon_name();
+        Some(format!(
+            "{daemon} takes the address of the page from {origin}, and not from the file; to \
+             change that, start it without {origin}"
+        ))
     }
 }
 

@@ -200,7 +200,7 @@ fn note_left_over_time(record: RoundRecord, event: &mut RecordEvent) {
         | RecordOutcome::Guarded(..)
         | RecordOutcome::Failed(..)
         | RecordOutcome::Unconfirmed(..) => {
-            record.context.note(|state| state.note_values_current(&key))
+            record.context.note(|state| state.note_values_current(&key));
         }
     }
 }
