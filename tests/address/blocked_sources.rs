@@ -86,6 +86,8 @@ async fn a_missing_aaaa_record_is_no_failure_on_a_machine_without_ipv6() {
             "--config".as_ref(),
             config.as_os_str(),
         ])
+        .env_clear()
+        .env("PATH", "/usr/bin:/bin")
         .env("CLOUDFLARE_API_TOKEN", TOKEN)
         .env("STATE_DIRECTORY", lab.folder.path().join("state"))
         .output()

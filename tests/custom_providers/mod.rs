@@ -35,6 +35,8 @@ async fn dynflare(folder: &Folder, command: &str, config: &str) -> (i32, String)
         .arg(command)
         .arg("--config")
         .arg(file)
+        .env_clear()
+        .env("PATH", "/usr/bin:/bin")
         .output()
         .await
         .expect("the program starts");

@@ -101,7 +101,11 @@ async fn update(kind: Kind, settings: &str) -> (String, String) {
     std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o600))
         .expect("the test owns the file");
     let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
-    command.arg("--config").arg(file).env("STATE_DIRECTORY", folder.path().join("state"));
+    command
+        .arg("--config")
+        .arg(file)
+        .env_clear()
+        .env("STATE_DIRECTORY", folder.path().join("state"));
     let output = run(command).await.unwrap_or_else(std::convert::identity);
     (records.text(), output)
 }

@@ -305,6 +305,7 @@ async fn dynflare_updates_a_name_with_a_password_or_a_token() {
             command
                 .arg("--config")
                 .arg(file)
+                .env_clear()
                 .env("STATE_DIRECTORY", stage.folder.path().join(run_of));
             run(command).await
         };
