@@ -369,7 +369,7 @@ pub fn parse_for(
         (false, _) => DetailLevel::Verbose,
     };
 
-    let mut ignored_words = general_notes(&given, is_at_terminal);
+    let mut ignored_words = given.general_notes(is_at_terminal);
     ignored_words.extend(ignored_words::for_own_options(&command).into_iter().map(Problem::note));
     let is_quiet = global.quiet && given.row.uses("quiet");
     let shows_ignored_words =
@@ -379,7 +379,7 @@ pub fn parse_for(
     let (command, names) = with_service_target(command, names, &mut ignored_words)
         .map_err(|message| EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)))?;
     let mut arguments = arguments(global, &command, names);
-    arguments.replaced_lists = replaced_lists(&given);
+    arguments.replaced_lists = given.replaced_lists();
 
     let invocation = Invocation {
         arguments,
@@ -391,34 +391,6 @@ pub fn parse_for(
         shows_ignored_words,
     };
     Ok(ParsedArguments { command, invocation })
-}
-
-/// The notes about the general options that the command does not use, or that lose against others.
-fn general_notes(given: &GivenWords, is_at_terminal: bool) -> Vec<Problem> {
-    let (mut unused, used): (Vec<_>, Vec<_>) =
-        given.general_options.iter().partition(|option| given.row.ignores(&option.id));
-    if !is_at_terminal {
-        // It shows these notes.
-        unused.retain(|option| option.id != "verbose");
-    }
-    let unused = unused.iter().map(|option| option.name.as_str()).collect_vec();
-    let mut notes = Vec::from_iter(ignored_words::for_unused_options(given.command, &unused));
-
-    for option in used.iter().filter(|option| option.is_replaced && !option.is_list) {
-        notes.push(Problem::note(format!("`{}` before the command is ignored", option.name)));
-    }
-    if ["verbose", "quiet"].iter().all(|id| used.iter().any(|option| option.id == *id)) {
-        notes.push(Problem::note("`--verbose` has no effect beside `--quiet`"));
-    }
-    notes
-}
-
-/// The repeatable options whose values after the command replace those before it, so that they
-/// override an alias. Only `--deny` keeps all.
-fn replaced_lists(given: &GivenWords) -> Vec<String> {
-    let lists = given.general_options.iter().filter(|option| option.is_list && option.id != "deny");
-    let replaced = lists.filter(|option| option.is_replaced && given.row.uses(&option.id));
-    replaced.map(|option| option.name.clone()).collect()
 }
 
 /// Whether a command changes records or files, and cannot show that instead.

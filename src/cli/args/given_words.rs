@@ -2,8 +2,11 @@
 //! names.
 
 use crate::cli::general_options::CommandOptions;
+use crate::cli::ignored_words;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command};
+use dynflare_messages::problem::Problem;
+use itertools::Itertools;
 use std::ffi::{OsStr, OsString};
 
 /// The words of a command line.
@@ -11,20 +14,20 @@ pub(super) struct GivenWords {
     /// The command with its parents, and with an option that changes what it does.
     pub(super) command: &'static str,
     pub(super) row: &'static CommandOptions,
-    pub(super) general_options: Vec<GivenOption>,
+    general_options: Vec<GivenOption>,
     /// The words that are meant as DNS names.
     pub(super) names: Vec<String>,
 }
 
 /// A general option on the command line.
-pub(super) struct GivenOption {
-    pub(super) id: String,
+struct GivenOption {
+    id: String,
     /// With its dashes.
-    pub(super) name: String,
+    name: String,
     /// Whether it may be repeated.
-    pub(super) is_list: bool,
+    is_list: bool,
     /// Whether its values after the command replace others before it.
-    pub(super) is_replaced: bool,
+    is_replaced: bool,
 }
 
 impl GivenWords {
@@ -63,6 +66,35 @@ impl GivenWords {
                 .collect(),
             names: names(command, own, &path),
         }
+    }
+
+    /// The notes about the general options that are unused, or that lose against others.
+    pub(super) fn general_notes(&self, is_at_terminal: bool) -> Vec<Problem> {
+        let (mut unused, used): (Vec<_>, Vec<_>) =
+            self.general_options.iter().partition(|option| self.row.ignores(&option.id));
+        if !is_at_terminal {
+            // Without a terminal, `-v` has the effect of showing these notes.
+            unused.retain(|option| option.id != "verbose");
+        }
+        let unused = unused.iter().map(|option| option.name.as_str()).collect_vec();
+        let mut notes = Vec::from_iter(ignored_words::for_unused_options(self.command, &unused));
+
+        for option in used.iter().filter(|option| option.is_replaced && !option.is_list) {
+            notes.push(Problem::note(format!("`{}` before the command is ignored", option.name)));
+        }
+        if ["verbose", "quiet"].iter().all(|id| used.iter().any(|option| option.id == *id)) {
+            notes.push(Problem::note("`--verbose` has no effect beside `--quiet`"));
+        }
+        notes
+    }
+
+    /// The repeatable options whose values after the command replace those before it, so that they
+    /// override an alias. Only `--deny` keeps all.
+    pub(super) fn replaced_lists(&self) -> Vec<String> {
+        let lists =
+            self.general_options.iter().filter(|option| option.is_list && option.id != "deny");
+        let replaced = lists.filter(|option| option.is_replaced && self.row.uses(&option.id));
+        replaced.map(|option| option.name.clone()).collect()
     }
 }
 

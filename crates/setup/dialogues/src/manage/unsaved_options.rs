@@ -9,6 +9,7 @@ use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_messages::problem::Problem;
 use dynflare_net::suggest::quoted_list;
+use itertools::Itertools as _;
 use std::sync::Arc;
 
 /// A general option, and the setting that lasts.
@@ -104,29 +105,40 @@ fn find_writes(command: EditCommand<'_>, saved: Option<&Settings>) -> TaskWrites
         _ => return TaskWrites::Nothing,
     };
 
+    let records = saved.into_iter().flat_map(Settings::all_records);
+    let by_name = records.into_group_map_by(|record| record.name().as_str());
+
     let of_name = |name: &String| {
-        let own = split_options(name).1.split('&');
-        let given: Vec<&str> = own.chain(options.iter().map(|word| word.as_str())).collect();
-        let value = |start: &str| given.iter().find_map(|option| option.strip_prefix(start));
-
         let selector = RecordSelector::parse(name);
-        let records = saved.into_iter().flat_map(Settings::all_records);
-        let records: Vec<_> = records.filter(|record| selector.selects(record)).collect();
-        let all =
-            |has: fn(&&RecordSettings) -> bool| !records.is_empty() && records.iter().all(has);
+        let mut configured = by_name.get(selector.name.as_str()).cloned().unwrap_or_default();
+        configured.retain(|record| selector.selects(record));
 
-        if value("paused=").map_or_else(|| all(|record| record.is_paused), |value| value == "true")
-        {
-            TaskWrites::Nothing
-        } else if value("source=")
-            .map_or_else(|| all(|record| record.source.is_some()), |value| !value.is_empty())
-        {
-            TaskWrites::OwnSources
-        } else {
-            TaskWrites::PublicAddress
-        }
+        let mut given = split_options(name).1.split('&').collect_vec();
+        given.extend(options.iter().map(|word| word.as_str()));
+        writes_for_name(&given, &configured)
     };
     names.into_iter().map(of_name).max().unwrap_or(TaskWrites::Nothing)
+}
+
+/// The `given` options, such as `paused=true`, replace those of the configured records.
+fn writes_for_name(given: &[&str], configured: &[&RecordSettings]) -> TaskWrites {
+    let value = |start: &str| given.iter().find_map(|option| option.strip_prefix(start));
+    let is_known = !configured.is_empty();
+
+    let is_paused = match value("paused=") {
+        Some(value) => value == "true",
+        None => is_known && configured.iter().all(|record| record.is_paused),
+    };
+    let has_source = match value("source=") {
+        Some(value) => !value.is_empty(),
+        None => is_known && configured.iter().all(|record| record.source.is_some()),
+    };
+
+    match (is_paused, has_source) {
+        (true, _) => TaskWrites::Nothing,
+        (false, true) => TaskWrites::OwnSources,
+        (false, false) => TaskWrites::PublicAddress,
+    }
 }
 
 /// Whether an option has another value than the configuration.
