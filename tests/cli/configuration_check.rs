@@ -51,7 +51,7 @@ async fn the_hint_for_several_accounts_only_has_entries_that_work() {
 
     for (name, entries) in [
         ("home.example.com", "`cloudflare:home.example.com`\n"),
-        ("home.duckdns.org", "`cloudflare:home.duckdns.org` or `duckdns:home.duckdns.org`\n"),
+        ("home.duckdns.org", "`duckdns:home.duckdns.org`\n"),
     ] {
         let ran = run(&["check", name], &[DUCKDNS]).await.exits(2);
         assert!(ran.stderr.contains(&format!("in front of the name: {entries}")), "{ran:?}");

@@ -128,6 +128,8 @@ async fn explains_in_two_lines_how_to_set_credentials() {
     );
     let tokens = [("CLOUDFLARE_API_TOKEN", TOKEN), ("DUCKDNS_TOKEN", "a-b-c")];
     let tokens = tokens.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
-    let ran = program(vec!["home.example.org".to_owned()], tokens).await.exits(2);
-    assert!(ran.stderr.ends_with("the name: `cloudflare:home.example.org`\n"), "{ran:?}");
+    for (name, account) in [("home.example.org", "cloudflare"), ("home.duckdns.org", "duckdns")] {
+        let ran = program(vec![name.to_owned()], tokens.clone()).await.exits(2);
+        assert!(ran.stderr.ends_with(&format!("the name: `{account}:{name}`\n")), "{ran:?}");
+    }
 }

@@ -107,7 +107,14 @@ impl ConfigReader<'_> {
                 update_url::unsupported_name_reason(info.id, record.name()).is_none()
             })
         };
-        let suitable = accounts.iter().copied().filter(supports_name).collect_vec();
+        let owns_domain = |account: &&str| {
+            let zones = self.layers.provider(account).map(ProviderInfo::own_zones);
+            zones.is_some_and(|zones| record.name().longest_zone(&zones).is_some())
+        };
+        let mut suitable = accounts.iter().copied().filter(supports_name).collect_vec();
+        if suitable.iter().any(owns_domain) {
+            suitable.retain(owns_domain);
+        }
 
         let list = |accounts: &[&str]| {
             let described = accounts.iter().map(|account| self.describe_account(account));
