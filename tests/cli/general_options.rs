@@ -3,7 +3,7 @@
 
 use crate::cli::terminal::at_terminal;
 use crate::support::daemon::Daemon;
-use crate::support::lab::{Lab, TOKEN, program};
+use crate::support::lab::{Lab, OPERATED, TOKEN, program};
 use crate::tasks::everyday::Home;
 use crate::tasks::init::talk;
 use dynflare::cli::args::clap_command;
@@ -145,7 +145,8 @@ async fn add_and_set_warn_about_options_that_later_checks_lack() {
     let ran = home.run(&["set", "home.example.org", "ttl=120", "--deny", "192.0.2.0/24"]).await;
     assert!(ran.exits(0).stderr.contains("`--deny` is not saved"));
 
-    let same = ["set", "home.example.org", "ttl=60", "--privacy", "open", "--deadline", "20s"];
+    let mut same = vec!["set", "home.example.org", "ttl=60", "--privacy", "open"];
+    same.extend(OPERATED.iter().rev().flat_map(|id| ["--source", id]));
     assert!(!home.run(&same).await.exits(0).stderr.contains("not saved"));
 }
 

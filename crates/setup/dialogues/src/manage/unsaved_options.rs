@@ -10,6 +10,7 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_messages::problem::Problem;
 use dynflare_net::suggest::quoted_list;
 use itertools::Itertools as _;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// A general option, and the setting that lasts.
@@ -148,14 +149,20 @@ fn differs(
     with_options: &Settings,
     saved: &Settings,
 ) -> bool {
-    let shown = |settings: &Settings| -> Vec<String> {
+    if option.key == "pool" {
+        let ids = |settings: &Settings| -> BTreeSet<String> {
+            settings.pool.value.iter().map(|source| source.id.clone()).collect()
+        };
+        // The identifier of a source leaves out the query of its URL.
+        let has_query = sources(arguments).iter().any(|url| url.contains('?'));
+        return has_query || ids(with_options) != ids(saved);
+    }
+
+    let shown = |settings: &Settings| -> BTreeSet<String> {
         let rows = settings.effective().iter().filter(|row| row.name == option.row);
         rows.map(|row| row.value.clone()).collect()
     };
-
-    // The row of a source leaves out the query of its URL.
-    let has_query = option.key == "pool" && sources(arguments).iter().any(|url| url.contains('?'));
-    has_query || shown(with_options) != shown(saved)
+    shown(with_options) != shown(saved)
 }
 
 fn sources(arguments: &ConfigArguments) -> &[String] {
