@@ -52,6 +52,20 @@ async fn has_a_new_address_that_the_provider_already_had() {
 }
 
 #[tokio::test]
+async fn does_not_repeat_what_a_command_has_written() {
+    let mut daemon = start(correct_record().await, "");
+    daemon.shows("up to date: 1 name").await;
+
+    daemon.task(&["add", "nas.example.org"]).await.exits(0);
+    daemon.shows("up to date: 2 names").await;
+
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+    daemon.signal(Signal::USR1);
+    let first = daemon.says("nas.example.org").await;
+    assert!(first.contains("203.0.113.7 -> 203.0.113.8"), "{first}");
+}
+
+#[tokio::test]
 async fn has_the_end_of_a_brief_error_that_the_history_lacks() {
     let lab = correct_record().await;
     lab.cloudflare.fail_next(RequestFilter::Read, ScriptedFailure::html(502, "Bad Gateway"));

@@ -76,6 +76,17 @@ impl Daemon {
         program(all, vec![("STATE_DIRECTORY".to_owned(), self.state.display().to_string())]).await
     }
 
+    /// The same with the configuration and the token of the daemon.
+    pub(crate) async fn task(&self, arguments: &[&str]) -> Ran {
+        let config = self.lab.folder.path().join("dynflare.toml").display().to_string();
+        let all = [arguments, &["--config", &config]].concat();
+        let variables = vec![
+            ("CLOUDFLARE_API_TOKEN".to_owned(), TOKEN.to_owned()),
+            ("STATE_DIRECTORY".to_owned(), self.state.display().to_string()),
+        ];
+        program(all.into_iter().map(str::to_owned).collect(), variables).await
+    }
+
     /// Returns the output of `dynflare status` as soon as it contains `wanted`. Fails after a
     /// minute without it.
     pub(crate) async fn shows(&self, wanted: &str) -> String {

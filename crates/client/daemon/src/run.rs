@@ -47,7 +47,7 @@ use dynflare_report::address_notes;
 use dynflare_report::breakers::describe_open_breaker;
 use dynflare_report::event::{LogEvent, RecordEvent, RecordOutcome};
 use dynflare_report::history_event::HistoryEvent;
-use dynflare_report::status::{DaemonStatus, RoundStatus};
+use dynflare_report::status::{DaemonStatus, RecordState, RoundStatus};
 use dynflare_report::words::pluralize;
 use dynflare_round_setup::note_requester;
 use dynflare_round_setup::{self as round_setup, RoundSetup};
@@ -549,6 +549,7 @@ impl Daemon {
                 &self.settings,
                 &self.cleaner,
             );
+            let had_result = self.recorder.records[record].status.state != RecordState::New;
             let RecordNews { is_new, changes, mut warnings, dns } = self.recorder.note_result(
                 record,
                 &event,
@@ -565,8 +566,9 @@ impl Daemon {
             {
                 self.recorder.note_confirmation(&event.account_rrset_key(), result);
             }
-            // The outcome does not show a new address that the provider already had.
-            if event.outcome.is_unchanged() {
+            // The outcome does not show a new address that the provider already had. Before the
+            // first result, the log has no previous one to correct.
+            if event.outcome.is_unchanged() && had_result {
                 let log_event = |change| (record, LogEvent::Incident(Box::new(change)));
                 self.unreported.extend(changes.iter().cloned().map(log_event));
             }
