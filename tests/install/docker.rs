@@ -276,6 +276,14 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
             "{command}: {shown}"
         );
     }
+
+    // A name that has left the variables is deleted without a restart.
+    host.up(&with_variables().replace("home.example", "renamed.example"));
+    host.wait_for_record("renamed", "11.22.33.46");
+    let (is_removed, shown) =
+        docker.shell("docker exec dynflare dynflare remove variables.example.org --delete-records");
+    assert!(is_removed && shown.contains("deleted") && !shown.contains("restart"), "{shown}");
+
     host.up(&with_variables().replace(TOKEN, &TOKEN.replace("loopback", "mistyped")));
     host.wait_for_log("has expired or is invalid");
     docker.wait_for(

@@ -57,6 +57,13 @@ impl Transaction<'_> {
             reload_daemon(self.settings.state_dir.value.as_deref(), &self.edit.draft.path).await;
         self.check_overrides(&config)?;
 
+        // Both have only variables, and the change is in the state.
+        let draft = &self.edit.draft;
+        if matches!(config, DaemonConfig::OtherFile(None)) && draft.is_new() && !draft.has_changes()
+        {
+            return Ok(Vec::new());
+        }
+
         let mut notes = Vec::from_iter(self.other_page_note(&config));
         notes.extend(confirm_change(&config, self.edit.kind)?);
         Ok(notes)
