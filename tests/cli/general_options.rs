@@ -8,6 +8,7 @@ use crate::tasks::everyday::Home;
 use crate::tasks::init::talk;
 use dynflare::cli::args::clap_command;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 
 const HOME: &str = "records = [\"cloudflare:example.org:A:home\"]";
 
@@ -134,7 +135,7 @@ async fn add_and_set_warn_about_options_that_later_checks_lack() {
 
     // The warning comes before the error that the option causes.
     let ran = home.run(&["add", "lan.example.org", "--source", "interface:lo"]).await.exits(2);
-    let expected = "warning: `--source` is not saved, so later checks may undo this change\n  hint: \
+    let expected = "warning: `--source` replaces the address services, and is not saved\n  hint: \
                     write `source=interface:lo` after the name instead\n";
     assert!(ran.stderr.starts_with(expected), "{ran:?}");
 
@@ -142,12 +143,32 @@ async fn add_and_set_warn_about_options_that_later_checks_lack() {
     assert!(ran.stderr.contains("hint: set `owner` in the configuration instead"), "{ran:?}");
     assert_eq!(home.addresses("nas.example.org"), ["203.0.113.7"]);
 
-    let ran = home.run(&["set", "home.example.org", "ttl=120", "--deny", "192.0.2.0/24"]).await;
-    assert!(ran.exits(0).stderr.contains("`--deny` is not saved"));
+    let own_source = "--source static:203.0.113.9 --panel 1";
+    for (line, warning) in [
+        (format!("add a.example.org {own_source}"), "`--source` and `--panel` are"),
+        (
+            format!("set home.example.org ttl=120 {own_source} --yes"),
+            "`--source` and `--panel` are",
+        ),
+        ("add b.example.org source=static:192.0.2.9 --allow 192.0.2.0/24".into(), "`--allow` is"),
+        ("set nas.example.org comment=dynflare:office --owner office".into(), "`--owner` is"),
+    ] {
+        let ran = home.run(&line.split(' ').collect::<Vec<_>>()).await.exits(0);
+        assert!(ran.stderr.contains(&format!("{warning} not saved")), "{line}: {ran:?}");
+    }
+}
 
-    let mut same = vec!["set", "home.example.org", "ttl=60", "--privacy", "open"];
-    same.extend(OPERATED.iter().rev().flat_map(|id| ["--source", id]));
-    assert!(!home.run(&same).await.exits(0).stderr.contains("not saved"));
+#[tokio::test]
+async fn a_smaller_vote_only_gets_a_warning_if_the_sources_have_not_all_agreed() {
+    let home = Home::new().await;
+    let mut add = vec!["add", "nas.example.org", "--dry-run", "--panel", "3", "--quorum", "2"];
+    add.extend(OPERATED[..3].iter().flat_map(|id| ["--source", id]));
+    home.run(&add).await.exits(0).warns("");
+
+    // The others answer later, so the vote always includes the dissent.
+    home.lab.say(0, "203.0.113.8");
+    (1..3).for_each(|source| home.lab.say_later(source, "203.0.113.7"));
+    assert!(home.run(&add).await.exits(0).stderr.contains("not saved"));
 }
 
 #[tokio::test]
@@ -155,7 +176,10 @@ async fn an_option_that_a_change_does_not_use_is_no_reason_for_a_warning() {
     let home = Home::new().await;
     for (line, option) in [
         ("add lan.example.org source=static:192.168.1.2 --rule plurality", "--rule"),
-        ("set lan.example.org ttl=120 --quorum 2", "--quorum"),
+        ("add nas.example.org source=static:192.168.1.3 --allow 192.168.0.0/16", "--allow"),
+        ("add a.example.org --allow 100.64.0.0/10 --allow 203.0.113.0/24", "--allow"),
+        ("add b.example.org --deny 192.0.2.0/24", "--deny"),
+        ("set lan.example.org ttl=120 --quorum 4", "--quorum"),
         ("set home.example.org paused=true --allow 100.64.0.0/10", "--allow"),
         ("set home.example.org ttl=120 --owner office", "--owner"),
     ] {
@@ -165,8 +189,49 @@ async fn an_option_that_a_change_does_not_use_is_no_reason_for_a_warning() {
         assert!(ran.stderr.contains(&format!("this change does not use `{option}`")), "{ran:?}");
     }
 
-    let ran = home.run(&["set", "home.example.org", "paused=false", "--quorum", "2"]).await;
-    assert!(ran.exits(0).stderr.contains("`--quorum` is not saved"));
+    let ran = home.run(&["set", "home.example.org", "paused=false", "--owner", "office"]).await;
+    assert!(ran.exits(0).stderr.contains("`--owner` is not saved"));
+}
+
+#[tokio::test]
+async fn the_owner_is_not_used_at_a_provider_without_comments() {
+    let home = Home::new().await;
+    let duckdns =
+        TestHttpServer::http(handler(|_| async { reply(200, "OK\n203.0.113.7\n\nUPDATED") })).await;
+    let add = ["add", "myhome.duckdns.org", "--base-url", duckdns.base(), "--owner", "a", "-v"];
+
+    let ran = home.run_with(&add, &[("DUCKDNS_TOKEN", "a-b-c")]).await.exits(0);
+    assert!(ran.stderr.contains("this change does not use `--owner`"), "{ran:?}");
+    assert!(!ran.stderr.contains("not saved"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn an_option_is_not_mentioned_if_later_checks_keep_the_change() {
+    let home = Home::new().await;
+    let same_address = "--source static:203.0.113.7 --panel 1";
+    let same_pool: Vec<_> = OPERATED.iter().rev().map(|id| format!("--source {id}")).collect();
+    for line in [
+        format!("set home.example.org confirm=false {same_address}"),
+        format!("set home.example.org ttl=120 {same_address}"),
+        format!("add home.example.org {same_address}"),
+        format!("add a.example.org --privacy open {}", same_pool.join(" ")),
+        "add b.example.org --quorum 4".to_owned(),
+    ] {
+        let ran = home.run(&line.split(' ').chain(["-v"]).collect::<Vec<_>>()).await.exits(0);
+        assert!(!ran.stderr.contains("`--"), "{line}: {ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_option_that_the_daemon_has_too_gets_no_warning() {
+    let mut daemon = Daemon::start(&["--owner", "office"]).await;
+    daemon.says("203.0.113.7").await;
+
+    for (owner, warns) in [("office", false), ("shop", true)] {
+        let add = ["add", "nas.example.org", "--dry-run", "--owner", owner];
+        let ran = daemon.task(&add).await.exits(0);
+        assert_eq!(ran.stderr.contains("`--owner` is not saved"), warns, "{ran:?}");
+    }
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! The test environment for the real binary: echo sources on loopback, a fake Cloudflare, and only
 //! the environment variables that a test sets.
 
+use dynflare_core::quorum::QuorumTimeouts;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions};
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
@@ -75,6 +76,13 @@ impl Lab {
     /// Makes a source report an address in its own response format.
     pub(crate) fn say(&self, source: usize, address: &str) {
         self.sources[source].set_answer(said(OPERATED[source], address));
+    }
+
+    /// The same, but so late that a further source is asked and answers first.
+    pub(crate) fn say_later(&self, source: usize, address: &str) {
+        let answer = Box::new(said(OPERATED[source], address));
+        self.sources[source]
+            .set_answer(EchoAnswer::After(2 * QuorumTimeouts::default().hedge, answer));
     }
 
     /// The configuration for the test servers, with `more` at the top.

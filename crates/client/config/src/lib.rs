@@ -127,7 +127,7 @@ pub use serve::ServeSettings;
 pub use service_control::ServiceControl;
 #[cfg(unix)]
 pub use service_user::ServiceUser;
-pub use settings::Settings;
+pub use settings::{DECIDING_SETTINGS, DecidingValues, Settings};
 pub use shown_value::EffectiveSetting;
 pub use source_settings::SOURCE_KEYS;
 pub use uplinks::{UPLINK_KEYS, UplinkSettings};

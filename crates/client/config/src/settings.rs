@@ -29,10 +29,17 @@ use dynflare_provider::credential_source::CredentialSource;
 use dynflare_source::Source;
 use dynflare_source::router::events::RouterEventMode;
 use itertools::Itertools;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+
+/// The keys of the settings that decide what a check writes, and that general options can set.
+pub const DECIDING_SETTINGS: [&str; 9] =
+    ["pool", "panel", "quorum", "rule", "allow", "deny", "privacy", "owner", "ca_file"];
+
+/// The values of these settings, by their keys.
+pub type DecidingValues = BTreeMap<String, BTreeSet<String>>;
 
 /// The effective configuration.
 #[derive(Clone, Debug)]
@@ -245,6 +252,18 @@ impl Settings {
     pub fn listen_override(&self) -> Option<String> {
         let origin = &self.general.listen.origin;
         matches!(origin, Origin::Variable(_) | Origin::Argument(_)).then(|| origin.to_string())
+    }
+
+    /// The values of the [`DECIDING_SETTINGS`], in a form that two processes can compare.
+    pub fn deciding_values(&self) -> DecidingValues {
+        let values_of = |key: &str| -> BTreeSet<String> {
+            if key == "pool" {
+                return self.pool.value.iter().map(|source| source.id.clone()).collect();
+            }
+            let name = if key == "owner" { "owner_mark" } else { key };
+            self.rows.iter().filter(|row| row.name == name).map(|row| row.value.clone()).collect()
+        };
+        DECIDING_SETTINGS.into_iter().map(|key| (key.to_owned(), values_of(key))).collect()
     }
 
     /// Whether `listen` has full addresses. Otherwise, the page is only for the own network, and

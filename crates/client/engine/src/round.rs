@@ -39,6 +39,7 @@ pub use address::detection_history::DetectionHistory;
 pub use address::detections::{DetectionPath, DetectionSetup, Uplink};
 use address::detections::{DetectionTasks, RunningDetections};
 pub use address::expected_addresses::ExpectedAddresses;
+pub use address::named_source::accepted_blocks;
 pub use address::review::{LocalNetworkReader, ReviewSetup};
 use address::{breakers, detours};
 use context::RoundContext;

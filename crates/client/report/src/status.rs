@@ -107,6 +107,9 @@ pub struct ConfigStatus {
     /// The variable or argument that sets the address of the page instead of the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub listen_override: Option<String>,
+    /// The settings that decide what it writes. Its arguments can differ from the file.
+    #[serde(default)]
+    pub deciding_values: dynflare_config::DecidingValues,
     /// Why the daemon can only use all of it after a restart.
     pub restart_reason: Option<String>,
     /// All files that were read, including those with secrets.

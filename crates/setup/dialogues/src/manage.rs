@@ -50,6 +50,8 @@ const NOT_CHANGED: &str = "the configuration was not changed";
 struct EarlierAnswers {
     /// Whether a saved account has turned out to be unable to write a new name.
     needs_new_account: bool,
+    /// Whether the options that are not saved have had their warning and their question.
+    has_seen_options: bool,
     /// The names of `add`, with the user's corrections.
     records: Option<Vec<String>>,
     /// The account of `login`.
@@ -78,7 +80,7 @@ async fn change_until_accepted(
     terminal: &TerminalSession<'_>,
     interrupt: &Interrupt,
 ) -> Result<(), EditError> {
-    until_set(interrupt, Box::pin(unsaved_options::warn(command, terminal))).await?;
+    unsaved_options::explain_invalid_source(command, terminal);
 
     let mut answers = EarlierAnswers::default();
     let mut questions = prompt::questions_asked();
@@ -222,7 +224,12 @@ async fn prepare(
     };
 
     edit.draft.check_writable()?;
-    let planned = terminal.review(&mut edit, command.is_confirmed()).await?;
+    let planned = terminal.plan(&mut edit).await?;
+    if !std::mem::replace(&mut answers.has_seen_options, true) {
+        Box::pin(unsaved_options::warn(command, &edit, &planned, terminal)).await?;
+    }
+
+    let planned = terminal.review(&mut edit, planned, command.is_confirmed()).await?;
     Ok((edit, planned))
 }
 

@@ -41,6 +41,7 @@ pub mod signals;
 mod summary;
 pub mod transaction;
 pub mod unconfigured;
+pub mod unsaved_options;
 mod write_test;
 
 use dynflare_command::exit::Exit;

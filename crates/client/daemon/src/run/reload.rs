@@ -75,6 +75,7 @@ impl Daemon {
             records_override: self.settings.records_override.clone(),
             credential_overrides: self.settings.credential_overrides.clone(),
             listen_override: self.settings.listen_override(),
+            deciding_values: self.settings.deciding_values(),
             restart_reason: self.settings.restart_reason.clone(),
             files,
         };

@@ -16,13 +16,13 @@ impl TerminalSession<'_> {
         self.wait("detecting the address and reading the records", edit.plan()).await
     }
 
-    /// Tests a change, and asks about its effects unless it `is_confirmed`.
+    /// Asks about the effects of a change unless it `is_confirmed`. Returns the final plan.
     pub(crate) async fn review(
         &self,
         edit: &mut PreparedEdit,
+        planned: DnsEffect,
         is_confirmed: bool,
     ) -> Result<DnsEffect, EditError> {
-        let planned = self.plan(edit).await?;
         let may_ask = self.may_ask(is_confirmed);
 
         if may_ask

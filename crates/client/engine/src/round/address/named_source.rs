@@ -15,7 +15,7 @@ const PRIVATE_BLOCKS: [&str; 5] =
 
 /// The blocks that are accepted from a named source in addition to `allow`. A private address from
 /// a service or from the router only shows that there is another NAT.
-pub(crate) fn accepted_blocks(source: &Source) -> impl Iterator<Item = Prefix> + use<> {
+pub fn accepted_blocks(source: &Source) -> impl Iterator<Item = Prefix> + use<> {
     let is_local = source.allows_private && !source.is_remote() && !source.is_router();
     let blocks: &[&str] = if is_local { &PRIVATE_BLOCKS } else { &[] };
     blocks.iter().map(|block| block.parse().expect("invariant: the blocks are valid"))
