@@ -104,10 +104,17 @@ pub(super) fn remove_types(
         for entry in &dropped {
             let provider = edit.draft.provider_name(&entry.record.account);
             let RrSetKey { name, rtype } = entry.selected[0].key();
-            edit.note(format!(
-                "if {name} has an {rtype} record, delete it at {provider}; otherwise, some \
-                 visitors get an old address"
-            ));
+            edit.note(if is_deletion {
+                format!(
+                    "if {name} has an {rtype} record, delete it at {provider}; otherwise, some \
+                     visitors get an old address"
+                )
+            } else {
+                format!(
+                    "if {name} has an {rtype} record, it stays at {provider}, and some visitors \
+                     get its address"
+                )
+            });
         }
     }
     removal::keep_shared_records(edit)
