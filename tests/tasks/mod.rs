@@ -10,6 +10,8 @@ pub(crate) mod init;
 mod random;
 #[cfg(target_os = "linux")]
 mod safe_changes;
+#[cfg(unix)]
+mod shared_state;
 #[cfg(target_os = "linux")]
 pub(crate) mod whole_name;
 mod zone_search;

@@ -39,7 +39,7 @@ mod unfinished;
 use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
 #[doc(hidden)]
-pub use other_addresses::{KeptRecord, SeenAddresses};
+pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
 pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
 #[doc(hidden)]
@@ -197,6 +197,11 @@ pub struct SavedState {
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
     kept: BTreeMap<AccountRrSetKey, KeptRecord>,
+    #[cfg_attr(
+        feature = "serde",
+        serde(with = "rows", default, skip_serializing_if = "is_default")
+    )]
+    jobs: BTreeMap<AccountRrSetKey, RecordJob>,
 }
 
 impl SavedState {
@@ -476,6 +481,7 @@ impl SavedState {
         self.waits.retain(|key, _| is_kept(key));
         self.unmanaged.retain(|key, _| is_kept(key));
         self.other_addresses.retain(|key, _| is_kept(key));
+        self.jobs.retain(|key, _| is_kept(key));
     }
 
     /// Removes the state of a record set.
@@ -509,6 +515,7 @@ impl SavedState {
             && self.unmanaged == other.unmanaged
             && self.other_addresses == other.other_addresses
             && self.kept == other.kept
+            && self.jobs == other.jobs
             && self.troubles.has_same_notifications(&other.troubles)
     }
 

@@ -7,6 +7,7 @@
 //! each check has seen. Its table is "Other addresses of a name" in `docs/reference/rules.md`.
 
 pub mod advice;
+mod jobs;
 pub mod saving;
 #[cfg(test)]
 mod tests;
@@ -176,11 +177,13 @@ impl<'a> ConfiguredKeys<'a> {
         matches!(self.settings.records_origin, Origin::Argument(_))
     }
 
-    /// Whether neither the configuration nor a choice of the user covers a record.
+    /// Whether neither the configuration, nor another job, nor a choice of the user covers a
+    /// record.
     fn is_unclaimed(&self, key: &AccountRrSetKey) -> bool {
         !self.listed.contains(&key.key)
             && !self.app_names.contains(&key.key.name)
             && !self.state.is_kept(key)
+            && !self.state.job(key).is_some_and(|job| jobs::is_other(job, self.settings))
     }
 
     /// The records that Dynflare has written, and that are neither configured nor kept.

@@ -116,6 +116,9 @@ impl SavedState {
             Some(kept) => self.note_kept(key, kept.clone()),
             None => self.forget_kept(key),
         }
+
+        self.jobs.remove(key);
+        self.jobs.extend(other.job(key).map(|job| (key.clone(), job.clone())));
     }
 
     /// Applies the changes of details between `before` and `after`.
@@ -124,6 +127,7 @@ impl SavedState {
         apply_changes(&mut self.waits, &before.waits, &after.waits);
         apply_changes(&mut self.other_addresses, &before.other_addresses, &after.other_addresses);
         apply_changes(&mut self.kept, &before.kept, &after.kept);
+        apply_changes(&mut self.jobs, &before.jobs, &after.jobs);
         self.merge_dns(before, after);
 
         for key in before.unmanaged.keys().chain(after.unmanaged.keys()) {

@@ -36,6 +36,19 @@ pub struct KeptRecord {
     pub file: Option<String>,
 }
 
+/// Where the job that has last checked a record lists it. Several jobs can share one state.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]
+pub struct RecordJob {
+    /// The absolute path of its configuration, or `None` for variables and arguments.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub file: Option<String>,
+    /// Whether the record is an argument.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub is_argument: bool,
+}
+
 #[doc(hidden)]
 impl SavedState {
     /// The record sets with such addresses, in order.
@@ -78,5 +91,15 @@ impl SavedState {
     /// Forgets that choice.
     pub fn forget_kept(&mut self, key: &AccountRrSetKey) {
         self.kept.remove(key);
+    }
+
+    /// The job of a record. `None` if only an earlier version has checked it.
+    pub fn job(&self, key: &AccountRrSetKey) -> Option<&RecordJob> {
+        self.jobs.get(key)
+    }
+
+    /// Notes that job.
+    pub fn note_job(&mut self, key: &AccountRrSetKey, job: RecordJob) {
+        self.jobs.insert(key.clone(), job);
     }
 }

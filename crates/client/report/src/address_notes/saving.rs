@@ -1,7 +1,7 @@
-//! Adds to the saved state what the notes need: the addresses that a check has seen, and which
-//! records the user keeps.
+//! Adds to the saved state what the notes need: the addresses that a check has seen, which
+//! job has a record, and which records the user keeps.
 
-use crate::address_notes::{ConfiguredKeys, advice, other_family};
+use crate::address_notes::{ConfiguredKeys, advice, jobs, other_family};
 use crate::event::RecordEvent;
 use crate::history::{self, TaskRemovals};
 use dynflare_config::{Origin, RecordSettings, Settings};
@@ -11,7 +11,7 @@ use dynflare_messages::clean::Cleaner;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Notes the addresses that the event of a configured record shows.
+/// Notes the job of a configured record, and the addresses that its event shows.
 pub fn note_event(
     state: &mut SavedState,
     event: &RecordEvent,
@@ -19,8 +19,14 @@ pub fn note_event(
     settings: &Settings,
     cleaner: &Cleaner,
 ) {
-    let Some(other) = &event.other_addresses else { return };
     let key = event.account_rrset_key();
+    if state.published(&key).is_some()
+        && let Some(job) = jobs::of_record(record, settings)
+    {
+        state.note_job(&key, job);
+    }
+
+    let Some(other) = &event.other_addresses else { return };
     if other.values.is_empty() {
         return state.note_seen_addresses(&key, SeenAddresses::default());
     }
@@ -60,8 +66,7 @@ pub fn note_events(
 
 /// The user's choice to keep a record that this file lacks. `None` stands for variables.
 pub fn kept_record(file: Option<&Path>) -> KeptRecord {
-    let path = file.and_then(|path| std::path::absolute(path).ok());
-    KeptRecord { file: path.map(|path| path.display().to_string()) }
+    KeptRecord { file: file.and_then(jobs::absolute_text) }
 }
 
 /// Forgets what a newly loaded configuration makes outdated.

@@ -1,0 +1,44 @@
+//! Tells a record that has left this configuration from one of another job with the same state.
+//!
+//! Two jobs that both have their records in variables look like one job whose variables have
+//! changed. Their records keep the note, whose hint allows for that.
+
+use dynflare_config::record::RecordDefinition;
+use dynflare_config::{Origin, RecordSettings, Settings};
+use dynflare_core::saved_state::RecordJob;
+use std::path::Path;
+
+/// The job that has this record. `None` if an argument only selects it from the configuration.
+pub(super) fn of_record(record: &RecordSettings, settings: &Settings) -> Option<RecordJob> {
+    let job = of_settings(settings);
+    (!job.is_argument || record.definition == RecordDefinition::NewName).then_some(job)
+}
+
+fn of_settings(settings: &Settings) -> RecordJob {
+    let file = match &settings.records_origin {
+        Origin::File { path, .. } => Some(Path::new(&**path)),
+        Origin::Default => settings.config_file(),
+        Origin::Variable(_) | Origin::Argument(_) => None,
+    };
+    RecordJob {
+        file: file.and_then(absolute_text),
+        is_argument: matches!(settings.records_origin, Origin::Argument(_)),
+    }
+}
+
+/// A path as the state has it.
+pub(super) fn absolute_text(path: &Path) -> Option<String> {
+    Some(std::path::absolute(path).ok()?.display().to_string())
+}
+
+/// Whether this is not the job of these settings. A file that is gone was moved, or its job has
+/// ended.
+pub(super) fn is_other(job: &RecordJob, settings: &Settings) -> bool {
+    let own = of_settings(settings);
+    let real_path = |job: &RecordJob| Path::new(job.file.as_ref()?).canonicalize().ok();
+
+    match &job.file {
+        None => *job != own,
+        Some(_) => real_path(job).is_some_and(|path| Some(path) != real_path(&own)),
+    }
+}
