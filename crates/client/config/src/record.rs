@@ -137,7 +137,9 @@ impl RecordSettings {
 
     /// Whether the record contains the public address of this family.
     pub(super) fn needs_pool_for(&self, family: Family) -> bool {
-        self.options.source.is_none() && self.template.families().contains(&family)
+        !self.is_paused
+            && self.options.source.is_none()
+            && self.template.families().contains(&family)
     }
 
     /// Whether the record is written without zone and type, such as `home.example.org`.

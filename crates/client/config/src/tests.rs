@@ -163,6 +163,18 @@ fn subscribes_to_router_events_only_if_the_router_is_a_source_or_the_user_wants_
 }
 
 #[test]
+fn a_paused_record_needs_no_source_of_its_family() {
+    let (settings, _) = good(from_text(
+        "version = 1\n\
+         records = [\"cloudflare:auto:AAAA:a.example.org?paused=true\"]\n\
+         pool = [\"url:http://192.0.2.1/\"]\n\
+         quorum = 1\n\
+         providers.cloudflare.token = \"made-up\"",
+    ));
+    assert_eq!(settings.paused.len(), 1);
+}
+
+#[test]
 fn a_typical_configuration_has_five_lines() {
     let directory = tempfile::tempdir().expect("a temporary folder");
     let token = write_private(&directory, "token", "a-token-of-any-form\n");
