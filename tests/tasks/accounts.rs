@@ -5,7 +5,9 @@ use crate::support::lab::{TOKEN, program};
 use crate::tasks::everyday::{ADDRESS, Home, NEW_TOKEN, ORG_TOKEN};
 use crate::tasks::init::{of_world, world};
 use crate::tasks::safe_changes::assert_says;
-use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
+use dynflare_testkit::cloudflare::{
+    FakePermissions, FakeRecord, FakeZone, RequestFilter, ScriptedFailure,
+};
 use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use rustix::process::{Pid, Signal, kill_process};
@@ -49,6 +51,16 @@ async fn an_address_that_the_user_has_dropped_is_not_sent_again() {
 
     let requests = format!("{:?}", server.take_requests());
     assert!(requests.contains(new) && !requests.contains("fd00"), "{requests}");
+}
+
+#[tokio::test]
+async fn a_move_from_a_write_only_provider_advises_no_command_that_would_fail() {
+    let (home, _server) = home_with_noip().await;
+    home.lab.cloudflare.add_zone(FakeZone::new("example.com"));
+    home.lab.cloudflare.add_token(ORG_TOKEN, FakePermissions::all());
+
+    let ran = home.type_in("add router.example.com --move --provider cloudflare --yes").await;
+    assert_says(&ran.exits(0), "you can only delete them at No-IP");
 }
 
 #[tokio::test]

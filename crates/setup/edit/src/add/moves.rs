@@ -12,7 +12,7 @@ use crate::{EditError, lookup};
 use dynflare_config::{AUTOMATIC_TTL, RecordSettings, supports_option};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::ExistingValues;
-use dynflare_provider::registry::{AttributeKind, ProviderInfo};
+use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -95,12 +95,17 @@ impl EntryMoves {
         let Some(first) = self.records.first() else { return Ok(()) };
 
         let paused = self.records.iter().find(|record| record.is_paused);
-        let next_step = match paused.map(RecordSettings::name) {
-            Some(name) => format!(
+        let previous = edit.draft.provider_of(&first.account);
+        let write_only = previous.filter(|provider| provider.adapter == AdapterKind::Push);
+        let next_step = match (paused.map(RecordSettings::name), write_only) {
+            (Some(name), _) => format!(
                 "{name} is paused, so it only gets records in the new account after `dynflare set \
                  {name} paused=false`"
             ),
-            None => format!(
+            (None, Some(provider)) => {
+                format!("you can only delete them at {}", provider.name)
+            }
+            (None, None) => format!(
                 "to delete them, run `dynflare remove {}:{} --delete-records`",
                 first.account,
                 first.name()
