@@ -218,7 +218,7 @@ impl<'t> Transaction<'t> {
 
         // The user's editor does not take the lock.
         draft.check_unchanged()?;
-        self.save_removed_as_kept();
+        self.save_removed_as_kept()?;
         if draft.has_changes() {
             self.save_files()?;
         }

@@ -1,18 +1,30 @@
 //! Saves which records the user gives up knowingly, so that reports have no note about them.
 
+use crate::EditError;
 use crate::transaction::Transaction;
 use dynflare_command::kick::send_kick;
 use dynflare_core::record::AccountRrSetKey;
+use dynflare_engine::state_file::StateFileWarning;
+use dynflare_net::error::os_error_text;
 use dynflare_report::address_notes::saving::kept_record;
 use std::collections::BTreeSet;
 
 impl Transaction<'_> {
     /// Saves the removed records as kept before the daemon loads a configuration without them.
     /// Those that are deleted later lose their whole state.
-    pub(super) fn save_removed_as_kept(&self) {
-        if self.edit.removes_records() {
-            self.note_kept(&self.edit.removed);
-            self.state.save_file();
+    pub(super) fn save_removed_as_kept(&self) -> Result<(), EditError> {
+        if !self.edit.removes_records() {
+            return Ok(());
+        }
+        self.note_kept(&self.edit.removed);
+
+        let is_only_change = !self.edit.draft.has_changes() && self.edit.deletion.is_none();
+        match self.state.save_file() {
+            Some(StateFileWarning::Unwritable { path, error }) if is_only_change => {
+                let head = format!("cannot save state to {}", path.display());
+                Err(EditError::failed(&head, &os_error_text(&error), None))
+            }
+            _ => Ok(()),
         }
     }
 
