@@ -3,6 +3,7 @@
 use crate::support::lab::program;
 use crate::tasks::everyday::Home;
 use std::fs;
+use tokio::process::Command;
 
 const NOTE: &str = "is not in this configuration, and was last written";
 
@@ -11,7 +12,7 @@ async fn status(home: &Home) -> String {
 }
 
 #[tokio::test]
-async fn a_record_of_another_configuration_gets_no_note_while_that_exists() {
+async fn a_record_of_another_configuration_gets_no_note() {
     let home = Home::new().await;
     let text = home.read("dynflare.toml").replace("home.example.org", "nas.example.org");
     let other = home.lab.folder.file("other.toml", &text);
@@ -19,17 +20,17 @@ async fn a_record_of_another_configuration_gets_no_note_while_that_exists() {
     let update = ["--config", &config, "--state-dir", &state].map(str::to_owned);
     program(update.to_vec(), Vec::new()).await.exits(0);
 
+    // A job can create its file for each run.
+    fs::remove_file(other).expect("a file");
     let shown = status(&home).await;
     assert!(shown.contains("not configured") && !shown.contains(NOTE), "{shown}");
-
-    fs::remove_file(other).expect("a file");
-    assert!(status(&home).await.contains(&format!("nas.example.org A {NOTE}")));
 }
 
 #[tokio::test]
 async fn only_a_name_that_this_configuration_has_had_gets_a_note() {
     let home = Home::new().await;
     let before = home.read("dynflare.toml");
+    std::os::unix::fs::symlink("dynflare.toml", home.path("link.toml")).expect("a folder");
     home.run(&["add", "added.example.org"]).await.exits(0);
     home.run(&["update", "added.example.org", "argument.example.org"]).await.exits(0);
     home.lab.folder.file("dynflare.toml", &before);
@@ -37,6 +38,10 @@ async fn only_a_name_that_this_configuration_has_had_gets_a_note() {
     let shown = status(&home).await;
     assert!(shown.contains(&format!("added.example.org A {NOTE}")), "{shown}");
     assert_eq!(shown.matches(NOTE).count(), 1, "{shown}");
+
+    let words = home.words(&["status"]).into_iter();
+    let linked = words.map(|word| word.replace("dynflare.toml", "link.toml")).collect();
+    assert!(program(linked, Vec::new()).await.stdout.contains(NOTE));
 }
 
 #[tokio::test]
@@ -44,4 +49,20 @@ async fn a_family_that_the_user_keeps_gets_no_advice_to_delete_it() {
     let home = Home::new().await;
     let ran = home.run(&["set", "home.example.org", "type=A", "--keep-records"]).await.exits(0);
     assert!(ran.stderr.contains("AAAA record, it stays at Cloudflare"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn a_removal_that_only_changes_the_state_fails_if_that_cannot_be_saved() {
+    let home = Home::new().await;
+    home.run(&["update", "nas.example.org"]).await.exits(0);
+
+    // Unlike the rights of a folder, this limit also applies to root.
+    let without_files = "trap '' XFSZ; ulimit -f 0; exec \"$0\" \"$@\"";
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-c", without_files, env!("CARGO_BIN_EXE_dynflare")]).env_clear();
+    shell.args(home.words(&["remove", "nas.example.org", "--keep-records"]));
+
+    let output = shell.output().await.expect("there is a shell");
+    assert_eq!((output.status.code(), output.stdout.len()), (Some(1), 0), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stderr).contains("cannot save state"), "{output:?}");
 }

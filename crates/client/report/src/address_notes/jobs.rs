@@ -31,14 +31,10 @@ pub(super) fn absolute_text(path: &Path) -> Option<String> {
     Some(std::path::absolute(path).ok()?.display().to_string())
 }
 
-/// Whether this is not the job of these settings. A file that is gone was moved, or its job has
-/// ended.
+/// Whether this is not the job of these settings. A file can have several paths.
 pub(super) fn is_other(job: &RecordJob, settings: &Settings) -> bool {
     let own = of_settings(settings);
     let real_path = |job: &RecordJob| Path::new(job.file.as_ref()?).canonicalize().ok();
 
-    match &job.file {
-        None => *job != own,
-        Some(_) => real_path(job).is_some_and(|path| Some(path) != real_path(&own)),
-    }
+    *job != own && real_path(job).is_none_or(|path| Some(path) != real_path(&own))
 }
