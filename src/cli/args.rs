@@ -317,7 +317,8 @@ pub fn requested_format(words: &[OsString]) -> OutputFormat {
 
 /// Parses the command line. The first element is the name of the program.
 pub fn parse(words: impl IntoIterator<Item = OsString>) -> Result<ParsedArguments, EarlyExit> {
-    parse_for(words, io::stderr().is_terminal())
+    // A script that reads the output, as with `completions`, runs again without a user.
+    parse_for(words, io::stdout().is_terminal() && io::stderr().is_terminal())
 }
 
 /// The same for a process whose messages go to a terminal, or not.

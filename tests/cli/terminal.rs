@@ -18,6 +18,16 @@ pub(crate) async fn at_terminal(
     arguments: &[&str],
     variables: &[(&str, &str)],
 ) -> Option<(String, i32)> {
+    let line = [&[env!("CARGO_BIN_EXE_dynflare")], arguments].concat();
+    line_at_terminal(columns, &line, variables).await
+}
+
+/// The same for any command line.
+pub(crate) async fn line_at_terminal(
+    columns: u16,
+    line: &[&str],
+    variables: &[(&str, &str)],
+) -> Option<(String, i32)> {
     if !installed(&[PYTHON]) {
         return None;
     }
@@ -25,8 +35,7 @@ pub(crate) async fn at_terminal(
     command
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/at_terminal.py"))
         .arg(columns.to_string())
-        .arg(env!("CARGO_BIN_EXE_dynflare"))
-        .args(arguments)
+        .args(line)
         .env_clear()
         .env("TERM", "xterm-256color")
         .envs(variables.iter().copied())
