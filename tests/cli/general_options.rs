@@ -1,7 +1,7 @@
 //! The general options with the real program: their effects, and what the user learns if they have
 //! none, or none that lasts.
 
-use crate::cli::terminal::at_terminal;
+use crate::cli::terminal::{at_terminal, line_at_terminal};
 use crate::support::daemon::Daemon;
 use crate::support::lab::{Lab, OPERATED, TOKEN, program};
 use crate::tasks::everyday::Home;
@@ -91,6 +91,14 @@ async fn an_unused_option_gets_a_note_at_a_terminal_or_with_verbose_and_the_comm
 
     let Some((shown, code)) = at_terminal(100, &words, &[("NO_COLOR", "1")]).await else { return };
     assert_eq!((shown.matches(note).count(), code), (1, 0), "{shown}");
+}
+
+#[tokio::test]
+async fn a_script_at_a_terminal_that_reads_the_output_gets_no_note() {
+    let script = "text=$(\"$0\" --config a.toml completions bash)";
+    let line = ["/bin/sh", "-c", script, env!("CARGO_BIN_EXE_dynflare")];
+    let Some(result) = line_at_terminal(100, &line, &[]).await else { return };
+    assert_eq!(result, (String::new(), 0));
 }
 
 #[tokio::test]
@@ -223,6 +231,15 @@ async fn an_option_is_not_mentioned_if_later_checks_keep_the_change() {
 }
 
 #[tokio::test]
+async fn an_option_without_which_no_check_could_have_run_gets_no_warning() {
+    let home = Home::new().await;
+    let text = home.read("dynflare.toml").replace("confirm =", "panel = 3\nquorum = 4\nconfirm =");
+    home.lab.folder.file("dynflare.toml", &text);
+
+    home.run(&["add", "nas.example.org", "--panel", "5"]).await.exits(0).warns("");
+}
+
+#[tokio::test]
 async fn an_option_that_the_daemon_has_too_gets_no_warning() {
     let mut daemon = Daemon::start(&["--owner", "office"]).await;
     daemon.says("203.0.113.7").await;
@@ -231,6 +248,36 @@ async fn an_option_that_the_daemon_has_too_gets_no_warning() {
         let add = ["add", "nas.example.org", "--dry-run", "--owner", owner];
         let ran = daemon.task(&add).await.exits(0);
         assert_eq!(ran.stderr.contains("`--owner` is not saved"), warns, "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_command_warns_if_the_daemon_has_options_with_which_it_would_undo_the_change() {
+    let set = ["set", "home.example.org", "ttl=120", "--dry-run"];
+    let add = ["add", "nas.example.org", "--dry-run"];
+    for (options, command, warning) in [
+        ("--source static:203.0.113.9 --panel 1", &set[..], "differ in `pool`,"),
+        ("--source static:203.0.113.7 --panel 1", &add, ""),
+        ("--owner office", &add, "differ in `owner`,"),
+    ] {
+        let mut daemon = Daemon::start(&options.split(' ').collect::<Vec<_>>()).await;
+        daemon.says("created").await;
+        daemon.shows("up to date").await;
+
+        let ran = daemon.task(command).await.exits(0);
+        assert_eq!(ran.stderr.is_empty(), warning.is_empty(), "{ran:?}");
+        assert!(ran.stderr.contains(warning), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn login_warns_if_an_option_gives_the_names_another_address() {
+    let home = Home::new().await;
+    let file = home.path("token").display().to_string();
+    for (source, warns) in [("static:203.0.113.7", false), ("static:203.0.113.9", true)] {
+        let login = ["login", "--token-file", &file, "--source", source, "--panel", "1", "--yes"];
+        let ran = home.run(&login).await.exits(0);
+        assert_eq!(ran.stderr.contains("not saved"), warns, "{ran:?}");
     }
 }
 

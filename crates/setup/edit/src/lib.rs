@@ -24,6 +24,7 @@ pub mod draft;
 pub mod entries;
 mod entry_parts;
 pub mod file_edit;
+pub mod later_checks;
 pub mod login;
 pub mod long_ttl;
 pub mod lookup;
@@ -41,7 +42,6 @@ pub mod signals;
 mod summary;
 pub mod transaction;
 pub mod unconfigured;
-pub mod unsaved_options;
 mod write_test;
 
 use dynflare_command::exit::Exit;

@@ -1,13 +1,13 @@
-//! Warns about general options that decide what `add` or `set` writes, but that later checks lack.
+//! Warns if later checks would undo what a command writes, because they have other options.
 
 use crate::manage::EditCommand;
 use crate::terminal::{TerminalSession, require_yes};
-use dynflare_config::ConfigArguments;
+use dynflare_config::{ConfigArguments, Installation};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::later_checks::{self, OptionEffect};
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
-use dynflare_edit::unsaved_options::{self, OptionEffect, given_sources};
 use dynflare_messages::problem::Problem;
 use dynflare_net::suggest::quoted_list;
 use itertools::Itertools as _;
@@ -24,7 +24,7 @@ pub(super) fn explain_invalid_source(command: EditCommand<'_>, terminal: &Termin
         draft.and_then(|draft| draft.settings_without_secrets()).is_ok()
     };
 
-    if writes_names(command)
+    if matches!(command, EditCommand::Add(_) | EditCommand::Set(_))
         && !given_sources(arguments).is_empty()
         && !is_valid(arguments)
         && is_valid(&arguments.only_file())
@@ -42,10 +42,10 @@ pub(super) async fn warn(
     planned: &DnsEffect,
     terminal: &TerminalSession<'_>,
 ) -> Result<(), EditError> {
-    if !writes_names(command) {
+    if !matches!(command, EditCommand::Add(_) | EditCommand::Set(_) | EditCommand::Login(_)) {
         return Ok(());
     }
-    let effects = unsaved_options::find(edit, planned).await;
+    let effects = later_checks::unsaved_options(edit, planned).await;
     let with_effect = |wanted| {
         effects.iter().filter(|(_, effect)| *effect == wanted).map(|(key, _)| *key).collect_vec()
     };
@@ -57,23 +57,42 @@ pub(super) async fn warn(
     }
 
     let unsaved = with_effect(OptionEffect::Contradicted);
-    if unsaved.is_empty() {
-        return Ok(());
-    }
-    let verb = if unsaved.len() == 1 { "is" } else { "are" };
-    let warning =
-        format!("{} {verb} not saved, so later checks may undo this change", options(&unsaved));
-    let hint = hint(&unsaved, &terminal.invocation.arguments);
-    terminal.output.problem(&Problem::warning(warning).with_hint(hint));
+    let mut of_daemon = later_checks::daemon_differences(edit, planned).await;
+    of_daemon.retain(|key| !unsaved.contains(key));
 
-    if terminal.is_interactive && !command.is_confirmed() && !terminal.is_dry_run() {
+    if !unsaved.is_empty() {
+        terminal.output.problem(&unsaved_warning(&unsaved, &terminal.invocation.arguments));
+    }
+    if !of_daemon.is_empty() {
+        terminal.output.problem(&daemon_warning(&of_daemon));
+    }
+
+    let has_warned = !unsaved.is_empty() || !of_daemon.is_empty();
+    if has_warned && terminal.is_interactive && !command.is_confirmed() && !terminal.is_dry_run() {
         require_yes("Continue anyway?").await?;
     }
     Ok(())
 }
 
-fn writes_names(command: EditCommand<'_>) -> bool {
-    matches!(command, EditCommand::Add(_) | EditCommand::Set(_))
+fn unsaved_warning(keys: &[&str], arguments: &ConfigArguments) -> Problem {
+    let verb = if keys.len() == 1 { "is" } else { "are" };
+    let message =
+        format!("{} {verb} not saved, so later checks may undo this change", options(keys));
+    Problem::warning(message).with_hint(hint(keys, arguments))
+}
+
+fn daemon_warning(keys: &[&str]) -> Problem {
+    let daemon = Installation::current().daemon_name();
+    let settings = quoted_list(keys.iter().copied());
+    let message =
+        format!("{daemon} and this command differ in {settings}, so it may undo this change");
+    Problem::warning(message).with_hint(format!(
+        "give both the same options and variables, or set {settings} only in the configuration"
+    ))
+}
+
+fn given_sources(arguments: &ConfigArguments) -> &[String] {
+    arguments.values().find(|(key, _)| *key == "pool").map_or(&[], |(_, sources)| sources)
 }
 
 /// The options of the settings with these keys.

@@ -1,13 +1,14 @@
-//! Finds out whether later checks would undo a change, because they lack its general options.
+//! Finds out whether later checks would undo a change, because they have other settings.
 //!
-//! The answer follows from the plan. A second round without the options would be more exact, but
+//! The answer follows from the plan. A second round with their settings would be more exact, but
 //! it would ask the services that `--source` or `--privacy` are meant to avoid.
 
+use crate::draft::ConfigDraft;
 use crate::plan::DnsEffect;
 use crate::prepared::PreparedEdit;
 use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
 use dynflare_config::{
-    ConfigArguments, DECIDING_SETTINGS, DecidingValues, RecordSettings, SecretsToRead, Settings,
+    DECIDING_SETTINGS, DecidingValues, RecordSettings, SecretsToRead, Settings, load_text,
 };
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::plan::RecordChange;
@@ -17,7 +18,7 @@ use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::accepted_blocks;
 use dynflare_provider::registry::AttributeKind;
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 /// What it means for a change that later checks lack an option.
@@ -37,25 +38,24 @@ struct PlannedRecord<'p> {
     event: &'p RecordEvent,
     /// Whether this change decides its values: they change, or checks have not written them so far.
     is_decided: bool,
+    /// Whether its provider has comments, which contain the mark of the owner.
+    has_mark: bool,
 }
 
 /// Compares the settings of a change with those of later checks.
 struct OptionComparison<'c> {
-    edit: &'c PreparedEdit,
     given: &'c Settings,
     saved: &'c Settings,
     /// The addresses of this machine, among which an interface source chooses.
     local_addresses: Vec<IpAddr>,
 }
 
-/// The values of `--source`.
-pub fn given_sources(arguments: &ConfigArguments) -> &[String] {
-    arguments.values().find(|(key, _)| *key == "pool").map_or(&[], |(_, sources)| sources)
-}
-
 /// The effect of each option that neither the configuration nor a running daemon has, by the key
 /// of its setting.
-pub async fn find(edit: &PreparedEdit, planned: &DnsEffect) -> Vec<(&'static str, OptionEffect)> {
+pub async fn unsaved_options(
+    edit: &PreparedEdit,
+    planned: &DnsEffect,
+) -> Vec<(&'static str, OptionEffect)> {
     let arguments = &edit.draft.arguments;
     let mut keys: Vec<&str> = DECIDING_SETTINGS.into();
     keys.retain(|key| arguments.values().any(|(given, _)| given == *key));
@@ -70,28 +70,64 @@ pub async fn find(edit: &PreparedEdit, planned: &DnsEffect) -> Vec<(&'static str
 
     let values = given.deciding_values();
     let later = [saved.as_ref().map(Settings::deciding_values), ask_daemon(edit, &given).await];
-    // The identifier of a source leaves out the query of its URL.
-    let has_query = given_sources(arguments).iter().any(|source| source.contains('?'));
-    let is_hidden = |key: &str| key == "pool" && has_query;
-    keys.retain(|key| {
-        is_hidden(key) || later.iter().flatten().all(|later| later.get(*key) != values.get(*key))
-    });
+    keys.retain(|key| later.iter().flatten().all(|later| later.get(*key) != values.get(*key)));
 
-    // No later check works if the configuration is only valid with the options.
+    // If the file has needed the options before, the checks have them. Otherwise, none would work.
     let Some(saved) = &saved else {
+        if !draft.is_new() && !was_valid(&draft) {
+            return Vec::new();
+        }
         return keys.into_iter().map(|key| (key, OptionEffect::Contradicted)).collect();
     };
 
     let snapshot = dynflare_net::interfaces::network_snapshot().unwrap_or_default();
     let local_addresses = snapshot.addresses.iter().map(|local| local.address).collect();
-    let comparison = OptionComparison { edit, given: &given, saved, local_addresses };
-    let records = comparison.records(planned);
+    let comparison = OptionComparison { given: &given, saved, local_addresses };
+    let records = planned_records(edit, planned, &given);
 
     let effect_of = |key| {
-        let effects = records.iter().map(|record| comparison.effect(key, record, is_hidden(key)));
+        let effects = records.iter().map(|record| comparison.effect(key, record));
         effects.max().unwrap_or(OptionEffect::Unused)
     };
     keys.into_iter().map(|key| (key, effect_of(key))).collect()
+}
+
+/// The keys of the settings in which a running daemon differs, so that it would undo the change.
+pub async fn daemon_differences(edit: &PreparedEdit, planned: &DnsEffect) -> Vec<&'static str> {
+    let (Ok(given), Ok(state)) = (edit.draft.settings_without_secrets(), edit.saved_state()) else {
+        return Vec::new();
+    };
+    let mut records = planned_records(edit, planned, &given);
+    records.retain(|record| record.is_decided);
+
+    // Other sources usually see the same address. The state shows which one the daemon sees.
+    let published = state.entries().flat_map(|(_, entry)| &entry.published);
+    let published: BTreeSet<IpAddr> = published.filter_map(|value| value.parse().ok()).collect();
+    let families: BTreeSet<Family> = published.iter().copied().map(Family::of).collect();
+    let is_other =
+        |address: IpAddr| families.contains(&Family::of(address)) && !published.contains(&address);
+
+    let votes = records.iter().flat_map(PlannedRecord::votes);
+    let mut keys = Vec::new();
+    if votes.filter_map(DetectionReport::address).any(is_other) {
+        keys.extend(["pool", "allow", "deny"]);
+    }
+    if records.iter().any(|record| record.has_mark) {
+        keys.push("owner");
+    }
+    if keys.is_empty() {
+        return keys;
+    }
+
+    let own = given.deciding_values();
+    let of_daemon = ask_daemon(edit, &given).await.unwrap_or_default();
+    keys.retain(|key| of_daemon.get(*key).is_some_and(|values| *values != own[*key]));
+    keys
+}
+
+fn was_valid(draft: &ConfigDraft) -> bool {
+    let file = (draft.path.as_path(), &*draft.previous_text());
+    load_text(&draft.environment, &draft.arguments, file, SecretsToRead::None).is_ok()
 }
 
 async fn ask_daemon(edit: &PreparedEdit, settings: &Settings) -> Option<DecidingValues> {
@@ -102,31 +138,45 @@ async fn ask_daemon(edit: &PreparedEdit, settings: &Settings) -> Option<Deciding
     }
 }
 
-impl<'c> OptionComparison<'c> {
-    fn records(&self, planned: &'c DnsEffect) -> Vec<PlannedRecord<'c>> {
-        let by_key: BTreeMap<_, _> =
-            self.given.records.iter().map(|record| (record.account_rrset_key(), record)).collect();
+fn planned_records<'p>(
+    edit: &PreparedEdit,
+    planned: &'p DnsEffect,
+    given: &'p Settings,
+) -> Vec<PlannedRecord<'p>> {
+    let by_key: BTreeMap<_, _> =
+        given.records.iter().map(|record| (record.account_rrset_key(), record)).collect();
 
-        let mut records = Vec::new();
-        for event in planned.events.iter().filter(|event| !event.outcome.is_absent()) {
-            let key = event.account_rrset_key();
-            let Some(settings) = by_key.get(&key) else { continue };
+    let mut records = Vec::new();
+    for event in planned.events.iter().filter(|event| !event.outcome.is_absent()) {
+        let key = event.account_rrset_key();
+        let Some(settings) = by_key.get(&key) else { continue };
 
-            let is_new = self.edit.named.get(&key).is_some_and(|named| !named.keeps_values);
-            let gets_values = matches!(
-                &event.outcome,
-                RecordOutcome::Pending(_, effect) if !effect.added.is_empty()
-            );
-            records.push(PlannedRecord { settings, event, is_decided: is_new || gets_values });
-        }
-        records
+        let is_new = edit.named.get(&key).is_some_and(|named| !named.keeps_values);
+        let gets_values =
+            matches!(&event.outcome, RecordOutcome::Pending(_, effect) if !effect.added.is_empty());
+        let provider = edit.draft.provider_of(&settings.account);
+        let has_mark = provider.is_some_and(|provider| provider.supports(AttributeKind::Comment));
+        records.push(PlannedRecord {
+            settings,
+            event,
+            is_decided: is_new || gets_values,
+            has_mark,
+        });
     }
+    records
+}
 
-    /// `is_hidden` says that the settings do not show how the option differs.
-    fn effect(&self, key: &str, record: &PlannedRecord<'_>, is_hidden: bool) -> OptionEffect {
+impl PlannedRecord<'_> {
+    /// The detections of the public address.
+    fn votes(&self) -> impl Iterator<Item = &DetectionReport> {
+        self.event.detections.iter().map(AsRef::as_ref).filter(|vote| vote.named_source.is_none())
+    }
+}
+
+impl OptionComparison<'_> {
+    fn effect(&self, key: &str, record: &PlannedRecord<'_>) -> OptionEffect {
         let (given, saved) = (&self.given.general, &self.saved.general);
-        let votes = || record.event.detections.iter().filter(|vote| vote.named_source.is_none());
-        let has_vote = votes().next().is_some();
+        let has_vote = record.votes().next().is_some();
 
         let (is_used, changes_result) = match key {
             "allow" => {
@@ -139,9 +189,9 @@ impl<'c> OptionComparison<'c> {
                 (is_used, is_used)
             }
             "owner" if writes_comment(record.event) => return OptionEffect::Contradicted,
-            "owner" => (self.has_comments(record), true),
+            "owner" => (record.has_mark, true),
             "pool" | "panel" | "quorum" | "rule" => {
-                (has_vote, is_hidden || votes().any(|vote| self.may_vote_differently(vote)))
+                (has_vote, record.votes().any(|vote| self.may_vote_differently(vote)))
             }
             "privacy" => (has_vote, true),
             _ => (true, true),
@@ -185,11 +235,6 @@ impl<'c> OptionComparison<'c> {
     fn may_have_denied_answers(&self, event: &RecordEvent) -> bool {
         let RecordOutcome::NotAgreed(family) = event.outcome else { return false };
         self.given.general.deny.value.iter().any(|block| Family::of(block.address()) == family)
-    }
-
-    fn has_comments(&self, record: &PlannedRecord<'_>) -> bool {
-        let provider = self.edit.draft.provider_of(&record.settings.account);
-        provider.is_some_and(|provider| provider.supports(AttributeKind::Comment))
     }
 
     /// Whether a result without the saved quorum comes from other sources, or was not unanimous.
