@@ -1,7 +1,7 @@
 //! The hints about the owners of files, in the user namespaces that container engines create.
 
 use dynflare_testkit::folder::Folder;
-use dynflare_testkit::requirements::{installed, privileged};
+use dynflare_testkit::requirements::{all_user_ids, installed, privileged};
 use std::fs::{self, File, Permissions};
 use std::io::Read;
 use std::os::unix::fs::{PermissionsExt, chown};
@@ -31,7 +31,7 @@ struct Container {
 impl Container {
     /// `owner` is the ID on the host to which the token belongs.
     fn new(mapping: &'static str, is_podman: bool, owner: u32) -> Option<Self> {
-        if !privileged() || !installed(&["cat", "nsenter", "sh", "unshare"]) {
+        if !privileged() || !all_user_ids() || !installed(&["cat", "nsenter", "sh", "unshare"]) {
             return None;
         }
 

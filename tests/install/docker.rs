@@ -7,7 +7,7 @@ use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
 use dynflare_testkit::docker::DockerEngine;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{Lab, LabBind, LabHost, LabTopology, LabUnbound, PublicServices};
-use dynflare_testkit::requirements::installed;
+use dynflare_testkit::requirements::{all_user_ids, installed};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -49,6 +49,11 @@ struct Host {
 }
 
 impl Host {
+    /// In a user namespace, the hints would be those for an engine without root.
+    fn with_root_engine() -> Option<Self> {
+        all_user_ids().then(Self::new)?
+    }
+
     fn new() -> Option<Self> {
         let lab = Lab::new(LabTopology::Plain).filter(|_| installed(&["curl", "haproxy", "jq"]))?;
         lab.set_wan([11, 22, 33, 44].into());
@@ -194,7 +199,7 @@ fn build_image(docker: &DockerEngine, authority: &Path) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_recommended_file_and_its_variants_work_as_printed() {
-    let Some(host) = Host::new() else { return };
+    let Some(host) = Host::with_root_engine() else { return };
     let docker = &host.docker;
     let image = docker.succeed("docker image inspect dynflare");
     assert!(
@@ -320,7 +325,7 @@ fn names_come_from_labels(host: &Host) {
 )]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_start_on_a_nas_works_or_its_first_lines_say_what_to_do() {
-    let Some(host) = Host::new() else { return };
+    let Some(host) = Host::with_root_engine() else { return };
     let docker = &host.docker;
     let with_folder = |file: String| file.replace("- dynflare:", "- ./data:");
     let with_line = |file: String, line: &str| {

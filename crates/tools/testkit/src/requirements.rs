@@ -51,6 +51,16 @@ pub fn privileged() -> bool {
     is_privileged()
 }
 
+/// Whether all user IDs exist. Otherwise the test is reported as skipped.
+pub fn all_user_ids() -> bool {
+    let mapping = std::fs::read_to_string("/proc/self/uid_map").unwrap_or_default();
+    let has_all = mapping.split_whitespace().eq(["0", "0", "4294967295"]);
+    if !has_all {
+        skip(MachineLimit::FewUserIds);
+    }
+    has_all
+}
+
 /// The loopback addresses of this machine. Some containers lack `::1`.
 pub fn loopback_addresses() -> Vec<IpAddr> {
     let mut addresses = vec![Ipv4Addr::LOCALHOST.into()];

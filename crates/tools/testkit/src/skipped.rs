@@ -16,6 +16,8 @@ use std::path::PathBuf;
 pub enum MachineLimit {
     /// The test needs root with the right to create namespaces and mounts.
     NotPrivileged,
+    /// The test needs all user IDs, which a user namespace lacks.
+    FewUserIds,
     /// The test needs the address `::1`.
     NoIpv6Loopback,
     /// The test needs a machine without IPv6.
@@ -32,6 +34,7 @@ pub enum MachineLimit {
 pub fn skip(limit: MachineLimit) {
     note_skipped(match limit {
         MachineLimit::NotPrivileged => "the test needs root, and in a container `--privileged`",
+        MachineLimit::FewUserIds => "this container has only some of the user IDs",
         MachineLimit::NoIpv6Loopback => "this machine does not have the address ::1",
         MachineLimit::HasIpv6 => "this machine has an IPv6 address",
         MachineLimit::NoLandlock => "the kernel has no Landlock",
