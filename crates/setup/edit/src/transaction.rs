@@ -246,7 +246,11 @@ impl<'t> Transaction<'t> {
         self.dns_changes = self.changes_in(&self.events, planned);
 
         self.result.lines = self.describe_round()?;
-        self.result.notes.extend(options::notes::after_update(edit, &self.events));
+        self.result.notes.extend(options::notes::after_update(
+            edit,
+            &self.events,
+            &self.state.lock(),
+        ));
         for note in edit.address_notes(&self.events, &self.settings) {
             self.result.note(note.sentence());
         }

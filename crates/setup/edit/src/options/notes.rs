@@ -6,6 +6,7 @@ use crate::prepared::PreparedEdit;
 use dynflare_config::record::removes_option;
 use dynflare_core::address::check_publishable;
 use dynflare_core::record::RecordType;
+use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_messages::hint::Hint;
 use itertools::Itertools as _;
@@ -61,11 +62,15 @@ fn removed_attribute_note(changes: &[EntryChange<'_>], key: &str) -> Option<Stri
 }
 
 /// The notes that depend on the records at the provider.
-pub(crate) fn after_update(edit: &PreparedEdit, events: &[RecordEvent]) -> Vec<Hint> {
+pub(crate) fn after_update(
+    edit: &PreparedEdit,
+    events: &[RecordEvent],
+    state: &SavedState,
+) -> Vec<Hint> {
     let mut notes = Vec::new();
     for event in events {
         if let Some(named) = edit.named.get(&event.account_rrset_key())
-            && let Some(note) = explain(event, &named.options, edit.draft.is_for_browser)
+            && let Some(note) = explain(event, &named.options, state, edit.draft.is_for_browser)
         {
             notes.push((note, &event.key.name));
         }
@@ -79,7 +84,13 @@ pub(crate) fn after_update(edit: &PreparedEdit, events: &[RecordEvent]) -> Vec<H
 }
 
 /// `options` are the keys that the user has named.
-fn explain(event: &RecordEvent, options: &[String], is_for_browser: bool) -> Option<String> {
+fn explain(
+    event: &RecordEvent,
+    options: &[String],
+    state: &SavedState,
+    is_for_browser: bool,
+) -> Option<String> {
+    let is_managed = !state.managed_values(&event.account_rrset_key()).is_empty();
     let is_named = |option: &str| options.iter().any(|key| key == option);
     let is_proxied = event.is_proxied() == Some(true);
     let values = event.desired_values().iter();
@@ -102,6 +113,13 @@ fn explain(event: &RecordEvent, options: &[String], is_for_browser: bool) -> Opt
         }
         RecordOutcome::Absent(family) if is_named(TYPE) => {
             format!("there is no {family} address to publish yet")
+        }
+        RecordOutcome::Unchanged(values)
+            if !values.is_empty() && !is_managed && ATTRIBUTES.into_iter().any(is_named) =>
+        {
+            let hint = "; if it has another owner's mark, repeat this command with that `--owner`";
+            let hint = if is_for_browser { "" } else { hint };
+            format!("Dynflare does not manage the record, so its options were not changed{hint}")
         }
         _ if is_proxied && is_private && (is_named("proxied") || is_named("source")) => {
             let hint = if is_for_browser { "" } else { "; to turn it off, set `proxied=false`" };
