@@ -27,6 +27,22 @@ async fn a_record_of_another_configuration_gets_no_note() {
 }
 
 #[tokio::test]
+async fn a_paused_record_of_another_configuration_gets_no_note() {
+    let home = Home::new().await;
+    let before = home.read("dynflare.toml");
+    home.run(&["add", "nas.example.org"]).await.exits(0);
+    let paused = home.read("dynflare.toml").replace("?ttl=60", "?paused=true");
+    home.lab.folder.file("other.toml", &paused);
+    home.lab.folder.file("dynflare.toml", &before);
+    assert!(status(&home).await.contains(NOTE));
+
+    let words = home.words(&["update"]).into_iter();
+    let other = words.map(|word| word.replace("dynflare.toml", "other.toml")).collect();
+    program(other, Vec::new()).await.exits(0);
+    assert!(!status(&home).await.contains(NOTE));
+}
+
+#[tokio::test]
 async fn only_a_name_that_this_configuration_has_had_gets_a_note() {
     let home = Home::new().await;
     let before = home.read("dynflare.toml");

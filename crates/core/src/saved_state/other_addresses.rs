@@ -36,7 +36,7 @@ pub struct KeptRecord {
     pub file: Option<String>,
 }
 
-/// Where the job that has last checked a record lists it. Several jobs can share one state.
+/// Where the job that has last run with a record lists it. Several jobs can share one state.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(default))]

@@ -19,14 +19,10 @@ pub fn note_event(
     settings: &Settings,
     cleaner: &Cleaner,
 ) {
-    let key = event.account_rrset_key();
-    if state.published(&key).is_some()
-        && let Some(job) = jobs::of_record(record, settings)
-    {
-        state.note_job(&key, job);
-    }
+    note_job(state, record, settings);
 
     let Some(other) = &event.other_addresses else { return };
+    let key = event.account_rrset_key();
     if other.values.is_empty() {
         return state.note_seen_addresses(&key, SeenAddresses::default());
     }
@@ -47,7 +43,16 @@ pub fn note_event(
     state.note_seen_addresses(&key, seen);
 }
 
-/// The same for the events of a round, including one that only plans.
+fn note_job(state: &mut SavedState, record: &RecordSettings, settings: &Settings) {
+    let key = record.account_rrset_key();
+    if state.published(&key).is_some()
+        && let Some(job) = jobs::of_record(record, settings)
+    {
+        state.note_job(&key, job);
+    }
+}
+
+/// The same as [`note_event`] for the events of a round, including one that only plans.
 pub fn note_events(
     state: &mut SavedState,
     events: &[RecordEvent],
@@ -69,8 +74,13 @@ pub fn kept_record(file: Option<&Path>) -> KeptRecord {
     KeptRecord { file: file.and_then(jobs::absolute_text) }
 }
 
-/// Forgets what a newly loaded configuration makes outdated.
+/// Notes the job of the paused records, which get no events, and forgets what a newly loaded
+/// configuration makes outdated.
 pub fn note_configuration(state: &mut SavedState, settings: &Settings) {
+    for record in &settings.paused {
+        note_job(state, record, settings);
+    }
+
     if state.kept_records().next().is_none() && state.seen_addresses().next().is_none() {
         return;
     }
