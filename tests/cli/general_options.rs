@@ -271,13 +271,39 @@ async fn a_command_warns_if_the_daemon_has_options_with_which_it_would_undo_the_
 }
 
 #[tokio::test]
+async fn a_daemon_with_other_sources_that_has_not_noticed_a_new_address_causes_no_warning() {
+    let mut daemon = Daemon::start(&["--source", OPERATED[0], "--panel", "1"]).await;
+    daemon.says("created").await;
+    daemon.shows("up to date").await;
+
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+    let ran = daemon.task(&["add", "nas.example.org"]).await.exits(0);
+    assert!(ran.stdout.contains("203.0.113.8") && !ran.stderr.contains("warning"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn set_says_that_the_record_of_another_owner_keeps_its_options() {
+    let home = Home::new().await;
+    home.run(&["add", "nas.example.org", "--owner", "office"]).await.exits(0);
+    let note = "its options were not changed";
+    let is_proxied = || home.record("nas.example.org").expect("a record").proxied;
+
+    let ran = home.run(&["set", "nas.example.org", "proxied=true"]).await.exits(0);
+    assert!(ran.stderr.contains(note) && !is_proxied(), "{ran:?}");
+
+    let ran = home.run(&["set", "nas.example.org", "proxied=true", "--owner", "office"]).await;
+    assert!(!ran.exits(0).stderr.contains(note) && is_proxied());
+}
+
+#[tokio::test]
 async fn login_warns_if_an_option_gives_the_names_another_address() {
     let home = Home::new().await;
     let file = home.path("token").display().to_string();
     for (source, warns) in [("static:203.0.113.7", false), ("static:203.0.113.9", true)] {
         let login = ["login", "--token-file", &file, "--source", source, "--panel", "1", "--yes"];
         let ran = home.run(&login).await.exits(0);
-        assert_eq!(ran.stderr.contains("not saved"), warns, "{ran:?}");
+        let hint = "hint: set `pool` and `panel` in the configuration instead\n";
+        assert_eq!(ran.stderr.contains(hint), warns, "{ran:?}");
     }
 }
 

@@ -7,6 +7,8 @@ use crate::draft::ConfigDraft;
 use crate::plan::DnsEffect;
 use crate::prepared::PreparedEdit;
 use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
+use dynflare_command::kick::send_kick;
+use dynflare_command::options::StepMode;
 use dynflare_config::{
     DECIDING_SETTINGS, DecidingValues, RecordSettings, SecretsToRead, Settings, load_text,
 };
@@ -17,9 +19,17 @@ use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::accepted_blocks;
 use dynflare_provider::registry::AttributeKind;
+use dynflare_round_setup as round_setup;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+/// How long a daemon may need to publish a new address.
+const TIME_FOR_CHECK: Duration = Duration::from_secs(5);
+
+const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// What it means for a change that later checks lack an option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -93,36 +103,63 @@ pub async fn unsaved_options(
 }
 
 /// The keys of the settings in which a running daemon differs, so that it would undo the change.
-pub async fn daemon_differences(edit: &PreparedEdit, planned: &DnsEffect) -> Vec<&'static str> {
-    let (Ok(given), Ok(state)) = (edit.draft.settings_without_secrets(), edit.saved_state()) else {
-        return Vec::new();
-    };
+pub async fn daemon_differences(
+    edit: &PreparedEdit,
+    planned: &DnsEffect,
+    steps: StepMode,
+) -> Vec<&'static str> {
+    let Ok(given) = edit.draft.settings_without_secrets() else { return Vec::new() };
     let mut records = planned_records(edit, planned, &given);
     records.retain(|record| record.is_decided);
-
-    // Other sources usually see the same address. The state shows which one the daemon sees.
-    let published = state.entries().flat_map(|(_, entry)| &entry.published);
-    let published: BTreeSet<IpAddr> = published.filter_map(|value| value.parse().ok()).collect();
-    let families: BTreeSet<Family> = published.iter().copied().map(Family::of).collect();
-    let is_other =
-        |address: IpAddr| families.contains(&Family::of(address)) && !published.contains(&address);
-
-    let votes = records.iter().flat_map(PlannedRecord::votes);
-    let mut keys = Vec::new();
-    if votes.filter_map(DetectionReport::address).any(is_other) {
-        keys.extend(["pool", "allow", "deny"]);
-    }
-    if records.iter().any(|record| record.has_mark) {
-        keys.push("owner");
-    }
-    if keys.is_empty() {
-        return keys;
+    if records.is_empty() {
+        return Vec::new();
     }
 
     let own = given.deciding_values();
     let of_daemon = ask_daemon(edit, &given).await.unwrap_or_default();
-    keys.retain(|key| of_daemon.get(*key).is_some_and(|values| *values != own[*key]));
+    let differs = |key: &&str| of_daemon.get(*key).is_some_and(|values| *values != own[*key]);
+
+    // Other sources usually see the same address.
+    let mut keys = ["pool", "allow", "deny"].into_iter().filter(differs).collect_vec();
+    let votes = records.iter().flat_map(PlannedRecord::votes);
+    let addresses: BTreeSet<IpAddr> = votes.filter_map(DetectionReport::address).collect();
+    if !keys.is_empty() && daemon_agrees(&addresses, &given, steps).await {
+        keys.clear();
+    }
+
+    if differs(&"owner") && records.iter().any(|record| record.has_mark) {
+        keys.push("owner");
+    }
     keys
+}
+
+/// Whether the daemon publishes the same addresses. It may not have noticed a new one yet, so it
+/// gets the time for a check.
+async fn daemon_agrees(addresses: &BTreeSet<IpAddr>, given: &Settings, steps: StepMode) -> bool {
+    if are_published(addresses, given) {
+        return true;
+    }
+    let Some(folder) = &given.state_dir.value else { return false };
+    if steps == StepMode::Show || send_kick(folder).await.is_err() {
+        return false;
+    }
+
+    let published = async {
+        while !are_published(addresses, given) {
+            sleep(RETRY_INTERVAL).await;
+        }
+    };
+    timeout(TIME_FOR_CHECK, published).await.is_ok()
+}
+
+/// Whether the saved state has these addresses. A family that it lacks says nothing.
+fn are_published(addresses: &BTreeSet<IpAddr>, given: &Settings) -> bool {
+    let state = round_setup::read_saved_state(given).saved_state;
+    let values = state.entries().flat_map(|(_, entry)| &entry.published);
+    let published: BTreeSet<IpAddr> = values.filter_map(|value| value.parse().ok()).collect();
+
+    let has_family = |family| published.iter().any(|address| Family::of(*address) == family);
+    addresses.difference(&published).all(|address| !has_family(Family::of(*address)))
 }
 
 fn was_valid(draft: &ConfigDraft) -> bool {

@@ -57,11 +57,16 @@ pub(super) async fn warn(
     }
 
     let unsaved = with_effect(OptionEffect::Contradicted);
-    let mut of_daemon = later_checks::daemon_differences(edit, planned).await;
+    let differences = later_checks::daemon_differences(edit, planned, terminal.invocation.steps);
+    let mut of_daemon = terminal.wait("comparing the change with the daemon", differences).await;
     of_daemon.retain(|key| !unsaved.contains(key));
 
     if !unsaved.is_empty() {
-        terminal.output.problem(&unsaved_warning(&unsaved, &terminal.invocation.arguments));
+        let hint = match command {
+            EditCommand::Login(_) => format!("{} instead", saving_step(&unsaved)),
+            _ => hint(&unsaved, &terminal.invocation.arguments),
+        };
+        terminal.output.problem(&unsaved_warning(&unsaved).with_hint(hint));
     }
     if !of_daemon.is_empty() {
         terminal.output.problem(&daemon_warning(&of_daemon));
@@ -74,11 +79,11 @@ pub(super) async fn warn(
     Ok(())
 }
 
-fn unsaved_warning(keys: &[&str], arguments: &ConfigArguments) -> Problem {
+fn unsaved_warning(keys: &[&str]) -> Problem {
     let verb = if keys.len() == 1 { "is" } else { "are" };
     let message =
         format!("{} {verb} not saved, so later checks may undo this change", options(keys));
-    Problem::warning(message).with_hint(hint(keys, arguments))
+    Problem::warning(message)
 }
 
 fn daemon_warning(keys: &[&str]) -> Problem {
@@ -104,12 +109,14 @@ fn options(keys: &[&str]) -> String {
     quoted_list(keys.iter().map(option).collect_vec().iter().map(String::as_str))
 }
 
-/// The lasting form of the options.
+fn saving_step(keys: &[&str]) -> String {
+    format!("set {} in the configuration", quoted_list(keys.iter().copied()))
+}
+
+/// The lasting form of the options, for a command with names.
 fn hint(unsaved: &[&str], arguments: &ConfigArguments) -> String {
-    let set =
-        |keys: &[&str]| format!("set {} in the configuration", quoted_list(keys.iter().copied()));
     if !unsaved.contains(&"pool") {
-        return format!("{} instead", set(unsaved));
+        return format!("{} instead", saving_step(unsaved));
     }
 
     let source = match given_sources(arguments) {
@@ -118,13 +125,14 @@ fn hint(unsaved: &[&str], arguments: &ConfigArguments) -> String {
             return format!(
                 "{} instead; for only this name, put the source into a table `[sources.TABLE]`, \
                  and write `source=TABLE` after the name",
-                set(unsaved)
+                saving_step(unsaved)
             );
         }
     };
 
     let others =
         unsaved.iter().copied().filter(|key| !REPLACED_BY_SOURCE.contains(key)).collect_vec();
-    let more = if others.is_empty() { String::new() } else { format!(", and {}", set(&others)) };
+    let more =
+        if others.is_empty() { String::new() } else { format!(", and {}", saving_step(&others)) };
     format!("write `source={source}` after the name instead{more}")
 }
