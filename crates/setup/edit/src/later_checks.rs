@@ -127,7 +127,10 @@ pub async fn daemon_differences(
         keys.clear();
     }
 
-    if differs(&"owner") && records.iter().any(|record| record.has_mark) {
+    let writes_mark = |record: &PlannedRecord<'_>| {
+        writes_comment(record.event) || record.has_mark && gets_values(record.event)
+    };
+    if differs(&"owner") && records.iter().any(writes_mark) {
         keys.push("owner");
     }
     keys
@@ -189,14 +192,12 @@ fn planned_records<'p>(
         let Some(settings) = by_key.get(&key) else { continue };
 
         let is_new = edit.named.get(&key).is_some_and(|named| !named.keeps_values);
-        let gets_values =
-            matches!(&event.outcome, RecordOutcome::Pending(_, effect) if !effect.added.is_empty());
         let provider = edit.draft.provider_of(&settings.account);
         let has_mark = provider.is_some_and(|provider| provider.supports(AttributeKind::Comment));
         records.push(PlannedRecord {
             settings,
             event,
-            is_decided: is_new || gets_values,
+            is_decided: is_new || gets_values(event),
             has_mark,
         });
     }
@@ -286,6 +287,10 @@ impl OptionComparison<'_> {
             && verdict.late.is_empty();
         vote.has_result() && from_saved < self.saved.rules.quorum() && !is_clear
     }
+}
+
+fn gets_values(event: &RecordEvent) -> bool {
+    matches!(&event.outcome, RecordOutcome::Pending(_, effect) if !effect.added.is_empty())
 }
 
 /// The comment contains the mark of the owner.
