@@ -259,6 +259,7 @@ async fn a_command_warns_if_the_daemon_has_options_with_which_it_would_undo_the_
         ("--source static:203.0.113.9 --panel 1", &set[..], "differ in `pool`,"),
         ("--source static:203.0.113.7 --panel 1", &add, ""),
         ("--owner office", &add, "differ in `owner`,"),
+        ("--owner office", &["set", "home.example.org", "source=203.0.113.7", "--dry-run"], ""),
     ] {
         let mut daemon = Daemon::start(&options.split(' ').collect::<Vec<_>>()).await;
         daemon.says("created").await;
@@ -293,6 +294,23 @@ async fn set_says_that_the_record_of_another_owner_keeps_its_options() {
 
     let ran = home.run(&["set", "nas.example.org", "proxied=true", "--owner", "office"]).await;
     assert!(!ran.exits(0).stderr.contains(note) && is_proxied());
+}
+
+#[tokio::test]
+async fn a_hint_for_another_command_repeats_what_decides_the_records() {
+    let home = Home::new().await;
+    let record = FakeRecord::new("AAAA", "home.example.org", "2001:db8::1");
+    home.lab.cloudflare.add_record("example.org", record);
+
+    let line = ["plan", "--owner", "a", "--source", "static:203.0.113.7", "--panel", "1"];
+    let ran = home.run(&line).await;
+    assert!(ran.stderr.contains("` with the same `--source` and `--owner`"), "{ran:?}");
+
+    let name = "cloudflare:auto:A:*.example.org?source=192.168.1.5";
+    let Some((shown, ..)) = talk("dumb", &home.words(&[name, "--owner", "a"]), &[]).await else {
+        return;
+    };
+    assert!(shown.contains(&format!("'{name}'` with the same `--owner`")), "{shown}");
 }
 
 #[tokio::test]

@@ -266,6 +266,26 @@ impl Settings {
         DECIDING_SETTINGS.into_iter().map(|key| (key.to_owned(), values_of(key))).collect()
     }
 
+    /// What a hint says after a command that must act like this one, such as " with the same
+    /// `--owner`". Empty if the file has the sources and the owner.
+    pub fn same_options_clause(&self, needs_variables: bool) -> String {
+        let origins = [&self.pool.origin, &self.owner.origin];
+        let has_variable = origins.iter().any(|origin| matches!(origin, Origin::Variable(_)));
+
+        let mut parts = Vec::new();
+        if needs_variables || has_variable {
+            parts.push("variables".to_owned());
+        }
+        let arguments = origins.iter().filter(|origin| matches!(origin, Origin::Argument(_)));
+        parts.extend(arguments.map(|argument| format!("`{argument}`")));
+
+        if parts.is_empty() {
+            String::new()
+        } else {
+            format!(" with the same {}", parts.join(" and "))
+        }
+    }
+
     /// Whether `listen` has full addresses. Otherwise, the page is only for the own network, and
     /// programs need the login, too.
     pub fn has_full_page_address(&self) -> bool {

@@ -35,7 +35,7 @@ use dynflare_engine::round::Interrupt;
 use dynflare_install::service;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_messages::shell::quote_path;
+use dynflare_messages::shell::{quote, quote_path};
 use dynflare_net::suggest::quoted_list;
 use dynflare_report::block::Block;
 use dynflare_report::words::join_some;
@@ -318,6 +318,7 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
         return None;
     }
     let first = names.first()?;
+    let typed = &settings.records.iter().find(|record| record.name().as_str() == first)?.text;
     let command = match (kind, settings.config_file(), settings.chosen_config_file()) {
         // `init` would offer to replace the file.
         (InstallationKind::User, _, Some(path)) => {
@@ -328,6 +329,10 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
         _ => "sudo dynflare add".to_owned(),
     };
     let message = format!("this command updates {} only once", join_some(&names));
-    let hint = format!("to follow your address, run `{command} {first}`");
+    let hint = format!(
+        "to keep it up to date, run `{command} {}`{}",
+        quote(typed),
+        settings.same_options_clause(false)
+    );
     Some(ConfigNotice::new_note(message, None).with_hint(hint))
 }

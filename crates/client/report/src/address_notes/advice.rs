@@ -65,11 +65,8 @@ fn command_step(arguments: &str, settings: &Settings) -> String {
         words.extend(settings.state_dir.value.iter().map(|folder| option("--state-dir", folder)));
     }
 
-    let command = words.join(" ");
-    match settings.records_origin {
-        Origin::Variable(_) => format!("run `{command}` with the same variables"),
-        Origin::File { .. } | Origin::Default | Origin::Argument(_) => format!("run `{command}`"),
-    }
+    let has_records_variable = matches!(settings.records_origin, Origin::Variable(_));
+    format!("run `{}`{}", words.join(" "), settings.same_options_clause(has_records_variable))
 }
 
 /// The hint for the values of a record that is skipped.
