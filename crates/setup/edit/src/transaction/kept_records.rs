@@ -22,7 +22,8 @@ impl Transaction<'_> {
         match self.state.save_file() {
             Some(StateFileWarning::Unwritable { path, error }) if is_only_change => {
                 let head = format!("cannot save state to {}", path.display());
-                Err(EditError::failed(&head, &os_error_text(&error), None))
+                let hint = "check the rights and the free space of its folder, and try again";
+                Err(EditError::failed(&head, &os_error_text(&error), Some(hint)))
             }
             _ => Ok(()),
         }
