@@ -361,7 +361,7 @@ fn dispatch(command: &CliCommand, context: &CommandContext<'_>) -> Exit {
             }),
         CliCommand::Run(arguments) => run_daemon(arguments, context, &plain),
         #[cfg(feature = "setup")]
-        CliCommand::Import(arguments) => import::run(arguments, environment, &plain),
+        CliCommand::Import(arguments) => import::run(arguments, invocation, environment, &plain),
         #[cfg(feature = "setup")]
         CliCommand::Init(arguments) => {
             block_on(format, init::run(arguments, invocation, environment, of_task))

@@ -237,6 +237,15 @@ fn private(path: &Path) {
 fn private(_: &Path) {}
 
 #[test]
+fn a_zone_that_no_name_uses_gets_a_note() {
+    let note = "has no effect, because no imported name uses it";
+    for (zone, has_note) in [("Example.com.", false), ("example.test", true)] {
+        let output = run(&samples(), &["import", "inadyn.conf", "--zone", zone, "-v"]);
+        assert_eq!(text(&output.stderr).contains(note), has_note, "{output:?}");
+    }
+}
+
+#[test]
 fn writes_a_secret_only_to_its_file() {
     let folder = Folder::new();
     fs::write(

@@ -13,6 +13,7 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::report_errors;
+use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::runtime::try_block_on;
 use dynflare_config::{Diagnostic, Environment};
@@ -22,6 +23,7 @@ use dynflare_import::{
     ImportError, ImportFile, ImportOptions, ImportedConfig, LIMIT, SecretPlacement, Tool,
 };
 use dynflare_install::argument_settings::arguments_for;
+use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::quote_path;
 use dynflare_net::atomic_file::read_at_most;
 use dynflare_net::error::os_error_text;
@@ -68,8 +70,13 @@ pub struct ImportArgs {
 }
 
 /// Converts the files, and prints or writes the result.
-pub fn run(arguments: &ImportArgs, environment: &Environment, output: &Output) -> Exit {
-    import_files(arguments, environment, output)
+pub fn run(
+    arguments: &ImportArgs,
+    invocation: &Invocation,
+    environment: &Environment,
+    output: &Output,
+) -> Exit {
+    import_files(arguments, invocation, environment, output)
         .unwrap_or_else(|error| report_errors(&[*error], output.format))
 }
 
@@ -98,6 +105,7 @@ impl Outcome {
 
 fn import_files(
     arguments: &ImportArgs,
+    invocation: &Invocation,
     environment: &Environment,
     output: &Output,
 ) -> Result<Exit, Error> {
@@ -108,6 +116,10 @@ fn import_files(
     let mut imported = dynflare_import::import(&files, &options)
         .map_err(|(index, error)| import_error(&arguments.files[index], &error))?;
     let is_valid = imported.records > 0 && check::has_valid_values(&mut imported);
+    for zone in &imported.unused_zones {
+        let note = format!("`--zone {zone}` has no effect, because no imported name uses it");
+        invocation.note_ignored_word(&Problem::note(output.cleaner.clean(&note)));
+    }
 
     let placement = match (&arguments.output, arguments.include_secrets) {
         (_, true) => SecretPlacement::Inline,

@@ -10,6 +10,7 @@ use dynflare_core::address::{Family, HostId};
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_provider::update_url::{CredentialReach, credential_reach};
 use dynflare_provider::zone_guess::guess_zone;
+use std::collections::BTreeSet;
 
 /// The longest TTL in seconds (RFC 2181 §8).
 const MAX_TTL: u64 = 0x7fff_ffff;
@@ -313,6 +314,16 @@ impl ImportDraft {
             return Err(format!("`{}` is not in the zone `{zone}`", zone::shown(&full_name)));
         }
         zone::relative_name(&full_name, &zone).map(|name| (zone, name))
+    }
+
+    /// The zones that the user has specified, and that no record has.
+    pub(crate) fn unused_zones(&self) -> Vec<String> {
+        let used: BTreeSet<&String> = self.records.iter().map(|record| &record.zone).collect();
+        let is_unused = |text: &&String| {
+            let name = text.split_once('=').map_or(text.as_str(), |(_, name)| name);
+            !used.contains(&normalized(name))
+        };
+        self.zones.iter().filter(is_unused).cloned().collect()
     }
 
     /// Finds the zone of an absolute name.

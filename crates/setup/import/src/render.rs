@@ -29,6 +29,8 @@ pub struct ImportedConfig {
     pub findings: Vec<ImportFinding>,
     /// The number of records in the configuration.
     pub records: usize,
+    /// The zones that the user has specified, and that no record has.
+    pub unused_zones: Vec<String>,
     /// For each line of the configuration, the place from which it was created.
     pub origins: Vec<ImportPlace>,
     /// The names of the files. Those of the user are followed by those that they refer to.
@@ -200,6 +202,7 @@ fn config_without_lines(draft: &mut ImportDraft) -> ImportedConfig {
         tools: draft.tools.clone(),
         findings,
         records: draft.records.len(),
+        unused_zones: draft.unused_zones(),
         files,
         keys,
         ..ImportedConfig::default()
