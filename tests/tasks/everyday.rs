@@ -485,3 +485,15 @@ async fn remove_says_that_a_name_was_not_in_this_configuration() {
     ));
     assert!(!home.path("typo.toml").exists());
 }
+
+#[tokio::test]
+async fn the_removal_of_one_type_does_not_claim_that_the_name_is_removed() {
+    let home = Home::new().await;
+    let entries =
+        "\"cloudflare:example.org:A:home\", \"cloudflare:example.org:AAAA:home?paused=true\"";
+    let text = home.read("dynflare.toml").replace("\"home.example.org\"", entries);
+    home.lab.folder.file("dynflare.toml", &text);
+
+    let ran = home.run(&["remove", "home.example.org:AAAA", "--keep-records"]).await.exits(0);
+    assert!(ran.stdout.contains("removed home.example.org AAAA"), "{ran:?}");
+}

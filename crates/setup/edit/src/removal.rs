@@ -58,6 +58,10 @@ pub fn remove(
     remove_leftovers(&mut edit, &selection.leftovers, kind)?;
     note_leftovers(&mut edit, &selection.leftover_labels, kind);
     remove_entries(&mut edit, &selection.entries, kind)?;
+    if kind == RemovalKind::KeepRecords && !selection.labels.is_empty() {
+        let names = list_names(&selection.labels);
+        edit.note(format!("the DNS records of {names} keep their last address"));
+    }
     keep_shared_records(&mut edit)?;
 
     if !selection.labels.is_empty() {
@@ -85,7 +89,9 @@ fn select<'s>(
         let configured = entries.find(&selector);
 
         if !configured.is_empty() {
-            selection.labels.extend(configured.iter().map(label));
+            selection
+                .labels
+                .extend(configured.iter().map(|entry| label(entry, &selector, &entries)));
             selection.entries.extend(configured);
         } else if draft.has_account_table(word) {
             selection.accounts.push(word.clone());
@@ -102,13 +108,20 @@ fn select<'s>(
     Ok(selection)
 }
 
-/// The name in messages, with the type if the entry keeps its other one.
-fn label(entry: &ConfigEntry<'_>) -> String {
-    if entry.is_partly_selected() {
-        format!("{} {}", entry.label, entry.selected[0].key().rtype)
-    } else {
-        entry.label.clone()
+/// The name in messages, with the selected types if it has others, too.
+fn label(
+    entry: &ConfigEntry<'_>,
+    selector: &RecordSelector,
+    entries: &ConfigEntries<'_>,
+) -> String {
+    let whole_name = entries.find(&RecordSelector { types: Vec::new(), ..selector.clone() });
+    let mut records = whole_name.iter().flat_map(|entry| &entry.selected);
+    if records.all(|record| selector.selects(record)) {
+        return entry.label.clone();
     }
+
+    let types = entry.selected.iter().map(|record| record.key().rtype).join("+");
+    format!("{} {types}", entry.label)
 }
 
 /// The records that earlier runs have updated or tried to update, by name.
@@ -206,12 +219,8 @@ pub(super) fn remove_entries(
         .map(|record| record.account_rrset_key())
         .collect();
 
-    match kind {
-        RemovalKind::DeleteRecords => request_deletion(edit, &keys)?,
-        RemovalKind::KeepRecords => {
-            let names = list_names(entries.iter().map(label));
-            edit.note(format!("the DNS records of {names} keep their last address"));
-        }
+    if kind == RemovalKind::DeleteRecords {
+        request_deletion(edit, &keys)?;
     }
 
     let mut texts = BTreeSet::new();

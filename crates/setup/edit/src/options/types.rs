@@ -107,7 +107,7 @@ pub(super) fn remove_types(
             edit.note(if is_deletion {
                 format!(
                     "if {name} has an {rtype} record, delete it at {provider}; otherwise, some \
-                     visitors get an old address"
+                     visitors may get an old address"
                 )
             } else {
                 format!(
