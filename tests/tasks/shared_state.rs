@@ -43,6 +43,24 @@ async fn a_paused_record_of_another_configuration_gets_no_note() {
 }
 
 #[tokio::test]
+async fn a_kept_record_gets_no_note_while_another_job_with_variables_updates_it() {
+    let home = Home::new().await;
+    let own = [("RECORDS", "home.example.org")];
+    let other = [("RECORDS", "nas.example.org")];
+    home.run_with(&["update"], &own).await.exits(0);
+    home.run_with(&["update"], &other).await.exits(0);
+    assert!(home.run_with(&["status"], &own).await.stdout.contains(NOTE));
+
+    home.run_with(&["remove", "nas.example.org:A", "--keep-records"], &own).await.exits(0);
+    (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
+    home.run_with(&["update"], &other).await.exits(0);
+
+    assert_eq!(home.addresses("nas.example.org"), ["203.0.113.8"]);
+    let shown = home.run_with(&["status"], &own).await.stdout;
+    assert!(!shown.contains(NOTE), "{shown}");
+}
+
+#[tokio::test]
 async fn only_a_name_that_this_configuration_has_had_gets_a_note() {
     let home = Home::new().await;
     let before = home.read("dynflare.toml");
@@ -65,6 +83,7 @@ async fn a_family_that_the_user_keeps_gets_no_advice_to_delete_it() {
     let home = Home::new().await;
     let ran = home.run(&["set", "home.example.org", "type=A", "--keep-records"]).await.exits(0);
     assert!(ran.stderr.contains("AAAA record, it stays at Cloudflare"), "{ran:?}");
+    assert_eq!(ran.stderr.matches("note:").count(), 1, "{ran:?}");
 }
 
 #[tokio::test]

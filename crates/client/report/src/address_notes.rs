@@ -183,7 +183,24 @@ impl<'a> ConfiguredKeys<'a> {
         !self.listed.contains(&key.key)
             && !self.app_names.contains(&key.key.name)
             && !self.state.is_kept(key)
-            && !self.state.job(key).is_some_and(|job| jobs::is_other(job, self.settings))
+            && !self.is_of_other_job(key)
+    }
+
+    fn is_of_other_job(&self, key: &AccountRrSetKey) -> bool {
+        self.state.job(key).is_some_and(|job| jobs::is_other(job, self.settings))
+    }
+
+    /// Whether this job has its records in variables, and another one may do the same, because the
+    /// state has further records.
+    fn may_have_similar_job(&self) -> bool {
+        let is_further_record = |(key, entry): (&AccountRrSetKey, &SavedRrSetState)| {
+            !entry.published.is_empty()
+                && !self.listed.contains(&key.key)
+                && !self.app_names.contains(&key.key.name)
+                && !self.is_of_other_job(key)
+        };
+        matches!(self.settings.records_origin, Origin::Variable(_))
+            && self.state.entries().any(is_further_record)
     }
 
     /// The records that Dynflare has written, and that are neither configured nor kept.

@@ -1,7 +1,7 @@
 //! Tells a record that has left this configuration from one of another job with the same state.
 //!
 //! Two jobs that both have their records in variables look like one job whose variables have
-//! changed. Their records keep the note, whose hint allows for that.
+//! changed. Their records get the note until the user keeps them, and its hint allows for that.
 
 use dynflare_config::record::RecordDefinition;
 use dynflare_config::{Origin, RecordSettings, Settings};

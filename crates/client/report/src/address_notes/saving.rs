@@ -86,8 +86,8 @@ pub fn note_configuration(state: &mut SavedState, settings: &Settings) {
     }
     let configured = ConfiguredKeys::new(settings, state);
 
-    // If such a record is removed again, it gets a note.
-    let own_choice = own_choice(settings);
+    // If such a record is removed again, it gets a note. The choice of another job stays.
+    let own_choice = own_choice(settings).filter(|_| !configured.may_have_similar_job());
     let mut added_again = Vec::new();
     for (key, kept) in state.kept_records() {
         if configured.is_updated(key) && own_choice.as_ref() == Some(kept) {
