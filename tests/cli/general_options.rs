@@ -240,49 +240,6 @@ async fn an_option_without_which_no_check_could_have_run_gets_no_warning() {
 }
 
 #[tokio::test]
-async fn an_option_that_the_daemon_has_too_gets_no_warning() {
-    let mut daemon = Daemon::start(&["--owner", "office"]).await;
-    daemon.says("203.0.113.7").await;
-
-    for (owner, warns) in [("office", false), ("shop", true)] {
-        let add = ["add", "nas.example.org", "--dry-run", "--owner", owner];
-        let ran = daemon.task(&add).await.exits(0);
-        assert_eq!(ran.stderr.contains("`--owner` is not saved"), warns, "{ran:?}");
-    }
-}
-
-#[tokio::test]
-async fn a_command_warns_if_the_daemon_has_options_with_which_it_would_undo_the_change() {
-    let set = ["set", "home.example.org", "ttl=120", "--dry-run"];
-    let add = ["add", "nas.example.org", "--dry-run"];
-    for (options, command, warning) in [
-        ("--source static:203.0.113.9 --panel 1", &set[..], "differ in `pool`,"),
-        ("--source static:203.0.113.7 --panel 1", &add, ""),
-        ("--owner office", &add, "differ in `owner`,"),
-        ("--owner office", &["set", "home.example.org", "source=203.0.113.7", "--dry-run"], ""),
-    ] {
-        let mut daemon = Daemon::start(&options.split(' ').collect::<Vec<_>>()).await;
-        daemon.says("created").await;
-        daemon.shows("up to date").await;
-
-        let ran = daemon.task(command).await.exits(0);
-        assert_eq!(ran.stderr.is_empty(), warning.is_empty(), "{ran:?}");
-        assert!(ran.stderr.contains(warning), "{ran:?}");
-    }
-}
-
-#[tokio::test]
-async fn a_daemon_with_other_sources_that_has_not_noticed_a_new_address_causes_no_warning() {
-    let mut daemon = Daemon::start(&["--source", OPERATED[0], "--panel", "1"]).await;
-    daemon.says("created").await;
-    daemon.shows("up to date").await;
-
-    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
-    let ran = daemon.task(&["add", "nas.example.org"]).await.exits(0);
-    assert!(ran.stdout.contains("203.0.113.8") && !ran.stderr.contains("warning"), "{ran:?}");
-}
-
-#[tokio::test]
 async fn set_says_that_the_record_of_another_owner_keeps_its_options() {
     let home = Home::new().await;
     home.run(&["add", "nas.example.org", "--owner", "office"]).await.exits(0);

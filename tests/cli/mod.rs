@@ -5,6 +5,8 @@ mod completions;
 mod configuration_check;
 #[cfg(target_os = "linux")]
 mod container_ids;
+#[cfg(unix)]
+mod daemon_options;
 mod demo;
 #[cfg(unix)]
 mod documented;

@@ -380,8 +380,9 @@ async fn find_daemon(folders: &StateDirs) -> Result<(DaemonStatus, &Path), Vec<S
     Err(reasons)
 }
 
+/// The status of the daemon with this state directory, or why there is none.
 #[cfg(unix)]
-async fn query_status(folder: &Path) -> Result<DaemonStatus, String> {
+pub async fn query_status(folder: &Path) -> Result<DaemonStatus, String> {
     use dynflare_daemon::status_server::control::{ControlRequest, ask};
     let value = ask(folder, ControlRequest::Status).await.map_err(|error| error.to_string())?;
     let version_error =
@@ -389,8 +390,9 @@ async fn query_status(folder: &Path) -> Result<DaemonStatus, String> {
     serde_json::from_value(value).map_err(version_error)
 }
 
+/// Always fails.
 #[cfg(not(unix))]
-async fn query_status(_: &Path) -> Result<DaemonStatus, String> {
+pub async fn query_status(_: &Path) -> Result<DaemonStatus, String> {
     std::future::ready(Err(
         "this system has no control socket; set `listen` and open the status page instead"
             .to_owned(),

@@ -3,15 +3,13 @@
 //! The answer follows from the plan. A second round with their settings would be more exact, but
 //! it would ask the services that `--source` or `--privacy` are meant to avoid.
 
+pub mod daemon;
+
 use crate::draft::ConfigDraft;
+use crate::later_checks::daemon::DaemonOptions;
 use crate::plan::DnsEffect;
 use crate::prepared::PreparedEdit;
-use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
-use dynflare_command::kick::send_kick;
-use dynflare_command::options::StepMode;
-use dynflare_config::{
-    DECIDING_SETTINGS, DecidingValues, RecordSettings, SecretsToRead, Settings, load_text,
-};
+use dynflare_config::{DECIDING_SETTINGS, RecordSettings, SecretsToRead, Settings, load_text};
 use dynflare_core::address::{Family, Prefix};
 use dynflare_core::plan::RecordChange;
 use dynflare_core::quorum::check_address;
@@ -19,17 +17,9 @@ use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::accepted_blocks;
 use dynflare_provider::registry::AttributeKind;
-use dynflare_round_setup as round_setup;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::time::Duration;
-use tokio::time::{sleep, timeout};
-
-/// How long a daemon may need to publish a new address.
-const TIME_FOR_CHECK: Duration = Duration::from_secs(5);
-
-const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// What it means for a change that later checks lack an option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -62,9 +52,10 @@ struct OptionComparison<'c> {
 
 /// The effect of each option that neither the configuration nor a running daemon has, by the key
 /// of its setting.
-pub async fn unsaved_options(
+pub fn unsaved_options(
     edit: &PreparedEdit,
     planned: &DnsEffect,
+    daemon: &DaemonOptions,
 ) -> Vec<(&'static str, OptionEffect)> {
     let arguments = &edit.draft.arguments;
     let mut keys: Vec<&str> = DECIDING_SETTINGS.into();
@@ -79,7 +70,7 @@ pub async fn unsaved_options(
     let saved = draft.load(SecretsToRead::None).ok().map(|(saved, _)| saved);
 
     let values = given.deciding_values();
-    let later = [saved.as_ref().map(Settings::deciding_values), ask_daemon(edit, &given).await];
+    let later = [saved.as_ref().map(Settings::deciding_values), daemon.values().cloned()];
     keys.retain(|key| later.iter().flatten().all(|later| later.get(*key) != values.get(*key)));
 
     // If the file has needed the options before, the checks have them. Otherwise, none would work.
@@ -102,80 +93,9 @@ pub async fn unsaved_options(
     keys.into_iter().map(|key| (key, effect_of(key))).collect()
 }
 
-/// The keys of the settings in which a running daemon differs, so that it would undo the change.
-pub async fn daemon_differences(
-    edit: &PreparedEdit,
-    planned: &DnsEffect,
-    steps: StepMode,
-) -> Vec<&'static str> {
-    let Ok(given) = edit.draft.settings_without_secrets() else { return Vec::new() };
-    let mut records = planned_records(edit, planned, &given);
-    records.retain(|record| record.is_decided);
-    if records.is_empty() {
-        return Vec::new();
-    }
-
-    let own = given.deciding_values();
-    let of_daemon = ask_daemon(edit, &given).await.unwrap_or_default();
-    let differs = |key: &&str| of_daemon.get(*key).is_some_and(|values| *values != own[*key]);
-
-    // Other sources usually see the same address.
-    let mut keys = ["pool", "allow", "deny"].into_iter().filter(differs).collect_vec();
-    let votes = records.iter().flat_map(PlannedRecord::votes);
-    let addresses: BTreeSet<IpAddr> = votes.filter_map(DetectionReport::address).collect();
-    if !keys.is_empty() && daemon_agrees(&addresses, &given, steps).await {
-        keys.clear();
-    }
-
-    let writes_mark = |record: &PlannedRecord<'_>| {
-        writes_comment(record.event) || record.has_mark && gets_values(record.event)
-    };
-    if differs(&"owner") && records.iter().any(writes_mark) {
-        keys.push("owner");
-    }
-    keys
-}
-
-/// Whether the daemon publishes the same addresses. It may not have noticed a new one yet, so it
-/// gets the time for a check.
-async fn daemon_agrees(addresses: &BTreeSet<IpAddr>, given: &Settings, steps: StepMode) -> bool {
-    if are_published(addresses, given) {
-        return true;
-    }
-    let Some(folder) = &given.state_dir.value else { return false };
-    if steps == StepMode::Show || send_kick(folder).await.is_err() {
-        return false;
-    }
-
-    let published = async {
-        while !are_published(addresses, given) {
-            sleep(RETRY_INTERVAL).await;
-        }
-    };
-    timeout(TIME_FOR_CHECK, published).await.is_ok()
-}
-
-/// Whether the saved state has these addresses. A family that it lacks says nothing.
-fn are_published(addresses: &BTreeSet<IpAddr>, given: &Settings) -> bool {
-    let state = round_setup::read_saved_state(given).saved_state;
-    let values = state.entries().flat_map(|(_, entry)| &entry.published);
-    let published: BTreeSet<IpAddr> = values.filter_map(|value| value.parse().ok()).collect();
-
-    let has_family = |family| published.iter().any(|address| Family::of(*address) == family);
-    addresses.difference(&published).all(|address| !has_family(Family::of(*address)))
-}
-
 fn was_valid(draft: &ConfigDraft) -> bool {
     let file = (draft.path.as_path(), &*draft.previous_text());
     load_text(&draft.environment, &draft.arguments, file, SecretsToRead::None).is_ok()
-}
-
-async fn ask_daemon(edit: &PreparedEdit, settings: &Settings) -> Option<DecidingValues> {
-    let state_dir = settings.state_dir.value.as_deref()?;
-    match DaemonConfig::ask(state_dir, &edit.draft.path, ReloadMode::Keep).await {
-        DaemonConfig::Active(status) => Some(status.deciding_values),
-        _ => None,
-    }
 }
 
 fn planned_records<'p>(

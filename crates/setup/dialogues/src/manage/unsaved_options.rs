@@ -5,6 +5,7 @@ use crate::terminal::{TerminalSession, require_yes};
 use dynflare_config::{ConfigArguments, Installation};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::later_checks::daemon::{DaemonDifference, DaemonOptions, DifferingAddress};
 use dynflare_edit::later_checks::{self, OptionEffect};
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
@@ -34,8 +35,8 @@ pub(super) fn explain_invalid_source(command: EditCommand<'_>, terminal: &Termin
     }
 }
 
-/// Warns about the options without which later checks would not keep the change, and asks whether
-/// to continue.
+/// Warns about the options without which later checks would not keep the change. Asks whether to
+/// continue, unless a running daemon leaves that in doubt.
 pub(super) async fn warn(
     command: EditCommand<'_>,
     edit: &PreparedEdit,
@@ -45,7 +46,8 @@ pub(super) async fn warn(
     if !matches!(command, EditCommand::Add(_) | EditCommand::Set(_) | EditCommand::Login(_)) {
         return Ok(());
     }
-    let effects = later_checks::unsaved_options(edit, planned).await;
+    let daemon = terminal.wait("asking the daemon", DaemonOptions::ask(edit)).await;
+    let effects = later_checks::unsaved_options(edit, planned, &daemon);
     let with_effect = |wanted| {
         effects.iter().filter(|(_, effect)| *effect == wanted).map(|(key, _)| *key).collect_vec()
     };
@@ -57,40 +59,55 @@ pub(super) async fn warn(
     }
 
     let unsaved = with_effect(OptionEffect::Contradicted);
-    let differences = later_checks::daemon_differences(edit, planned, terminal.invocation.steps);
-    let mut of_daemon = terminal.wait("comparing the change with the daemon", differences).await;
-    of_daemon.retain(|key| !unsaved.contains(key));
+    let comparison = daemon.differences(edit, planned, &unsaved, terminal.invocation.steps);
+    let differences = terminal.wait("comparing the change with the daemon", comparison).await;
 
     if !unsaved.is_empty() {
         let hint = match command {
             EditCommand::Login(_) => format!("{} instead", saving_step(&unsaved)),
             _ => hint(&unsaved, &terminal.invocation.arguments),
         };
-        terminal.output.problem(&unsaved_warning(&unsaved).with_hint(hint));
+        terminal.output.problem(&unsaved_warning(&unsaved, &daemon).with_hint(hint));
     }
-    if !of_daemon.is_empty() {
-        terminal.output.problem(&daemon_warning(&of_daemon));
+    for difference in &differences {
+        terminal.output.problem(&daemon_warning(difference));
     }
 
-    let has_warned = !unsaved.is_empty() || !of_daemon.is_empty();
-    if has_warned && terminal.is_interactive && !command.is_confirmed() && !terminal.is_dry_run() {
+    let checks_lack_option = !unsaved.is_empty() && daemon != DaemonOptions::Unknown;
+    let is_at_risk = checks_lack_option || differences.iter().any(DaemonDifference::is_confirmed);
+    if is_at_risk && terminal.is_interactive && !command.is_confirmed() && !terminal.is_dry_run() {
         require_yes("Continue anyway?").await?;
     }
     Ok(())
 }
 
-fn unsaved_warning(keys: &[&str]) -> Problem {
-    let verb = if keys.len() == 1 { "is" } else { "are" };
-    let message =
-        format!("{} {verb} not saved, so later checks may undo this change", options(keys));
-    Problem::warning(message)
+fn unsaved_warning(keys: &[&str], daemon: &DaemonOptions) -> Problem {
+    let options = options(keys);
+    let (verb, pronoun) = if keys.len() == 1 { ("is", "it") } else { ("are", "them") };
+    let exception = if *daemon == DaemonOptions::Unknown {
+        format!(", unless {} has {pronoun}, too", Installation::current().daemon_name())
+    } else {
+        String::new()
+    };
+    Problem::warning(format!(
+        "{options} {verb} not saved, so later checks may undo this change{exception}"
+    ))
 }
 
-fn daemon_warning(keys: &[&str]) -> Problem {
+fn daemon_warning(difference: &DaemonDifference) -> Problem {
     let daemon = Installation::current().daemon_name();
-    let settings = quoted_list(keys.iter().copied());
-    let message =
-        format!("{daemon} and this command differ in {settings}, so it may undo this change");
+    let settings = quoted_list(difference.keys.iter().copied());
+    let effect = match difference.address {
+        Some(DifferingAddress::Current(address)) => {
+            format!("it sees {address}, and may undo this change")
+        }
+        Some(DifferingAddress::LastSeen(address)) => {
+            format!("if it still sees {address}, it may undo this change")
+        }
+        None => "it may undo this change".to_owned(),
+    };
+
+    let message = format!("{daemon} and this command differ in {settings}; {effect}");
     Problem::warning(message).with_hint(format!(
         "give both the same options and variables, or set {settings} only in the configuration"
     ))

@@ -1,0 +1,114 @@
+//! Commands that change a name while a daemon with options of its own is running.
+
+use crate::support::daemon::{Daemon, Start};
+use crate::support::lab::OPERATED;
+use crate::tasks::everyday::Home;
+use crate::tasks::init::talk;
+use dynflare_testkit::cloudflare::{RequestFilter, ScriptedFailure};
+use serde_json::json;
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::UnixListener;
+
+const QUESTION: &str = "Continue anyway? [y/N]: ";
+
+/// Starts a daemon that only asks the first source. Also returns a command that adds a name.
+async fn daemon_with_one_source() -> (Daemon, Vec<String>) {
+    let home = Home::new().await;
+    let config = home.read("dynflare.toml");
+    let [file, state] = [home.path("dynflare.toml"), Daemon::state(&home.lab)]
+        .map(|path| path.display().to_string());
+    let add = ["add", "nas.example.org", "--config", &file, "--state-dir", &state];
+
+    let arguments = &["--source", OPERATED[0], "--panel", "1"];
+    let start = Start { config: &config, arguments, ..Start::default() };
+    let daemon = Daemon::start_in(home.lab, &start);
+    daemon.shows("up to date").await;
+    (daemon, add.map(str::to_owned).to_vec())
+}
+
+#[tokio::test]
+async fn an_option_that_the_daemon_has_too_gets_no_warning() {
+    let mut daemon = Daemon::start(&["--owner", "office"]).await;
+    daemon.says("203.0.113.7").await;
+
+    for (owner, warns) in [("office", false), ("shop", true)] {
+        let add = ["add", "nas.example.org", "--dry-run", "--owner", owner];
+        let ran = daemon.task(&add).await.exits(0);
+        assert_eq!(ran.stderr.contains("`--owner` is not saved"), warns, "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_command_warns_if_the_daemon_has_options_with_which_it_would_undo_the_change() {
+    let set = ["set", "home.example.org", "ttl=120", "--dry-run"];
+    let add = ["add", "nas.example.org", "--dry-run"];
+    for (options, command, warning) in [
+        ("--source static:203.0.113.9 --panel 1", &set[..], "`pool`; if it still sees 203.0.113.9"),
+        ("--source static:203.0.113.7 --panel 1", &add, ""),
+        ("--owner office", &add, "differ in `owner`;"),
+        ("--owner office", &["set", "home.example.org", "source=203.0.113.7", "--dry-run"], ""),
+    ] {
+        let mut daemon = Daemon::start(&options.split(' ').collect::<Vec<_>>()).await;
+        daemon.says("created").await;
+        daemon.shows("up to date").await;
+
+        let ran = daemon.task(command).await.exits(0);
+        assert_eq!(ran.stderr.is_empty(), warning.is_empty(), "{ran:?}");
+        assert!(ran.stderr.contains(warning), "{ran:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_daemon_with_other_sources_that_has_not_noticed_a_new_address_causes_no_warning() {
+    let mut daemon = Daemon::start(&["--source", OPERATED[0], "--panel", "1"]).await;
+    daemon.says("created").await;
+    daemon.shows("up to date").await;
+
+    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+    // What it detects counts, also if it cannot publish that yet.
+    let outage = ScriptedFailure::RateLimited { retry_after: Some(600) };
+    daemon.lab.cloudflare.fail_next(RequestFilter::Write, outage);
+
+    let ran = daemon.task(&["add", "nas.example.org"]).await.exits(0);
+    assert!(ran.stdout.contains("203.0.113.8") && !ran.stderr.contains("warning"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn a_command_asks_if_the_daemon_sees_another_address_in_a_new_check() {
+    let (daemon, add) = daemon_with_one_source().await;
+    (1..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+
+    let Some((shown, code, _)) = talk("dumb", &add, &[(QUESTION, "")]).await else { return };
+    assert!(code == 1 && shown.contains("it sees 203.0.113.7"), "{shown}");
+}
+
+#[tokio::test]
+async fn a_command_does_not_ask_if_the_new_check_of_the_daemon_has_no_result() {
+    let (daemon, add) = daemon_with_one_source().await;
+    (1..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+    daemon.lab.say(0, "no address");
+
+    let Some((shown, code, _)) = talk("dumb", &add, &[]).await else { return };
+    assert!(code == 0 && shown.contains("if it still sees 203.0.113.7"), "{shown}");
+}
+
+#[tokio::test]
+async fn a_command_does_not_ask_about_an_option_that_an_earlier_daemon_may_have() {
+    let home = Home::new().await;
+    let file = home.path("dynflare.toml");
+    let socket = UnixListener::bind(home.path("state/control.sock")).expect("a short path");
+    // Answers like version 0.5, whose report has no options.
+    tokio::spawn(async move {
+        while let Ok((mut stream, _)) = socket.accept().await {
+            BufReader::new(&mut stream).read_line(&mut String::new()).await.ok();
+            let version = dynflare_net::file_versions::file_version(&file);
+            let config = json!({ "path": file, "version": version, "credential_overrides": {} });
+            let report = json!({ "config": config, "is_outdated": false });
+            stream.write_all(report.to_string().as_bytes()).await.ok();
+        }
+    });
+
+    let add = home.words(&["add", "nas.example.org", "--owner", "office"]);
+    let Some((shown, code, _)) = talk("dumb", &add, &[]).await else { return };
+    assert!(code == 0 && shown.contains("unless the daemon has it, too"), "{shown}");
+}
