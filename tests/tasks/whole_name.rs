@@ -121,6 +121,31 @@ async fn a_moved_name_keeps_its_proxy_or_gets_a_warning() {
     );
 }
 
+async fn home_with_name_server(knot: &TestNameServer) -> Home {
+    let home = Home::new().await;
+    home.append(&format!(
+        "[providers.rfc2136]\nserver = \"{}\"\nkey = \"{}\"\n",
+        knot.v4(),
+        key_text(KEYS[0])
+    ));
+    home.edit("\"home.", "\"cloudflare:home.");
+    home
+}
+
+#[tokio::test]
+async fn a_name_that_has_become_an_alias_does_not_prevent_a_deletion() {
+    let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
+    let home = home_with_name_server(&knot).await;
+    home.type_in("add rfc2136:blog.example.org rfc2136:shop.example.org --type A").await.exits(0);
+    knot.change(
+        "update delete blog.example.org A\nupdate add blog.example.org 60 CNAME host.example.net.",
+    );
+
+    let remove = "remove blog.example.org shop.example.org --delete-records";
+    assert_says(&home.type_in(remove).await.exits(0), "shop.example.org A: deleted");
+    assert_says(&home.type_in("add rfc2136:blog.example.org").await.exits(1), "host.example.net");
+}
+
 #[tokio::test]
 async fn a_name_server_shows_wildcards_aliases_and_the_other_family() {
     let Some(knot) = TestNameServer::start(NameServerKind::Knot) else { return };
@@ -130,13 +155,7 @@ async fn a_name_server_shows_wildcards_aliases_and_the_other_family() {
          update add shop.example.org 60 AAAA 2001:db8::80\n\
          update add blog.example.org 60 CNAME host.example.net.",
     );
-    let home = Home::new().await;
-    home.append(&format!(
-        "[providers.rfc2136]\nserver = \"{}\"\nkey = \"{}\"\n",
-        knot.v4(),
-        key_text(KEYS[0])
-    ));
-    home.edit("\"home.", "\"cloudflare:home.");
+    let home = home_with_name_server(&knot).await;
 
     for (name, code, expected) in [
         ("app", 0, "once it is updated, app.example.org no longer leads to host.example.net"),

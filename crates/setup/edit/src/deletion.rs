@@ -49,7 +49,8 @@ impl DeletionRequest {
         adapters: &OpenAdapters,
     ) -> Result<Vec<RecordDeletion>, EditError> {
         let mut deletions = Vec::new();
-        for (place, found) in self.places.iter().zip(lookup::records(&self.places).await) {
+        for (place, found) in self.places.iter().zip(lookup::remaining_records(&self.places).await)
+        {
             let error = |fault| self.error(&place.key, &fault);
             let Some(found) = found.map_err(error)? else {
                 let hint = "keep the records (`--keep-records`), and delete the name on the \

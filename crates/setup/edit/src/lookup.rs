@@ -9,6 +9,7 @@ use dynflare_core::record::{
     AccountRrSetKey, Record, RecordAttributes, RecordType, RrSet, RrSetKey,
 };
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, ZoneResponse};
+use dynflare_provider::push::PushFamilyScope;
 use dynflare_provider::registry::{self, ProviderInfo};
 use dynflare_provider::zone_guess::guess_zone;
 use dynflare_provider::{Adapter, CredentialPermissions, ProviderZone, RecordFilter, name_servers};
@@ -112,6 +113,14 @@ pub fn open(
     Ok((adapter, settings))
 }
 
+/// Whether the provider may delete a family that an update of the name leaves out.
+pub fn replaces_whole_names(adapter: Option<&Adapter>) -> bool {
+    matches!(
+        adapter,
+        Some(Adapter::Push(adapter)) if adapter.limits().per_call == PushFamilyScope::WholeName
+    )
+}
+
 /// The zones of an account, sorted. `None` if the provider cannot list them.
 pub async fn zones(adapter: Option<&Adapter>) -> Result<Option<Vec<DomainName>>, Fault> {
     let request = match adapter {
@@ -157,6 +166,28 @@ pub(crate) async fn records(places: &[RecordPlace]) -> Vec<LookupResult> {
 
     for in_zone in by_zone.into_values() {
         fill_in_records(in_zone).await;
+    }
+    results
+}
+
+/// The same for names that may have become aliases, and then have no other records. Most providers
+/// refuse to read those, which fails the listing of the whole zone.
+pub(crate) async fn remaining_records(places: &[RecordPlace]) -> Vec<LookupResult> {
+    let mut results = records(places).await;
+    for (place, result) in places.iter().zip(&mut results) {
+        if !result.as_ref().is_err_and(|fault| fault.class == FaultClass::Invalid) {
+            continue;
+        }
+
+        let read = async |rtype| records(&[place.with_type(rtype)]).await.remove(0);
+        *result = match read(RecordType::Cname).await {
+            Ok(Some(alias)) if !alias.records.is_empty() && alias.key != place.key.key => {
+                Ok(Some(FoundRecords { key: place.key.key.clone(), records: Vec::new(), ..alias }))
+            }
+            Ok(_) => read(place.key.key.rtype).await,
+            // The refusal has another reason.
+            Err(_) => break,
+        };
     }
     results
 }

@@ -25,9 +25,11 @@ pub async fn read(
     }
 
     let places = find_places(keys, events, settings, adapters);
-    let (mut found, results) =
-        futures_util::future::join(read_from_dns(&places, settings), lookup::records(&places))
-            .await;
+    let (mut found, results) = futures_util::future::join(
+        read_from_dns(&places, settings),
+        lookup::remaining_records(&places),
+    )
+    .await;
 
     let is_of_others = |record: &Record| {
         let comment = record.attributes.comment.as_deref().unwrap_or_default();

@@ -10,8 +10,6 @@ use dynflare_edit::{lookup, unconfigured};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_provider::Adapter;
-use dynflare_provider::push::PushFamilyScope;
 use dynflare_report::address_notes::text::describe_other_family;
 use dynflare_report::address_notes::{
     self, AddressNote, AddressNoteKind, LookedUpRecords, advice, saving,
@@ -95,10 +93,7 @@ async fn check_skipped_families(
 /// The end of the advice to keep a family, if the provider deletes one that a request leaves out.
 fn deletion_remark(account: &str, settings: &Settings, adapters: &OpenAdapters) -> &'static str {
     let adapter = adapters.get(settings, account, None, &dynflare_round_setup::network(settings));
-    let replaces_name = matches!(
-        adapter,
-        Some(Adapter::Push(adapter)) if adapter.limits().per_call == PushFamilyScope::WholeName
-    );
+    let replaces_name = lookup::replaces_whole_names(adapter.as_ref());
     if replaces_name { "; even then, this provider may delete it with the next update" } else { "" }
 }
 
