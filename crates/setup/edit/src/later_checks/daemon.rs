@@ -131,14 +131,20 @@ async fn compare_addresses(
     let (DifferingAddress::Current(address) | DifferingAddress::LastSeen(address)) =
         differing_address(votes, &before)?;
 
-    // Without records, a daemon has no checks.
     if steps == StepMode::Apply
-        && !before.records.is_empty()
+        && can_check_in_time(&before)
         && let Ok(Some(after)) = timeout(TIME_LIMIT, check_again(state_dir, &before)).await
     {
         return differing_address(votes, &after);
     }
     Some(DifferingAddress::LastSeen(address))
+}
+
+/// Without records, a daemon has no checks. Slow sources will probably be slow again.
+fn can_check_in_time(status: &DaemonStatus) -> bool {
+    let mut detections = status.addresses.iter().filter_map(|address| address.recent.last());
+    !status.records.is_empty()
+        && detections.all(|detection| Duration::from_millis(detection.took_ms) < TIME_LIMIT)
 }
 
 /// The status after a new check. A check does not wait for slow providers.
