@@ -194,7 +194,10 @@ async fn an_option_that_a_change_does_not_use_is_no_reason_for_a_warning() {
         let words: Vec<&str> = line.split(' ').chain(["-v"]).collect();
         let ran = home.run(&words).await.exits(0);
         assert!(!ran.stderr.contains("not saved"), "{line}: {ran:?}");
-        assert!(ran.stderr.contains(&format!("this change does not use `{option}`")), "{ran:?}");
+        assert!(
+            ran.stderr.contains(&format!("this change is the same without `{option}`")),
+            "{ran:?}"
+        );
     }
 
     let ran = home.run(&["set", "home.example.org", "paused=false", "--owner", "office"]).await;
@@ -209,7 +212,7 @@ async fn the_owner_is_not_used_at_a_provider_without_comments() {
     let add = ["add", "myhome.duckdns.org", "--base-url", duckdns.base(), "--owner", "a", "-v"];
 
     let ran = home.run_with(&add, &[("DUCKDNS_TOKEN", "a-b-c")]).await.exits(0);
-    assert!(ran.stderr.contains("this change does not use `--owner`"), "{ran:?}");
+    assert!(ran.stderr.contains("this change is the same without `--owner`"), "{ran:?}");
     assert!(!ran.stderr.contains("not saved"), "{ran:?}");
 }
 

@@ -23,5 +23,8 @@ pub(super) fn error(name: &str, path: &str) -> Option<String> {
     } else {
         "for a configuration, use `--config`"
     };
-    Some(format!("`{}` is a file, and not a DNS name; {advice}", Cleaner::default().excerpt(name)))
+    Some(format!(
+        "`{}` looks like a path, not a DNS name; {advice}",
+        Cleaner::default().excerpt(name)
+    ))
 }

@@ -54,7 +54,7 @@ pub(super) async fn warn(
 
     let unused = with_effect(OptionEffect::Unused);
     if !unused.is_empty() {
-        let note = Problem::note(format!("this change does not use {}", options(&unused)));
+        let note = Problem::note(format!("this change is the same without {}", options(&unused)));
         terminal.invocation.note_ignored_word(&note);
     }
 
