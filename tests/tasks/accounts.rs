@@ -342,3 +342,32 @@ async fn the_file_with_a_new_account_causes_no_warning() {
         home.type_in(command).await.exits(0).warns("");
     }
 }
+
+#[tokio::test]
+async fn an_address_that_has_left_the_file_is_only_sent_again_if_the_user_keeps_it() {
+    for (option, is_sent) in [("--delete-records", false), ("--keep-records", true)] {
+        let (home, server) = home_with_noip().await;
+        let ipv4 = "\"noip:auto:A:router.example.com\"";
+        let both = format!("{ipv4}, \"noip:auto:AAAA:router.example.com?source=fd00::7\"");
+        home.edit(ipv4, &both);
+        home.type_in("update").await.exits(0);
+        home.edit(&both, ipv4);
+
+        let advice = format!("remove router.example.com:AAAA {option}");
+        assert_says(&home.type_in("status").await, &advice);
+        home.type_in(&advice).await.exits(0);
+
+        server.take_requests();
+        change_address(&home);
+        home.type_in("update").await.exits(0);
+        let requests = format!("{:?}", server.take_requests());
+        assert_eq!(requests.contains("fd00"), is_sent, "{requests}");
+    }
+}
+
+#[tokio::test]
+async fn set_does_not_promise_to_keep_an_address_that_the_provider_may_delete() {
+    let (home, _server) = home_with_noip().await;
+    let ran = home.type_in("set router.example.com type=A --keep-records").await.exits(0);
+    assert_says(&ran, "the provider may delete any other one");
+}

@@ -13,13 +13,16 @@ pub mod saving;
 mod tests;
 pub mod text;
 
+use crate::address_notes::advice::DeletionMethod;
 use crate::event::ExistingValues;
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey, contains_content};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState, SeenAddresses};
 use dynflare_messages::record::RecordIdentity;
+use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Values of one record that Dynflare does not update.
@@ -205,10 +208,14 @@ impl<'a> ConfiguredKeys<'a> {
 
     /// The records that Dynflare has written, and that are neither configured nor kept.
     fn removed_records(&self) -> impl Iterator<Item = (&'a AccountRrSetKey, &'a SavedRrSetState)> {
-        self.state.entries().filter(|(key, entry)| {
+        let unlisted = self.state.entries().filter(|(key, entry)| {
             let was_written = entry.written.is_some() && !entry.published.is_empty();
-            was_written && !self.has_arguments() && self.is_unclaimed(key)
-        })
+            was_written && !self.has_arguments() && !self.listed.contains(&key.key)
+        });
+
+        // The state also has the values from before an account was renamed.
+        let newest_first = unlisted.sorted_by_key(|(_, entry)| Reverse(entry.written));
+        newest_first.unique_by(|(key, _)| &key.key).filter(|(key, _)| self.is_unclaimed(key))
     }
 
     /// The address records that the configuration leaves out, each with that of the other family.
@@ -233,14 +240,22 @@ impl<'a> ConfiguredKeys<'a> {
         }
 
         let is_write_only = entry.sent.is_some();
-        let can_delete = !is_write_only && self.accounts.contains(key.account.as_str());
+        let has_other_family = other_family(key).is_some_and(|other| self.is_updated(&other));
+        let method = if is_write_only && has_other_family {
+            DeletionMethod::ByHandAndCommand
+        } else if is_write_only || !self.accounts.contains(key.account.as_str()) {
+            DeletionMethod::ByHand
+        } else {
+            DeletionMethod::Command
+        };
+
         AddressNote {
             record: key.into(),
             kind: AddressNoteKind::Removed,
             values,
             proxied: self.is_name_proxied(key),
             written: entry.written,
-            hint: advice::for_removed_record(&key.key, can_delete, self.settings),
+            hint: advice::for_removed_record(&key.key, method, self.settings),
         }
     }
 

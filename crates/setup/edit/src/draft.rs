@@ -13,7 +13,7 @@ use dynflare_config::{
 use dynflare_core::encoding::decode_text;
 use dynflare_core::quantity::format_size;
 use dynflare_net::secret::Secret;
-use dynflare_provider::registry::ProviderInfo;
+use dynflare_provider::registry::{AdapterKind, ProviderInfo};
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use parking_lot::Mutex;
 pub use secrets::BackupPolicy;
@@ -223,6 +223,11 @@ impl ConfigDraft {
     /// The same for a message.
     pub(crate) fn provider_name(&self, account: &str) -> &'static str {
         self.provider_of(account).map_or("the provider", |info| info.name)
+    }
+
+    /// Whether the provider of an account can neither return nor delete records.
+    pub(crate) fn is_write_only(&self, account: &str) -> bool {
+        self.provider_of(account).is_some_and(|info| info.adapter == AdapterKind::Push)
     }
 
     /// Whether the text has a table for this account.

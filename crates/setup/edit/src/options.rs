@@ -79,8 +79,7 @@ pub fn set(
         edit.notes.insert(0, note.into());
 
         if let Some(kept) = edit.kept_families.first() {
-            let rtype = kept.key.rtype;
-            edit.note(format!("an {rtype} record of {names} is kept, and gets no more notes"));
+            edit.note(types::kept_family_note(kept, &edit.draft));
         }
     }
     Ok(edit)

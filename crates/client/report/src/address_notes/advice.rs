@@ -33,17 +33,31 @@ pub(super) fn for_unmanaged_value(owner: Option<&OwnerMark>) -> String {
     }
 }
 
-/// The hint for a record that the configuration no longer has.
-pub(super) fn for_removed_record(key: &RrSetKey, can_delete: bool, settings: &Settings) -> String {
+/// Who deletes a record that the configuration no longer has.
+#[derive(Clone, Copy)]
+pub(super) enum DeletionMethod {
+    Command,
+    ByHand,
+    /// The command keeps updates of the other family from restoring it.
+    ByHandAndCommand,
+}
+
+/// The hint for such a record.
+pub(super) fn for_removed_record(
+    key: &RrSetKey,
+    method: DeletionMethod,
+    settings: &Settings,
+) -> String {
     let (name, rtype) = (key.name.as_str(), key.rtype.as_str());
     let keep = format!("to keep it, {}", remove_step(name, rtype, "--keep-records", settings));
+    let delete = remove_step(name, rtype, "--delete-records", settings);
 
-    if can_delete {
-        let delete = remove_step(name, rtype, "--delete-records", settings);
-        format!("unless another job updates it, {delete}; {keep}")
-    } else {
-        format!("unless another job updates it, {DELETE}; afterwards, or {keep}")
-    }
+    let steps = match method {
+        DeletionMethod::Command => format!("{delete}; {keep}"),
+        DeletionMethod::ByHand => format!("{DELETE}; afterwards, or {keep}"),
+        DeletionMethod::ByHandAndCommand => format!("{DELETE}, and {delete}; {keep}"),
+    };
+    format!("unless another job updates it, {steps}")
 }
 
 /// The step for such a record. `option` decides about its values.

@@ -62,6 +62,16 @@ fn a_written_record_only_gets_a_note_if_the_whole_configuration_lacks_it() {
 }
 
 #[test]
+fn a_record_whose_account_was_renamed_gets_one_note() {
+    let mut state = written(&["home"]);
+    let renamed = AccountRrSetKey { account: "work".into(), ..key("home") };
+    state.note_published(&renamed, &["2001:db8::2".to_owned()], 1_800_000_001);
+
+    let notes = notes(&state, &in_file(&[IPV4]));
+    assert_eq!(notes.into_iter().map(|note| note.values).collect_vec(), [["2001:db8::2"]]);
+}
+
+#[test]
 fn a_lookup_replaces_the_memory_of_a_removed_record() {
     let (state, settings) = (written(&["home"]), in_file(&[IPV4]));
     assert_eq!(keys_to_look_up(&state, &settings), [key("home")].into());

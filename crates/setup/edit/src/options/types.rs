@@ -1,16 +1,17 @@
 //! Changes a name between A, AAAA and both.
 
 use crate::EditError;
+use crate::draft::ConfigDraft;
 use crate::entries::{ConfigEntries, ConfigEntry};
 use crate::entry_parts::EntryEdit;
 use crate::file_edit::FileEdit;
+use crate::lookup;
 use crate::name_answer::ADDRESS_TYPES;
 use crate::options::receivers::require_one_account;
 use crate::options::{OptionRequest, TYPE};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::removal::{self, RemovalKind};
-use dynflare_core::record::{RecordType, RrSetKey};
-use dynflare_provider::registry::AdapterKind;
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -84,11 +85,7 @@ pub(super) fn remove_types(
         }
     }
 
-    let is_write_only = |entry: &&ConfigEntry<'_>| {
-        edit.draft
-            .provider_of(&entry.record.account)
-            .is_some_and(|info| info.adapter == AdapterKind::Push)
-    };
+    let is_write_only = |entry: &&ConfigEntry<'_>| edit.draft.is_write_only(&entry.record.account);
     let write_only = dropped.iter().filter(is_write_only).flat_map(|entry| &entry.selected);
     let undeletable: Vec<_> = write_only.map(|record| record.account_rrset_key()).collect();
 
@@ -102,20 +99,34 @@ pub(super) fn remove_types(
 
     if kind == RemovalKind::KeepRecords {
         for entry in &dropped {
-            let provider = edit.draft.provider_name(&entry.record.account);
-            let RrSetKey { name, rtype } = entry.selected[0].key();
+            let key = entry.selected[0].account_rrset_key();
             edit.note(if is_deletion {
-                format!(
-                    "if {name} has an {rtype} record, delete it at {provider}; otherwise, some \
-                     visitors may get an old address"
-                )
+                removal::manual_deletion_note(&key, &edit.draft)
             } else {
-                format!(
-                    "if {name} has an {rtype} record, it stays at {provider}, and some visitors \
-                     get its address"
-                )
+                kept_family_note(&key, &edit.draft)
             });
         }
     }
     removal::keep_shared_records(edit)
+}
+
+/// What happens to a family that the user keeps.
+pub(super) fn kept_family_note(key: &AccountRrSetKey, draft: &ConfigDraft) -> String {
+    let AccountRrSetKey { account, key: RrSetKey { name, rtype } } = key;
+    let provider = draft.provider_name(account);
+    let replaces_name = draft.is_write_only(account)
+        && lookup::open(draft, account)
+            .is_ok_and(|(adapter, _)| lookup::replaces_whole_names(adapter.as_ref()));
+
+    if replaces_name {
+        format!(
+            "updates of {name} repeat the {rtype} record that Dynflare has last sent; the provider \
+             may delete any other one"
+        )
+    } else {
+        format!(
+            "if {name} has an {rtype} record, it stays at {provider}, and some visitors get its \
+             address"
+        )
+    }
 }
