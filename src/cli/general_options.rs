@@ -86,8 +86,8 @@ pub const COMMAND_OPTIONS: &[CommandOptions] = &[
         listed: &[FILES, &["privacy", "ca_file", "dry_run", "json", "verbose"]],
         ..task(&["init"], &[TASK, VOTE, FILTERS, NETWORK, &["owner"]])
     },
-    task(&["add", "set", "login"], &[TASK, VOTE, FILTERS, NETWORK, &["owner"]]),
-    task(&["remove"], &[TASK, NETWORK, &["owner"]]),
+    // `remove` detects the address to recognize a value that the state lacks, and to keep a proxy.
+    task(&["add", "set", "remove", "login"], &[TASK, VOTE, FILTERS, NETWORK, &["owner"]]),
     task(&["notify add"], &[TASK, &["ca_file"]]),
     task(&["page", "notify remove"], &[TASK]),
     row(&["notify list"], &[FILES, JSON, &["quiet"]], &[JSON, &["config"]]),

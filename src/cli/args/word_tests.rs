@@ -178,7 +178,10 @@ fn a_file_is_not_accepted_as_a_name() {
         "sources dynflare.toml",
     ] {
         let error = error(line);
-        assert!(error.contains("is a file") && error.contains("use `--config`"), "{line}: {error}");
+        assert!(
+            error.contains("like a path") && error.contains("use `--config`"),
+            "{line}: {error}"
+        );
     }
 
     for line in [

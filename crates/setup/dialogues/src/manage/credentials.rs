@@ -42,7 +42,7 @@ pub(crate) fn reject_arguments(arguments: &ConfigArguments) -> Result<(), EditEr
         return Err(EditError::usage(
             "cannot use a secret from the command line",
             "every user on this machine can see it there",
-            Some("write it to a file, and set `--token-file` to this file"),
+            Some("put it into a variable; `init`, `add` and `login` also have `--token-file`"),
         ));
     }
     if has_records_argument(arguments) {
