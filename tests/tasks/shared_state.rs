@@ -101,3 +101,29 @@ async fn a_removal_that_only_changes_the_state_fails_if_that_cannot_be_saved() {
     assert_eq!((output.status.code(), output.stdout.len()), (Some(1), 0), "{output:?}");
     assert!(String::from_utf8_lossy(&output.stderr).contains("cannot save state"), "{output:?}");
 }
+
+#[tokio::test]
+async fn a_kept_record_gets_a_note_after_the_configuration_has_had_it_again() {
+    let home = Home::new().await;
+    home.run(&["add", "nas.example.org"]).await.exits(0);
+    let with_name = home.read("dynflare.toml");
+    home.run(&["remove", "nas.example.org", "--keep-records"]).await.exits(0);
+
+    for text in [with_name, home.read("dynflare.toml")] {
+        home.lab.folder.file("dynflare.toml", &text);
+        home.run(&["update"]).await.exits(0);
+    }
+    assert!(status(&home).await.contains(NOTE));
+}
+
+#[tokio::test]
+async fn remove_uses_the_given_source_to_recognize_a_value_that_the_state_lacks() {
+    let home = Home::new().await;
+    home.edit("\"home.example.org\"", "\"home.example.org\", \"www.example.org\"");
+
+    let line = "remove www.example.org --delete-records --source static:198.51.100.4 --panel 1 \
+                --allow 198.51.100.0/24 -v";
+    let ran = home.type_in(line).await.exits(0);
+    assert_eq!(home.record("www.example.org"), None, "{ran:?}");
+    assert!(!ran.stderr.contains("no effect"), "{ran:?}");
+}

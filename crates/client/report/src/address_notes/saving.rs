@@ -121,8 +121,10 @@ pub fn note_earlier_removals(
 ) {
     let Some(state_dir) = state_dir else { return };
     let configured = ConfiguredKeys::new(settings, state);
-    let removed: Vec<AccountRrSetKey> =
+    let mut removed: Vec<AccountRrSetKey> =
         configured.removed_records().map(|(key, _)| key.clone()).collect();
+    // Earlier versions save no job, so a record with one was configured after their removals.
+    removed.retain(|key| state.job(key).is_none());
     if removed.is_empty() {
         return;
     }
