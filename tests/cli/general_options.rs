@@ -234,6 +234,16 @@ async fn an_option_is_not_mentioned_if_later_checks_keep_the_change() {
 }
 
 #[tokio::test]
+async fn privacy_gets_no_warning_if_later_checks_ask_the_same_sources() {
+    let home = Home::new().await;
+    let add = ["add", "nas.example.org", "--privacy", "provider-only"];
+    let own_source = [("DYNFLARE_POOL", "static:203.0.113.7"), ("DYNFLARE_PANEL", "1")];
+
+    let ran = home.run_with(&add, &own_source).await.exits(0);
+    assert!(!ran.stderr.contains("not saved"), "{ran:?}");
+}
+
+#[tokio::test]
 async fn an_option_without_which_no_check_could_have_run_gets_no_warning() {
     let home = Home::new().await;
     let text = home.read("dynflare.toml").replace("confirm =", "panel = 3\nquorum = 4\nconfirm =");

@@ -151,7 +151,12 @@ impl OptionComparison<'_> {
             "pool" | "panel" | "quorum" | "rule" => {
                 (has_vote, record.votes().any(|vote| self.may_vote_differently(vote)))
             }
-            "privacy" => (has_vote, true),
+            "privacy" => {
+                let [given, saved] = [self.given, self.saved]
+                    .map(|settings| settings.pool.value.iter().map(|source| &source.id));
+                let may_differ = record.votes().any(|vote| self.may_vote_differently(vote));
+                (has_vote, given.ne(saved) || may_differ)
+            }
             _ => (true, true),
         };
 
