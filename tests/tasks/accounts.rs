@@ -369,5 +369,9 @@ async fn an_address_that_has_left_the_file_is_only_sent_again_if_the_user_keeps_
 async fn set_does_not_promise_to_keep_an_address_that_the_provider_may_delete() {
     let (home, _server) = home_with_noip().await;
     let ran = home.type_in("set router.example.com type=A --keep-records").await.exits(0);
-    assert_says(&ran, "the provider may delete any other one");
+    assert_says(&ran, "the provider may delete it with the next update");
+
+    home.type_in("add noip:auto:AAAA:router.example.com source=fd00::7").await.exits(0);
+    let ran = home.type_in("set router.example.com type=A --keep-records").await.exits(0);
+    assert_says(&ran, "run `dynflare remove router.example.com:AAAA --delete-records");
 }

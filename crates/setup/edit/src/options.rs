@@ -79,7 +79,7 @@ pub fn set(
         edit.notes.insert(0, note.into());
 
         if let Some(kept) = edit.kept_families.first() {
-            edit.note(types::kept_family_note(kept, &edit.draft));
+            edit.note(types::kept_family_note(kept, &edit.draft, &settings));
         }
     }
     Ok(edit)

@@ -11,7 +11,9 @@ use crate::options::receivers::require_one_account;
 use crate::options::{OptionRequest, TYPE};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::removal::{self, RemovalKind};
+use dynflare_config::Settings;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_report::address_notes::advice::remove_step;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -103,7 +105,7 @@ pub(super) fn remove_types(
             edit.note(if is_deletion {
                 removal::manual_deletion_note(&key, &edit.draft)
             } else {
-                kept_family_note(&key, &edit.draft)
+                kept_family_note(&key, &edit.draft, &settings)
             });
         }
     }
@@ -111,18 +113,30 @@ pub(super) fn remove_types(
 }
 
 /// What happens to a family that the user keeps.
-pub(super) fn kept_family_note(key: &AccountRrSetKey, draft: &ConfigDraft) -> String {
+pub(super) fn kept_family_note(
+    key: &AccountRrSetKey,
+    draft: &ConfigDraft,
+    settings: &Settings,
+) -> String {
     let AccountRrSetKey { account, key: RrSetKey { name, rtype } } = key;
     let provider = draft.provider_name(account);
     let replaces_name = draft.is_write_only(account)
         && lookup::open(draft, account)
             .is_ok_and(|(adapter, _)| lookup::replaces_whole_names(adapter.as_ref()));
 
-    if replaces_name {
+    let was_sent = || {
+        let state = dynflare_round_setup::read_saved_state(settings).saved_state;
+        !state.managed_values(key).is_empty()
+    };
+
+    if replaces_name && was_sent() {
+        let stop = remove_step(name.as_str(), rtype.as_str(), "--delete-records", settings);
         format!(
-            "updates of {name} repeat the {rtype} record that Dynflare has last sent; the provider \
-             may delete any other one"
+            "updates of {name} repeat its last {rtype} record, because the provider may otherwise \
+             delete it; before you or another client change that record, {stop}"
         )
+    } else if replaces_name {
+        format!("if {name} has an {rtype} record, the provider may delete it with the next update")
     } else {
         format!(
             "if {name} has an {rtype} record, it stays at {provider}, and some visitors get its \
