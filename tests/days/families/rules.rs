@@ -221,6 +221,25 @@ fn a_family_that_the_user_keeps_stays_in_the_requests() {
 }
 
 #[test]
+fn a_name_that_returns_with_one_family_only_has_the_other_one_if_that_still_exists() {
+    for (deleted, expected) in [(&[V4, V6][..], &[ipv4(2)][..]), (&[V4], &[ipv4(2), ipv6(1)])] {
+        run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
+            day.pass(STEP);
+            let name = format!("dyndns2:{DYNDNS2}");
+            assert_eq!(day.run_command(&["remove", &name, "--keep-records"]), 0);
+            for family in deleted {
+                day.apply(Deletion(DYNDNS2, *family));
+            }
+
+            day.apply(NewAddress(ipv4(2)));
+            assert_eq!(day.run_command(&["add", &name, "--type", "A", "--yes"]), 0);
+            day.apply(Edit(DYNDNS2, V6, Removed));
+            day.assert_addresses(DYNDNS2, expected);
+        });
+    }
+}
+
+#[test]
 fn an_address_that_was_sent_within_the_hour_is_not_gone() {
     run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[DYNDNS2]), |day| {
         day.pass(STEP);

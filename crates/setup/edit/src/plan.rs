@@ -11,7 +11,7 @@ use crate::name_change::{self, AnswerChange};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::preview::{self, NamePreviews};
 use dynflare_config::RecordSelector;
-use dynflare_core::record::contains_content;
+use dynflare_core::record::{AccountRrSetKey, contains_content};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_engine::round::RoundMode;
@@ -34,6 +34,8 @@ pub struct DnsEffect {
     /// The effects on whole names that the user may not expect.
     pub concerns: Vec<NameConcern>,
     pub(super) events: Vec<RecordEvent>,
+    /// The records whose saved addresses the update must not restore.
+    pub(super) gone_records: Vec<AccountRrSetKey>,
 }
 
 impl DnsEffect {
@@ -72,7 +74,11 @@ impl PreparedEdit {
             effect.lines.push(Block::Text(cleaner.clean(&line)));
         }
 
-        effect.concerns = concerns::find(self, &changes, &effect.events, &self.saved_state()?)?;
+        let state = self.saved_state()?;
+        effect.concerns = concerns::find(self, &changes, &effect.events, &state)?;
+
+        let gone = changes.iter().filter_map(|change| change.gone_family(&state));
+        effect.gone_records = gone.filter(|key| !self.named.contains_key(key)).collect();
         Ok(effect)
     }
 

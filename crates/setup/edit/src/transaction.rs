@@ -238,6 +238,10 @@ impl<'t> Transaction<'t> {
             return Ok(());
         }
 
+        for key in &planned.gone_records {
+            self.state.lock().note_record_gone(key);
+        }
+
         // If the round is cancelled, the plan says what it may have written.
         self.dns_changes = self.changes_in(&planned.events, planned);
         self.events = edit
