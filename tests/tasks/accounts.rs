@@ -375,3 +375,10 @@ async fn set_does_not_promise_to_keep_an_address_that_the_provider_may_delete() 
     let ran = home.type_in("set router.example.com type=A --keep-records").await.exits(0);
     assert_says(&ran, "run `dynflare remove router.example.com:AAAA --delete-records");
 }
+
+#[tokio::test]
+async fn add_says_that_another_type_replaces_the_one_of_a_name() {
+    let (home, _server) = home_with_noip().await;
+    let ran = home.type_in("add router.example.com --type AAAA source=fd00::7").await.exits(0);
+    assert_says(&ran, "router.example.com A is no longer updated, and the provider may delete it");
+}

@@ -111,7 +111,7 @@ async fn says_that_an_update_with_a_new_password_leaves_out_a_paused_family() {
     world.says("203.0.113.8");
     accept("203.0.113.8");
     let ran = world.run_as(&records("&paused=true"), CHANGED, &[]).await.exits(0);
-    assert!(ran.stderr.contains("so the provider deletes an IPv6 address"), "{ran:?}");
+    assert!(ran.stderr.contains("so the provider may delete an IPv6 address"), "{ran:?}");
 }
 
 #[tokio::test]

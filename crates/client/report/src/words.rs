@@ -134,7 +134,7 @@ pub fn note(note: &PlanNote, cleaner: &Cleaner) -> Option<String> {
             content(observed)
         ),
         PlanNote::Replaces(family) => format!(
-            "each update replaces all addresses of the name, so the provider deletes an {family} \
+            "each update is for the whole name, so the provider may delete an {family} \
              address that Dynflare does not update"
         ),
         PlanNote::Delegated(part) => format!(

@@ -151,7 +151,7 @@ error: cannot update a.example.org A at cloudflare
 the record was not changed
 c.example.org A and d.example.org A: up to date (203.0.113.7)
 note: b.example.org A: the existing record 198.51.100.9 is kept, because it belongs to another owner
-note: b.example.org A: each update replaces all addresses of the name, so the provider deletes an \
+note: b.example.org A: each update is for the whole name, so the provider may delete an \
 IPv6 address that Dynflare does not update
 note: everyone can read the token
 1 record updated, 1 failed, 2 up to date · IPv4 203.0.113.7 (3 of 4 services agree)";

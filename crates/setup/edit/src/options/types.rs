@@ -9,7 +9,7 @@ use crate::lookup;
 use crate::name_answer::ADDRESS_TYPES;
 use crate::options::receivers::require_one_account;
 use crate::options::{OptionRequest, TYPE};
-use crate::prepared::{NamedRecord, PreparedEdit};
+use crate::prepared::{NamedRecord, PreparedEdit, TaskKind};
 use crate::removal::{self, RemovalKind};
 use dynflare_config::Settings;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
@@ -102,6 +102,13 @@ pub(super) fn remove_types(
     if kind == RemovalKind::KeepRecords {
         for entry in &dropped {
             let key = entry.selected[0].account_rrset_key();
+            if edit.kind == TaskKind::Add {
+                edit.note(format!(
+                    "{} is no longer updated, and the provider may delete it; to update both \
+                     families, add the name with the type A+AAAA",
+                    key.key
+                ));
+            }
             edit.note(if is_deletion {
                 removal::manual_deletion_note(&key, &edit.draft)
             } else {
