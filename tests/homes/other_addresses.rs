@@ -35,6 +35,25 @@ async fn each_note_appears_and_ends_at_a_write_only_provider() {
     visit(WriteOnly, (Cron, File));
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_name_that_is_added_again_gets_a_warning_about_the_address_that_it_loses() {
+    let Some(home) = Home::new(OnlyIpv4, ProviderKind::NoIp, Cron) else { return };
+    let ipv4 = format!("noip:auto:A:{NAME}");
+    let old = "2a00:1122:99::1";
+    home.set_records(&[&ipv4, &format!("noip:auto:AAAA:{NAME}?source={old}")]);
+    assert_eq!(home.run(&["update"]).code, 0);
+    assert_eq!(home.run(&["remove", NAME, "--keep-records"]).code, 0);
+
+    home.provider.delete_address(&home.lab, old);
+    home.provider.add_address(&home.lab, OTHER_IPV6);
+    home.state.move_times(-2 * 60 * 60);
+    home.lab.set_wan([11, 22, 33, 99].into());
+
+    let add = home.run(&["add", &ipv4, "--dry-run"]);
+    let is_warning = |line: &str| line.contains("no longer leads to") && line.contains(OTHER_IPV6);
+    assert!(add.text.lines().any(is_warning), "{}", add.text);
+}
+
 #[expect(clippy::print_stderr, reason = "a failure needs the home in which it happened")]
 fn visit(provider: ProviderKind, usual: (Operation, RecordList)) {
     for (operation, list) in [(Daemon, File), (Daemon, Variable), (Cron, File), (Cron, Variable)] {

@@ -221,19 +221,28 @@ fn a_family_that_the_user_keeps_stays_in_the_requests() {
 }
 
 #[test]
-fn a_name_that_returns_with_one_family_only_has_the_other_one_if_that_still_exists() {
-    for (deleted, expected) in [(&[V4, V6][..], &[ipv4(2)][..]), (&[V4], &[ipv4(2), ipv6(1)])] {
+fn a_name_that_is_added_again_does_not_restore_an_address_that_is_gone() {
+    for (age, change, types, expected) in [
+        (2 * HOUR, Some(Deletion(DYNDNS2, V6)), "A", &[ipv4(2)][..]),
+        (2 * HOUR, Some(Deletion(DYNDNS2, V6)), "A+AAAA", &[ipv4(2)]),
+        (2 * HOUR, None, "A", &[ipv4(2), ipv6(1)]),
+        // DNS may only be slow.
+        (STEP, Some(Deletion(DYNDNS2, V6)), "A", &[ipv4(2), ipv6(1)]),
+    ] {
         run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
             day.pass(STEP);
+            day.pass(age);
             let name = format!("dyndns2:{DYNDNS2}");
             assert_eq!(day.run_command(&["remove", &name, "--keep-records"]), 0);
-            for family in deleted {
-                day.apply(Deletion(DYNDNS2, *family));
-            }
 
+            day.apply(Deletion(DYNDNS2, V4));
+            if let Some(change) = change {
+                day.apply(change);
+            }
+            day.apply(Ipv6Loss);
             day.apply(NewAddress(ipv4(2)));
-            assert_eq!(day.run_command(&["add", &name, "--type", "A", "--yes"]), 0);
-            day.apply(Edit(DYNDNS2, V6, Removed));
+
+            assert_eq!(day.run_command(&["add", &name, "--type", types, "--yes"]), 0);
             day.assert_addresses(DYNDNS2, expected);
         });
     }

@@ -54,6 +54,7 @@ use record::RoundRecord;
 pub use results::RecordResults;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+pub use write_only::MAX_DNS_LAG;
 
 /// The result of a round.
 pub struct RoundOutcome {

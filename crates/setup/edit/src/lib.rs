@@ -38,6 +38,7 @@ pub mod prepared;
 pub mod preview;
 pub mod providers;
 pub mod removal;
+mod returning_names;
 pub mod signals;
 mod summary;
 pub mod transaction;

@@ -8,7 +8,6 @@ use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{PlanNote, RecordChange, Steps};
 use dynflare_core::record::{AccountRrSetKey, contains_content};
-use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -33,17 +32,6 @@ impl AnswerChange {
                 .after
                 .as_ref()
                 .is_some_and(|after| after.is_proxied() && after.wildcard.is_none())
-    }
-
-    /// The other family at a write-only provider, if the user has removed the whole name, and DNS
-    /// no longer has that record. A check could only tell that while the first family exists.
-    pub(super) fn gone_family(&self, state: &SavedState) -> Option<AccountRrSetKey> {
-        let rtype = self.place.key.key.rtype.family()?.other().into();
-        let other = self.place.with_type(rtype).key;
-
-        let was_removed = state.is_kept(&self.place.key) && state.is_kept(&other);
-        let is_missing = self.before.as_ref()?.sets.get(&rtype)?.values.is_empty();
-        (self.place.is_write_only() && was_removed && is_missing).then_some(other)
     }
 
     /// The line of the preview, if visitors get something else afterwards that the lines about the

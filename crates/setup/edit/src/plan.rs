@@ -10,6 +10,7 @@ use crate::name_answer::{ANSWERING_TYPES, NameAnswer};
 use crate::name_change::{self, AnswerChange};
 use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::preview::{self, NamePreviews};
+use crate::returning_names;
 use dynflare_config::RecordSelector;
 use dynflare_core::record::{AccountRrSetKey, contains_content};
 use dynflare_core::saved_state::SavedState;
@@ -69,16 +70,15 @@ impl PreparedEdit {
             (effect, changes) = Box::pin(self.plan_records()).await?;
         }
 
+        let state = self.saved_state()?;
+        effect.gone_records = returning_names::leave_out_gone(&mut changes, &effect.events, &state);
+
         let cleaner = self.draft.settings_without_secrets()?.cleaner();
         for line in changes.iter().filter_map(AnswerChange::line) {
             effect.lines.push(Block::Text(cleaner.clean(&line)));
         }
 
-        let state = self.saved_state()?;
         effect.concerns = concerns::find(self, &changes, &effect.events, &state)?;
-
-        let gone = changes.iter().filter_map(|change| change.gone_family(&state));
-        effect.gone_records = gone.filter(|key| !self.named.contains_key(key)).collect();
         Ok(effect)
     }
 

@@ -49,6 +49,10 @@ use dynflare_provider::push::PushAdapter;
 use pass::{PassInput, PushPass};
 use std::collections::BTreeSet;
 
+/// How long DNS may show old values after an update, in seconds. It is generous, because a false
+/// success or a lost record is worse than a repeat.
+pub const MAX_DNS_LAG: u64 = 60 * 60;
+
 /// Updates the records of one account.
 pub(super) async fn update<'a>(
     adapter: &'a dyn PushAdapter,

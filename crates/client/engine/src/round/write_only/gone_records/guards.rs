@@ -9,11 +9,9 @@
 //! | DNS has not always lacked it, even after a repeat. | An address that the provider ignores is sent again. |
 //! | No answer may come from one of our own requests. | The warning about a dead address ends. |
 
+use crate::round::write_only::MAX_DNS_LAG;
 use dynflare_core::record::RrSet;
 use std::slice;
-
-/// How long DNS may lack the values of a request, in seconds.
-const MAX_DNS_LAG: u64 = 60 * 60;
 
 /// What is known before a lookup. Times are in seconds.
 pub(super) struct LookFacts {

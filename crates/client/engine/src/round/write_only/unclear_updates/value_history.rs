@@ -7,11 +7,8 @@
 //! | may have had them, because its last accepted update was a repeat | if the previous request is recent |
 //! | never had them | no |
 
+use crate::round::write_only::MAX_DNS_LAG;
 use dynflare_core::saved_state::PastChange;
-
-/// How long DNS may show old values after an update, in seconds. It is generous, because a false
-/// success is worse than a repeat.
-const MAX_DNS_LAG: u64 = 60 * 60;
 
 /// What was sent for a record. Times are in seconds since 1970-01-01 UTC.
 #[derive(Clone, Copy, Debug)]

@@ -1,0 +1,61 @@
+//! Keeps an old address from returning with a name that the user has removed, and now adds again.
+//!
+//! At a write-only provider, a request repeats the saved address of a family that has no current
+//! one. A check only sees that such a record is gone while DNS has the name's other record.
+
+use crate::lookup::replaces_whole_names;
+use crate::name_answer::{ADDRESS_TYPES, values_of};
+use crate::name_change::{AnswerChange, events_by_key};
+use dynflare_core::record::{AccountRrSetKey, contains_content};
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::event::RecordEvent;
+use dynflare_engine::round::MAX_DNS_LAG;
+use dynflare_provider::Adapter;
+
+/// Returns the records of such names that get no address now, and whose saved one DNS no longer
+/// has. If the provider deletes what a request leaves out, the planned answers lose them, too.
+pub(super) fn leave_out_gone(
+    changes: &mut [AnswerChange],
+    events: &[RecordEvent],
+    state: &SavedState,
+) -> Vec<AccountRrSetKey> {
+    let events = events_by_key(events);
+    let gets_address =
+        |key: &_| events.get(key).is_some_and(|event| !event.desired_values().is_empty());
+
+    let mut gone = Vec::new();
+    for change in changes {
+        let keys = ADDRESS_TYPES.map(|rtype| change.place.with_type(rtype).key);
+        let was_removed = keys.iter().all(|key| state.is_kept(key));
+
+        for key in keys {
+            if !was_removed || gets_address(&key) || !is_gone(&key, change, state) {
+                continue;
+            }
+
+            if replaces_whole_names(change.place.adapter.as_ref())
+                && let Some(after) = &mut change.after
+            {
+                after.sets.insert(key.key.rtype, values_of(&[]));
+            }
+            gone.push(key);
+        }
+    }
+    gone
+}
+
+fn is_gone(key: &AccountRrSetKey, change: &AnswerChange, state: &SavedState) -> bool {
+    let Some(Adapter::Push(adapter)) = &change.place.adapter else { return false };
+    let rtype = key.key.rtype;
+    let Some(in_dns) = change.before.as_ref().and_then(|answer| answer.sets.get(&rtype)) else {
+        return false;
+    };
+
+    // Slow DNS looks like a deletion.
+    let lag = MAX_DNS_LAG + adapter.publication_time().unwrap_or_default().as_secs();
+    let last_request = state.last_push(key).map(|push| push.at).max(state.last_written(key));
+    let age = last_request.map_or(0, |at| dynflare_engine::now().saturating_sub(at));
+
+    let saved = state.managed_values(key);
+    age >= lag && !saved.iter().any(|value| contains_content(rtype, &in_dns.values, value))
+}
