@@ -25,6 +25,21 @@ async fn validates_a_name_on_the_https_port_over_ipv4() {
 }
 
 #[tokio::test]
+async fn the_certificate_has_a_key_with_the_curve_p256() {
+    /// The curve's object identifier in DER (RFC 5480 §2.1.1.1).
+    const P256: &[u8] = &[6, 8, 0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7];
+
+    let place = Place::new();
+    let options = PebbleOptions { v6: "", ..place.options() };
+    let Some(pebble) = place.authority(&options) else { return };
+    let site = place.open(place.settings(&pebble, NAME, &BOTH)).await;
+    site.issued(1).await;
+
+    let certificate = place.ask(&pebble, NAME, "127.0.0.1").await.expect("a handshake");
+    assert!(certificate.windows(P256.len()).any(|bytes| bytes == P256));
+}
+
+#[tokio::test]
 async fn validates_a_name_on_the_https_port_over_ipv6() {
     let place = Place::new();
     let options = PebbleOptions { v4: "", http_port: 1, ..place.options() };

@@ -58,7 +58,7 @@ impl CertificateAuthority {
     pub fn new() -> Self {
         static COUNT: AtomicUsize = AtomicUsize::new(0);
         let number = COUNT.fetch_add(1, Ordering::Relaxed);
-        let key = KeyPair::generate().expect("ring makes keys");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("ring makes keys");
         let mut params = CertificateParams::default();
         params.distinguished_name.push(DnType::CommonName, format!("Test authority {number}"));
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -91,7 +91,7 @@ impl CertificateAuthority {
         };
         params.not_before = date_time_ymd(begin, 1, 1);
         params.not_after = date_time_ymd(end, 1, 1);
-        let key = KeyPair::generate().expect("ring makes keys");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("ring makes keys");
         let certificate = params.signed_by(&key, &self.issuer).expect("parameters are complete");
         let alpn = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         let pem = PemPair { certificate: certificate.pem(), key: key.serialize_pem() };

@@ -165,7 +165,7 @@ impl OrderAttempt<'_> {
             }
             result => result?,
         };
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let directory = self.settings.directory.clone();
         let pending = StoredOrder {
             directory,

@@ -22,7 +22,8 @@ yNQwCgYIKoZIzj0EAwIDRwAwRAIge09+S5TZAlw5tgtiVvuERV6cT4mfutXIlwTb
 ";
 
 fn issued() -> (String, String) {
-    let key = rcgen::KeyPair::generate().expect("ring generates a key");
+    let key =
+        rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("ring generates a key");
     let names = ["ddns.example.org".to_owned(), "192.0.2.1".to_owned()];
     let mut params = rcgen::CertificateParams::new(names).expect("names are ASCII");
     params.not_before = rcgen::date_time_ymd(2026, 1, 1);
