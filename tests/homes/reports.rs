@@ -91,19 +91,7 @@ impl Home {
 
     /// Runs `doctor`. Its warning about the moved clock does not count.
     pub(super) fn doctor(&self) -> CommandOutput {
-        // It asks all services at once, and on a busy machine too many of them can be late. A fault
-        // of the program or of the home also shows in the repeats.
-        let mut output = self.run(&["doctor", "-v"]);
-        for _ in 0..2 {
-            if output.text.contains("did not answer in time")
-                && ["warning: quorum:", "error: quorum:"]
-                    .iter()
-                    .any(|row| output.text.contains(row))
-            {
-                output = self.run(&["doctor", "-v"]);
-            }
-        }
-
+        let output = self.run(&["doctor", "-v"]);
         let only_warns_of_clock = output.code == 5
             && output.text.starts_with("1 warning\n")
             && output.text.contains("warning: clock:");
