@@ -4,22 +4,21 @@ use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::OPERATED;
 use crate::tasks::everyday::Home;
 use crate::tasks::init::talk;
-use dynflare_testkit::cloudflare::{RequestFilter, ScriptedFailure};
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UnixListener;
 
 const QUESTION: &str = "Continue anyway? [y/N]: ";
 
-/// Starts a daemon that only asks the first source. Also returns a command that adds a name.
-async fn daemon_with_one_source() -> (Daemon, Vec<String>) {
+/// Starts a daemon that only asks this source. Also returns a command that adds a name.
+async fn daemon_with_source(source: &str) -> (Daemon, Vec<String>) {
     let home = Home::new().await;
     let config = home.read("dynflare.toml");
     let [file, state] = [home.path("dynflare.toml"), Daemon::state(&home.lab)]
         .map(|path| path.display().to_string());
     let add = ["add", "nas.example.org", "--config", &file, "--state-dir", &state];
 
-    let arguments = &["--source", OPERATED[0], "--panel", "1"];
+    let arguments = &["--source", source, "--panel", "1"];
     let start = Start { config: &config, arguments, ..Start::default() };
     let daemon = Daemon::start_in(home.lab, &start);
     daemon.shows("up to date").await;
@@ -43,7 +42,7 @@ async fn a_command_warns_if_the_daemon_has_options_with_which_it_would_undo_the_
     let set = ["set", "home.example.org", "ttl=120", "--dry-run"];
     let add = ["add", "nas.example.org", "--dry-run"];
     for (options, command, warning) in [
-        ("--source static:203.0.113.9 --panel 1", &set[..], "`pool`; if it still sees 203.0.113.9"),
+        ("--source static:203.0.113.9 --panel 1", &set[..], "`pool`; it sees 203.0.113.9"),
         ("--source static:203.0.113.7 --panel 1", &add, ""),
         ("--owner office", &add, "differ in `owner`;"),
         ("--owner office", &["set", "home.example.org", "source=203.0.113.7", "--dry-run"], ""),
@@ -60,36 +59,22 @@ async fn a_command_warns_if_the_daemon_has_options_with_which_it_would_undo_the_
 
 #[tokio::test]
 async fn a_daemon_with_other_sources_that_has_not_noticed_a_new_address_causes_no_warning() {
-    let mut daemon = Daemon::start(&["--source", OPERATED[0], "--panel", "1"]).await;
-    daemon.says("created").await;
-    daemon.shows("up to date").await;
+    for answer in ["203.0.113.8", "no address"] {
+        let (daemon, add) = daemon_with_source(OPERATED[0]).await;
+        (1..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+        daemon.lab.say(0, answer);
 
-    (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
-    // What it detects counts, also if it cannot publish that yet.
-    let outage = ScriptedFailure::RateLimited { retry_after: Some(600) };
-    daemon.lab.cloudflare.fail_next(RequestFilter::Write, outage);
-
-    let ran = daemon.task(&["add", "nas.example.org"]).await.exits(0);
-    assert!(ran.stdout.contains("203.0.113.8") && !ran.stderr.contains("warning"), "{ran:?}");
+        let Some((shown, code, _)) = talk("dumb", &add, &[]).await else { return };
+        assert!(code == 0 && shown.contains("203.0.113.8") && !shown.contains("undo"), "{shown}");
+    }
 }
 
 #[tokio::test]
-async fn a_command_asks_if_the_daemon_sees_another_address_in_a_new_check() {
-    let (daemon, add) = daemon_with_one_source().await;
-    (1..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+async fn a_command_asks_if_the_daemon_certainly_has_another_address() {
+    let (_daemon, add) = daemon_with_source("static:203.0.113.9").await;
 
     let Some((shown, code, _)) = talk("dumb", &add, &[(QUESTION, "")]).await else { return };
-    assert!(code == 1 && shown.contains("it sees 203.0.113.7"), "{shown}");
-}
-
-#[tokio::test]
-async fn a_command_does_not_ask_if_the_new_check_of_the_daemon_has_no_result() {
-    let (daemon, add) = daemon_with_one_source().await;
-    (1..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
-    daemon.lab.say(0, "no address");
-
-    let Some((shown, code, _)) = talk("dumb", &add, &[]).await else { return };
-    assert!(code == 0 && shown.contains("if it still sees 203.0.113.7"), "{shown}");
+    assert!(code == 1 && shown.contains("it sees 203.0.113.9"), "{shown}");
 }
 
 #[tokio::test]

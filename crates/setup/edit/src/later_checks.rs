@@ -81,9 +81,7 @@ pub fn unsaved_options(
         return keys.into_iter().map(|key| (key, OptionEffect::Contradicted)).collect();
     };
 
-    let snapshot = dynflare_net::interfaces::network_snapshot().unwrap_or_default();
-    let local_addresses = snapshot.addresses.iter().map(|local| local.address).collect();
-    let comparison = OptionComparison { given: &given, saved, local_addresses };
+    let comparison = OptionComparison { given: &given, saved, local_addresses: local_addresses() };
     let records = planned_records(edit, planned, &given);
 
     let effect_of = |key| {
@@ -91,6 +89,11 @@ pub fn unsaved_options(
         effects.max().unwrap_or(OptionEffect::Unused)
     };
     keys.into_iter().map(|key| (key, effect_of(key))).collect()
+}
+
+fn local_addresses() -> Vec<IpAddr> {
+    let snapshot = dynflare_net::interfaces::network_snapshot().unwrap_or_default();
+    snapshot.addresses.iter().map(|local| local.address).collect()
 }
 
 fn was_valid(draft: &ConfigDraft) -> bool {

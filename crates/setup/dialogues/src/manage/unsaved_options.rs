@@ -5,7 +5,7 @@ use crate::terminal::{TerminalSession, require_yes};
 use dynflare_config::{ConfigArguments, Installation};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_edit::later_checks::daemon::{DaemonDifference, DaemonOptions, DifferingAddress};
+use dynflare_edit::later_checks::daemon::{DaemonDifference, DaemonOptions};
 use dynflare_edit::later_checks::{self, OptionEffect};
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
@@ -59,7 +59,7 @@ pub(super) async fn warn(
     }
 
     let unsaved = with_effect(OptionEffect::Contradicted);
-    let comparison = daemon.differences(edit, planned, &unsaved, terminal.invocation.steps);
+    let comparison = daemon.differences(edit, planned, &unsaved);
     let differences = terminal.wait("comparing the change with the daemon", comparison).await;
 
     if !unsaved.is_empty() {
@@ -74,7 +74,7 @@ pub(super) async fn warn(
     }
 
     let checks_lack_option = !unsaved.is_empty() && daemon != DaemonOptions::Unknown;
-    let is_at_risk = checks_lack_option || differences.iter().any(DaemonDifference::is_confirmed);
+    let is_at_risk = checks_lack_option || !differences.is_empty();
     if is_at_risk && terminal.is_interactive && !command.is_confirmed() && !terminal.is_dry_run() {
         require_yes("Continue anyway?").await?;
     }
@@ -98,12 +98,7 @@ fn daemon_warning(difference: &DaemonDifference) -> Problem {
     let daemon = Installation::current().daemon_name();
     let settings = quoted_list(difference.keys.iter().copied());
     let effect = match difference.address {
-        Some(DifferingAddress::Current(address)) => {
-            format!("it sees {address}, and may undo this change")
-        }
-        Some(DifferingAddress::LastSeen(address)) => {
-            format!("if it still sees {address}, it may undo this change")
-        }
+        Some(address) => format!("it sees {address}, and may undo this change"),
         None => "it may undo this change".to_owned(),
     };
 

@@ -1,26 +1,24 @@
 //! Compares a change with the options and the addresses of a running daemon.
 
-use crate::later_checks::{PlannedRecord, gets_values, planned_records, writes_comment};
+use crate::later_checks::{
+    PlannedRecord, gets_values, local_addresses, planned_records, writes_comment,
+};
 use crate::plan::DnsEffect;
 use crate::prepared::PreparedEdit;
 use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
-use dynflare_command::kick::send_kick;
-use dynflare_command::options::StepMode;
 use dynflare_command::status::query_status;
 use dynflare_config::DecidingValues;
 use dynflare_core::address::Family;
 use dynflare_engine::detection::DetectionReport;
-use dynflare_report::status::{AddressVerdict, DaemonStatus};
+use dynflare_report::status::DaemonStatus;
 use itertools::Itertools as _;
+use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::path::Path;
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
-/// How long a command waits for the daemon's answer, or for its check.
+/// How long a command waits for the daemon's answer.
 const TIME_LIMIT: Duration = Duration::from_secs(3);
-
-const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The options with which a daemon checks the records of a configuration.
 #[derive(Debug, PartialEq, Eq)]
@@ -39,16 +37,7 @@ pub struct DaemonDifference {
     /// The keys of the settings in which it differs.
     pub keys: Vec<&'static str>,
     /// The other address that these settings give it.
-    pub address: Option<DifferingAddress>,
-}
-
-/// An address that the daemon has detected, and this command has not.
-#[derive(Clone, Copy, Debug)]
-pub enum DifferingAddress {
-    /// It has just detected it again.
-    Current(IpAddr),
-    /// It may only have missed a change so far.
-    LastSeen(IpAddr),
+    pub address: Option<IpAddr>,
 }
 
 impl DaemonOptions {
@@ -82,7 +71,6 @@ impl DaemonOptions {
         edit: &PreparedEdit,
         planned: &DnsEffect,
         reported: &[&str],
-        steps: StepMode,
     ) -> Vec<DaemonDifference> {
         let Some(of_daemon) = self.values() else { return Vec::new() };
         let Ok(given) = edit.draft.settings_without_secrets() else { return Vec::new() };
@@ -98,7 +86,9 @@ impl DaemonOptions {
         let votes = records.iter().flat_map(PlannedRecord::votes).collect_vec();
         if !keys.is_empty()
             && let Some(state_dir) = &given.state_dir.value
-            && let Some(address) = compare_addresses(&votes, state_dir, steps).await
+            && let Some(pool) = of_daemon.get("pool")
+            && let Ok(status) = query_status(state_dir).await
+            && let Some(address) = differing_address(&votes, &status, pool)
         {
             differences.push(DaemonDifference { keys, address: Some(address) });
         }
@@ -113,73 +103,50 @@ impl DaemonOptions {
     }
 }
 
-impl DaemonDifference {
-    /// Whether the daemon's next check cannot end it.
-    pub fn is_confirmed(&self) -> bool {
-        !matches!(self.address, Some(DifferingAddress::LastSeen(_)))
-    }
+/// Whether a source of this pool certainly still has the address. With other sources, the daemon
+/// may only have missed a change so far, and the command would have to wait for them.
+fn is_current(address: IpAddr, pool: &BTreeSet<String>) -> bool {
+    pool.iter().any(|source| match source.split_once(':') {
+        Some(("static", fixed)) => fixed.split(',').any(|text| text.parse() == Ok(address)),
+        Some(("interface", _)) => local_addresses().contains(&address),
+        _ => false,
+    })
 }
 
-/// The daemon may not have noticed a new address yet, so it checks again if it has another one.
-/// That check can write records, which a dry run must not cause.
-async fn compare_addresses(
-    votes: &[&DetectionReport],
-    state_dir: &Path,
-    steps: StepMode,
-) -> Option<DifferingAddress> {
-    let before = query_status(state_dir).await.ok()?;
-    let (DifferingAddress::Current(address) | DifferingAddress::LastSeen(address)) =
-        differing_address(votes, &before)?;
-
-    if steps == StepMode::Apply
-        && can_check_in_time(&before)
-        && let Ok(Some(after)) = timeout(TIME_LIMIT, check_again(state_dir, &before)).await
-    {
-        return differing_address(votes, &after);
-    }
-    Some(DifferingAddress::LastSeen(address))
-}
-
-/// Without records, a daemon has no checks. Slow sources will probably be slow again.
-fn can_check_in_time(status: &DaemonStatus) -> bool {
-    let mut detections = status.addresses.iter().filter_map(|address| address.recent.last());
-    !status.records.is_empty()
-        && detections.all(|detection| Duration::from_millis(detection.took_ms) < TIME_LIMIT)
-}
-
-/// The status after a new check. A check does not wait for slow providers.
-async fn check_again(state_dir: &Path, before: &DaemonStatus) -> Option<DaemonStatus> {
-    send_kick(state_dir).await.ok()?;
-    loop {
-        sleep(RETRY_INTERVAL).await;
-        let status = query_status(state_dir).await.ok()?;
-        if status.counters.rounds > before.counters.rounds && !status.in_round {
-            return Some(status);
-        }
-    }
-}
-
-/// The first address of the daemon that differs from the vote for the same family and uplink, as
-/// of its last check.
+/// The first current address of the daemon that differs from the vote for the same family and
+/// uplink.
 fn differing_address(
     votes: &[&DetectionReport],
     status: &DaemonStatus,
-) -> Option<DifferingAddress> {
-    let last_check = status.round.as_ref().map(|round| round.at);
-
+    pool: &BTreeSet<String>,
+) -> Option<IpAddr> {
     status.addresses.iter().find_map(|detected| {
         let address = detected.address?;
         let vote = votes.iter().find(|vote| {
             vote.family() == Family::of(address)
                 && vote.uplink.as_deref() == detected.uplink.as_deref()
         })?;
-
-        if vote.address()? == address {
-            None
-        } else if detected.verdict == AddressVerdict::Agreed && detected.agreed_at == last_check {
-            Some(DifferingAddress::Current(address))
-        } else {
-            Some(DifferingAddress::LastSeen(address))
-        }
+        (vote.address()? != address && is_current(address, pool)).then_some(address)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{is_current, local_addresses};
+
+    #[test]
+    fn a_static_source_counts_for_each_of_its_addresses() {
+        let pool = ["ipify", "static:2001:db8::1,203.0.113.9"].map(str::to_owned).into();
+
+        assert!(is_current([203, 0, 113, 9].into(), &pool));
+        assert!(!is_current([203, 0, 113, 8].into(), &pool));
+    }
+
+    #[test]
+    fn an_interface_source_only_counts_while_this_machine_has_the_address() {
+        let pool = ["interface:eth0".to_owned()].into();
+
+        assert!(local_addresses().into_iter().all(|address| is_current(address, &pool)));
+        assert!(!is_current([203, 0, 113, 9].into(), &pool));
+    }
 }
