@@ -2,7 +2,7 @@
 //! note, and follows the advice that the program prints.
 
 use super::home::Operation::{self, Cron, Daemon};
-use super::home::{CommandOutput, Home};
+use super::home::{CommandOutput, Home, INTERVAL};
 use super::network::HomeNetwork::{BothFamilies, OnlyIpv4};
 use super::provider::ProviderKind::{self, Direct, NameServer, Proxied, WriteOnly};
 use super::provider::{NAME, OTHER_ADDRESS};
@@ -37,11 +37,13 @@ async fn each_note_appears_and_ends_at_a_write_only_provider() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_name_that_is_added_again_gets_a_warning_about_the_address_that_it_loses() {
-    let Some(home) = Home::new(OnlyIpv4, ProviderKind::NoIp, Cron) else { return };
+    let Some(mut home) = Home::new(OnlyIpv4, ProviderKind::NoIp, Cron) else { return };
     let ipv4 = format!("noip:auto:A:{NAME}");
     let old = "2a00:1122:99::1";
     home.set_records(&[&ipv4, &format!("noip:auto:AAAA:{NAME}?source={old}")]);
     assert_eq!(home.run(&["update"]).code, 0);
+    home.provider.publish(&home.lab);
+    home.expect_run(INTERVAL, 0);
     assert_eq!(home.run(&["remove", NAME, "--keep-records"]).code, 0);
 
     home.provider.delete_address(&home.lab, old);

@@ -349,6 +349,7 @@ fn services(cloudflare: FakeCloudflare, state: Arc<Mutex<State>>) -> Handler {
             }
             "/nic/update" => {
                 let query = request.uri().query().unwrap_or_default().replace("myip=", "ipv4=");
+                let query = query.replace("%2C", ",").replace(',', "&ipv6=");
                 let is_accepted = update(&query, &cloudflare, &mut state).status() == 200;
                 response = if is_accepted { reply(200, "good") } else { reply(401, "badauth") };
             }

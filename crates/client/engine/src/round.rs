@@ -54,7 +54,7 @@ use record::RoundRecord;
 pub use results::RecordResults;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-pub use write_only::MAX_DNS_LAG;
+pub use write_only::is_gone_without_witness;
 
 /// The result of a round.
 pub struct RoundOutcome {

@@ -6,10 +6,10 @@
 use crate::lookup::replaces_whole_names;
 use crate::name_answer::{ADDRESS_TYPES, values_of};
 use crate::name_change::{AnswerChange, events_by_key};
-use dynflare_core::record::{AccountRrSetKey, contains_content};
+use dynflare_core::record::{AccountRrSetKey, RrSet};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
-use dynflare_engine::round::MAX_DNS_LAG;
+use dynflare_engine::round::is_gone_without_witness;
 use dynflare_provider::Adapter;
 
 /// Returns the records of such names that get no address now, and whose saved one DNS no longer
@@ -51,11 +51,6 @@ fn is_gone(key: &AccountRrSetKey, change: &AnswerChange, state: &SavedState) -> 
         return false;
     };
 
-    // Slow DNS looks like a deletion.
-    let lag = MAX_DNS_LAG + adapter.publication_time().unwrap_or_default().as_secs();
-    let last_request = state.last_push(key).map(|push| push.at).max(state.last_written(key));
-    let age = last_request.map_or(0, |at| dynflare_engine::now().saturating_sub(at));
-
-    let saved = state.managed_values(key);
-    age >= lag && !saved.iter().any(|value| contains_content(rtype, &in_dns.values, value))
+    let answer = RrSet { key: key.key.clone(), ttl: None, values: in_dns.values.clone() };
+    is_gone_without_witness(key, &answer, adapter.as_ref(), state)
 }

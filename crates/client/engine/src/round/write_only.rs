@@ -46,12 +46,13 @@ use account::WriteOnlyAccount;
 use dynflare_core::desired::DesiredRrSet;
 use dynflare_core::record::RrSetKey;
 use dynflare_provider::push::PushAdapter;
+pub use gone_records::is_gone_without_witness;
 use pass::{PassInput, PushPass};
 use std::collections::BTreeSet;
 
 /// How long DNS may show old values after an update, in seconds. It is generous, because a false
 /// success or a lost record is worse than a repeat.
-pub const MAX_DNS_LAG: u64 = 60 * 60;
+const MAX_DNS_LAG: u64 = 60 * 60;
 
 /// Updates the records of one account.
 pub(super) async fn update<'a>(

@@ -15,9 +15,12 @@ use crate::round::write_only::other_family::FamilyRisk;
 use crate::round::write_only::pass::PushPass;
 use crate::round::write_only::plan;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
-use dynflare_core::record::{AccountRrSetKey, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
+use dynflare_core::saved_state::SavedState;
+use dynflare_provider::push::PushAdapter;
 use guards::{LookFacts, SentValues};
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
 use tokio::time::Instant;
 
 /// A record with a saved address, and without a current one.
@@ -172,30 +175,54 @@ async fn find_gone(
     gone
 }
 
+/// Whether this answer shows that a record is gone, if its whole name was removed and so has no
+/// witness. DNS must have returned the record before, which it never does for a private zone.
+pub fn is_gone_without_witness(
+    key: &AccountRrSetKey,
+    answer: &RrSet,
+    adapter: &dyn PushAdapter,
+    state: &SavedState,
+) -> bool {
+    let sent = sent_values(key, &state.managed_values(key), state);
+
+    state.dns_state(key).is_proven()
+        && guards::may_look(&saved_facts(key, adapter, state, crate::now()))
+        && guards::is_missing_everywhere(&sent, slice::from_ref(answer))
+}
+
 fn look_facts(account: WriteOnlyAccount, record: &SavedRecord) -> LookFacts {
     let has_met_obstacle =
         matches!(record.witness.dns_state().finding(), Some(DnsFinding::Unknown { .. }));
+    let can_see_witness = record.witness.dns_view().is_ok() && !has_met_obstacle;
 
-    let state = account.state();
-    let last_request = state.last_push(&record.key).map(|push| push.at);
+    let saved = saved_facts(&record.key, account.adapter, &account.state(), account.now());
+    LookFacts { can_see_witness, ..saved }
+}
+
+/// The facts about the record itself, if nothing stands in the way of a lookup.
+fn saved_facts(
+    key: &AccountRrSetKey,
+    adapter: &dyn PushAdapter,
+    state: &SavedState,
+    now: u64,
+) -> LookFacts {
     LookFacts {
-        last_request: last_request.max(state.last_written(&record.key)),
-        publication_time: account.adapter.publication_time().unwrap_or_default().as_secs(),
-        has_never_appeared: state.push_repeats(&record.key).without_effect > 0
-            && !state.dns_state(&record.key).is_proven(),
-        can_see_witness: record.witness.dns_view().is_ok() && !has_met_obstacle,
-        now: account.now(),
+        last_request: state.last_push(key).map(|push| push.at).max(state.last_written(key)),
+        publication_time: adapter.publication_time().unwrap_or_default().as_secs(),
+        has_never_appeared: state.push_repeats(key).without_effect > 0
+            && !state.dns_state(key).is_proven(),
+        can_see_witness: true,
+        now,
     }
 }
 
-fn sent_values(account: WriteOnlyAccount, record: &SavedRecord) -> SentValues {
-    let state = account.state();
-    if state.has_unclear_push(&record.key) {
+fn sent_values(key: &AccountRrSetKey, saved: &[String], state: &SavedState) -> SentValues {
+    if state.has_unclear_push(key) {
         return SentValues::Any;
     }
 
-    let earlier = state.changes(&record.key).iter().flat_map(|change| &change.from);
-    SentValues::Known(record.values.iter().chain(earlier).cloned().collect())
+    let earlier = state.changes(key).iter().flat_map(|change| &change.from);
+    SentValues::Known(saved.iter().chain(earlier).cloned().collect())
 }
 
 /// `None` unless the record is gone. The witness is only asked then, which is rare.
@@ -209,7 +236,7 @@ async fn look_up(
         Some(answers) => answers.clone().ok()?,
         None => witness.look_at_name(&key.key, values, deadline).await.ok()?,
     };
-    if !guards::is_missing_everywhere(&sent_values(account, record), &answers) {
+    if !guards::is_missing_everywhere(&sent_values(key, values, &account.state()), &answers) {
         return None;
     }
 
