@@ -345,7 +345,10 @@ async fn the_file_with_a_new_account_causes_no_warning() {
 
 #[tokio::test]
 async fn an_address_that_has_left_the_file_is_only_sent_again_if_the_user_keeps_it() {
-    for (option, is_sent) in [("--delete-records", false), ("--keep-records", true)] {
+    for (advice, is_sent) in [
+        ("set router.example.com type=A", false),
+        ("remove router.example.com:AAAA --keep-records", true),
+    ] {
         let (home, server) = home_with_noip().await;
         let ipv4 = "\"noip:auto:A:router.example.com\"";
         let both = format!("{ipv4}, \"noip:auto:AAAA:router.example.com?source=fd00::7\"");
@@ -353,9 +356,14 @@ async fn an_address_that_has_left_the_file_is_only_sent_again_if_the_user_keeps_
         home.type_in("update").await.exits(0);
         home.edit(&both, ipv4);
 
-        let advice = format!("remove router.example.com:AAAA {option}");
-        assert_says(&home.type_in("status").await, &advice);
-        home.type_in(&advice).await.exits(0);
+        let refused =
+            home.type_in("remove router.example.com:AAAA --delete-records").await.exits(1);
+        assert_says(&refused, "delete the name on the provider's website");
+
+        assert_says(&home.type_in("status").await, advice);
+        home.type_in(advice).await.exits(0);
+        // A script that states the type again does not change the choice.
+        home.type_in("set router.example.com type=A").await.exits(0);
 
         server.take_requests();
         change_address(&home);
@@ -366,14 +374,19 @@ async fn an_address_that_has_left_the_file_is_only_sent_again_if_the_user_keeps_
 }
 
 #[tokio::test]
-async fn set_does_not_promise_to_keep_an_address_that_the_provider_may_delete() {
-    let (home, _server) = home_with_noip().await;
+async fn another_client_can_take_over_a_kept_family() {
+    let (home, server) = home_with_noip().await;
+    home.type_in("add noip:auto:AAAA:router.example.com source=fd00::7").await.exits(0);
+
     let ran = home.type_in("set router.example.com type=A --keep-records").await.exits(0);
     assert_says(&ran, "the provider may delete it with the next update");
+    assert_says(&ran, "run `dynflare remove router.example.com:AAAA --keep-records");
 
-    home.type_in("add noip:auto:AAAA:router.example.com source=fd00::7").await.exits(0);
-    let ran = home.type_in("set router.example.com type=A --keep-records").await.exits(0);
-    assert_says(&ran, "run `dynflare remove router.example.com:AAAA --delete-records");
+    server.take_requests();
+    change_address(&home);
+    home.type_in("update").await.exits(0);
+    let requests = format!("{:?}", server.take_requests());
+    assert!(requests.contains("router") && !requests.contains("fd00"), "{requests}");
 }
 
 #[tokio::test]

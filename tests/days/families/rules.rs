@@ -208,15 +208,39 @@ fn a_request_waits_if_the_router_has_changed_a_family_whose_detection_fails() {
 
 #[test]
 fn a_family_that_the_user_keeps_stays_in_the_requests() {
-    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[INWX, DYNDNS2]), |day| {
         day.pass(STEP);
-        let name = DYNDNS2.to_string();
-        assert_eq!(day.run_command(&["set", &name, "type=A", "--keep-records", "--yes"]), 0);
+        for command in [
+            format!("set {INWX} type=A --keep-records"),
+            // Not every such server deletes the record, so the note names two further commands.
+            format!("set {DYNDNS2} type=A --keep-records"),
+            format!("set {DYNDNS2} type=A+AAAA"),
+            format!("remove {DYNDNS2}:AAAA --keep-records"),
+        ] {
+            assert_eq!(day.run_command(&command.split(' ').collect::<Vec<_>>()), 0, "{command}");
+        }
+        day.apply(Edit(INWX, V6, Removed));
         day.apply(Edit(DYNDNS2, V6, Removed));
 
         day.apply(NewAddress(ipv4(2)));
         day.pass(STEP);
+        day.assert_addresses(INWX, &[ipv4(2), ipv6(1)]);
         day.assert_addresses(DYNDNS2, &[ipv4(2), ipv6(1)]);
+    });
+}
+
+#[test]
+fn a_script_can_remove_a_record_that_is_gone() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.pass(STEP);
+        day.pass(2 * HOUR);
+        day.apply(Edit(DYNDNS2, V6, Removed));
+        day.apply(Deletion(DYNDNS2, V6));
+
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        day.assert_addresses(DYNDNS2, &[ipv4(2)]);
+        assert_eq!(day.run_command(&["remove", &format!("{DYNDNS2}:AAAA"), "--keep-records"]), 0);
     });
 }
 
@@ -246,6 +270,22 @@ fn a_name_that_is_added_again_does_not_restore_an_address_that_is_gone() {
             day.assert_addresses(DYNDNS2, expected);
         });
     }
+}
+
+#[test]
+fn a_name_that_is_added_again_keeps_its_other_family_in_a_private_zone() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.apply(Dns(DnsBehavior::Empty));
+        day.pass(STEP);
+        let name = format!("dyndns2:{DYNDNS2}");
+        day.pass(2 * HOUR);
+        day.pass(2 * HOUR);
+        assert_eq!(day.run_command(&["remove", &name, "--keep-records"]), 0);
+
+        day.apply(NewAddress(ipv4(2)));
+        assert_eq!(day.run_command(&["add", &name, "--type", "A", "--yes"]), 0);
+        day.assert_addresses(DYNDNS2, &[ipv4(2), ipv6(1)]);
+    });
 }
 
 #[test]

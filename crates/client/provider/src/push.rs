@@ -31,6 +31,12 @@ pub trait PushAdapter: Send + Sync {
         true
     }
 
+    /// Whether the provider is known to delete or replace a family that a request leaves out.
+    /// [`PushFamilyScope::WholeName`] only says that it may.
+    fn resets_omitted_family(&self) -> bool {
+        false
+    }
+
     /// How long the name servers may need for an update, if that is unusually long.
     fn publication_time(&self) -> Option<Duration> {
         None

@@ -109,6 +109,11 @@ pub fn keys_to_look_up(state: &SavedState, settings: &Settings) -> BTreeSet<Acco
     keys
 }
 
+/// The records that have a note because the configuration no longer has them.
+pub fn removed_keys(state: &SavedState, settings: &Settings) -> BTreeSet<AccountRrSetKey> {
+    ConfiguredKeys::new(settings, state).removed_records().map(|(key, _)| key.clone()).collect()
+}
+
 fn seen_note(key: &AccountRrSetKey, seen: &SeenAddresses) -> AddressNote {
     AddressNote {
         record: key.into(),
@@ -240,9 +245,10 @@ impl<'a> ConfiguredKeys<'a> {
         }
 
         let is_write_only = entry.sent.is_some();
-        let has_other_family = other_family(key).is_some_and(|other| self.is_updated(&other));
-        let method = if is_write_only && has_other_family {
-            DeletionMethod::ByHandAndCommand
+        let is_in_file = matches!(self.settings.records_origin, Origin::File { .. });
+        let staying = other_family(key).filter(|other| is_in_file && self.is_updated(other));
+        let method = if is_write_only && let Some(staying) = staying {
+            DeletionMethod::ByHandAfterSet(staying.key.rtype)
         } else if is_write_only || !self.accounts.contains(key.account.as_str()) {
             DeletionMethod::ByHand
         } else {

@@ -21,6 +21,7 @@ pub mod config_keys;
 mod deletion;
 mod dns_change;
 pub mod draft;
+mod dropped_families;
 pub mod entries;
 mod entry_parts;
 pub mod file_edit;

@@ -8,6 +8,7 @@ mod types;
 
 use crate::EditError;
 use crate::draft::ConfigDraft;
+use crate::dropped_families;
 use crate::entries::{ConfigEntries, ConfigEntry, list_names, require_names};
 use crate::entry_parts::{EntryEdit, EntryOptions};
 use crate::file_edit::FileEdit;
@@ -74,12 +75,12 @@ pub fn set(
 
     let names = list_names(entries.iter().map(|entry| &entry.label));
     edit.summary = summarize(&given, &names).into();
-    if !edit.draft.has_changes() {
+    if !edit.draft.has_changes() && !edit.removes_records() {
         let note = format!("the configuration already has {} for {names}", list_options(&given));
         edit.notes.insert(0, note.into());
 
-        if let Some(kept) = edit.kept_families.first() {
-            edit.note(types::kept_family_note(kept, &edit.draft, &settings));
+        if let Some(kept) = edit.kept_families.first().cloned() {
+            dropped_families::describe(&mut edit, &kept, RemovalKind::KeepRecords)?;
         }
     }
     Ok(edit)

@@ -56,7 +56,7 @@ pub struct PreparedEdit {
     pub(super) named: BTreeMap<AccountRrSetKey, NamedRecord>,
     /// The records that Dynflare no longer manages.
     pub(super) removed: BTreeSet<AccountRrSetKey>,
-    /// The records that the user deletes at a write-only provider. An update of the other family
+    /// The records that the user gives up at a write-only provider. An update of the other family
     /// must not send them again.
     pub(super) forgotten: BTreeSet<AccountRrSetKey>,
     /// The records of a family that the user leaves out and keeps, whether they exist or not.

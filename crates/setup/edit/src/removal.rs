@@ -134,8 +134,10 @@ fn earlier_records(settings: &Settings) -> HashMap<String, Vec<AccountRrSetKey>>
             keys.extend(parse_key(status.record));
         }
     }
-    for (key, _) in state.entries() {
-        if !state.managed_values(key).is_empty() {
+    for (key, entry) in state.entries() {
+        // The state forgets a sent address once the user has deleted its record.
+        let was_sent = entry.sent.is_some() && entry.written.is_some();
+        if was_sent || !state.managed_values(key).is_empty() {
             keys.insert(key.clone());
         }
     }
@@ -159,19 +161,7 @@ fn remove_leftovers(
         return Ok(());
     }
 
-    // Updates of the other family would restore such a record, until the state forgets it.
-    let settings = edit.draft.settings_without_secrets()?;
-    let names: BTreeSet<_> =
-        settings.all_records().map(|record| (&record.account, record.name())).collect();
-    let (dropped_families, deletable): (Vec<_>, Vec<_>) = keys.iter().partition(|key| {
-        edit.draft.is_write_only(&key.account) && names.contains(&(&key.account, &key.key.name))
-    });
-    for key in &dropped_families {
-        edit.note(manual_deletion_note(key, &edit.draft));
-    }
-    edit.forgotten.extend(dropped_families.into_iter().cloned());
-
-    for (account, keys) in deletable.into_iter().into_group_map_by(|key| &key.account) {
+    for (account, keys) in keys.iter().into_group_map_by(|key| &key.account) {
         let (adapter, settings) = lookup::open(&edit.draft, account)?;
         let siblings = settings.all_records().filter(|record| record.account == *account);
         let zones = siblings.filter_map(|record| record.zone.clone()).unique().collect_vec();
@@ -190,16 +180,6 @@ fn remove_leftovers(
         }
     }
     Ok(())
-}
-
-/// What the user must do about a family that a name at a write-only provider no longer has.
-pub(super) fn manual_deletion_note(key: &AccountRrSetKey, draft: &ConfigDraft) -> String {
-    let provider = draft.provider_name(&key.account);
-    let RrSetKey { name, rtype } = &key.key;
-    format!(
-        "if {name} has an {rtype} record, delete it at {provider}; otherwise, some visitors may get \
-         an old address"
-    )
 }
 
 /// Says that the task does not stop the updates of these names. The user may have meant another

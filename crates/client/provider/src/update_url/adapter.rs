@@ -285,6 +285,10 @@ impl PushAdapter for UpdateUrlAdapter {
         self.account.provider.has_dns_records() && !GROUP_NAMES.contains(&name.as_str())
     }
 
+    fn resets_omitted_family(&self) -> bool {
+        self.definition.stored.resets_omitted_family
+    }
+
     fn publication_time(&self) -> Option<Duration> {
         self.definition.publication_time
     }

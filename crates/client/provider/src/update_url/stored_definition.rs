@@ -70,6 +70,9 @@ pub(crate) struct StoredDefinition {
     /// The XML element with the reason of a refusal. Messages quote it instead of the whole reply.
     pub(super) reason_element: Option<String>,
     pub(super) per_call: Option<PushFamilyScope>,
+    /// See [`PushAdapter::resets_omitted_family`](crate::push::PushAdapter::resets_omitted_family).
+    #[serde(default)]
+    pub(super) resets_omitted_family: bool,
     /// The value of `{host}` for the zone apex, if it is not `@`.
     pub(super) apex: Option<String>,
     /// If the provider refuses a full name, the call is repeated with the zone instead, and with

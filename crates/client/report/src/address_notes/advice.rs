@@ -38,8 +38,8 @@ pub(super) fn for_unmanaged_value(owner: Option<&OwnerMark>) -> String {
 pub(super) enum DeletionMethod {
     Command,
     ByHand,
-    /// The command keeps updates of the other family from restoring it.
-    ByHandAndCommand,
+    /// `set` with this other type keeps its updates from restoring the record.
+    ByHandAfterSet(RecordType),
 }
 
 /// The hint for such a record.
@@ -55,7 +55,10 @@ pub(super) fn for_removed_record(
     let steps = match method {
         DeletionMethod::Command => format!("{delete}; {keep}"),
         DeletionMethod::ByHand => format!("{DELETE}; afterwards, or {keep}"),
-        DeletionMethod::ByHandAndCommand => format!("{DELETE}, and {delete}; {keep}"),
+        DeletionMethod::ByHandAfterSet(staying) => {
+            let set = command_step(&format!("set {} type={staying}", quote(name)), settings);
+            format!("{set}, and {DELETE}; {keep}")
+        }
     };
     format!("unless another job updates it, {steps}")
 }
@@ -63,6 +66,14 @@ pub(super) fn for_removed_record(
 /// The step for such a record. `option` decides about its values.
 pub fn remove_step(name: &str, rtype: &str, option: &str, settings: &Settings) -> String {
     command_step(&format!("remove {} {option}", quote(&format!("{name}:{rtype}"))), settings)
+}
+
+/// The steps after which updates repeat the address of a family that `set` has removed.
+pub fn for_repeated_family(key: &RrSetKey, settings: &Settings) -> String {
+    let name = key.name.as_str();
+    let restore = command_step(&format!("set {} type=A+AAAA", quote(name)), settings);
+    let keep = remove_step(name, key.rtype.as_str(), "--keep-records", settings);
+    format!("{restore}, and then {keep}")
 }
 
 /// The step that runs a command with this configuration. With another one, the command could

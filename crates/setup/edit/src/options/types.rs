@@ -1,19 +1,16 @@
 //! Changes a name between A, AAAA and both.
 
 use crate::EditError;
-use crate::draft::ConfigDraft;
+use crate::dropped_families;
 use crate::entries::{ConfigEntries, ConfigEntry};
 use crate::entry_parts::EntryEdit;
 use crate::file_edit::FileEdit;
-use crate::lookup;
 use crate::name_answer::ADDRESS_TYPES;
 use crate::options::receivers::require_one_account;
 use crate::options::{OptionRequest, TYPE};
 use crate::prepared::{NamedRecord, PreparedEdit, TaskKind};
 use crate::removal::{self, RemovalKind};
-use dynflare_config::Settings;
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
-use dynflare_report::address_notes::advice::remove_step;
+use dynflare_core::record::RecordType;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -71,14 +68,13 @@ pub(super) fn remove_types(
     let settings = edit.draft.settings_without_secrets()?;
     let entries = ConfigEntries::new(&settings);
 
+    let mut left_out = Vec::new();
     let mut dropped = Vec::new();
     for request in requests {
         let Some(types) = &request.types else { continue };
         for mut entry in address_entries(&entries, request)? {
-            if kind == RemovalKind::KeepRecords {
-                let left_out = ADDRESS_TYPES.into_iter().filter(|rtype| !types.contains(rtype));
-                edit.kept_families.extend(left_out.map(|rtype| entry.key(rtype)));
-            }
+            let other_types = ADDRESS_TYPES.into_iter().filter(|rtype| !types.contains(rtype));
+            left_out.extend(other_types.map(|rtype| entry.key(rtype)));
 
             entry.selected.retain(|record| !types.contains(&record.key().rtype));
             if !entry.selected.is_empty() {
@@ -87,67 +83,24 @@ pub(super) fn remove_types(
         }
     }
 
+    if kind == RemovalKind::KeepRecords {
+        edit.kept_families.extend(left_out);
+    } else if edit.kind != TaskKind::Add {
+        dropped_families::forget_unlisted(edit, left_out)?;
+    }
+
     let is_write_only = |entry: &&ConfigEntry<'_>| edit.draft.is_write_only(&entry.record.account);
     let write_only = dropped.iter().filter(is_write_only).flat_map(|entry| &entry.selected);
     let undeletable: Vec<_> = write_only.map(|record| record.account_rrset_key()).collect();
 
-    // Some providers delete a family that a request leaves out, so a kept one stays in the state.
-    let is_deletion = kind == RemovalKind::DeleteRecords;
-    let kind = if undeletable.is_empty() { kind } else { RemovalKind::KeepRecords };
-    removal::remove_entries(edit, &dropped, kind)?;
-    if is_deletion {
-        edit.forgotten.extend(undeletable);
-    }
+    let possible_kind = if undeletable.is_empty() { kind } else { RemovalKind::KeepRecords };
+    removal::remove_entries(edit, &dropped, possible_kind)?;
+    dropped_families::stop_sending(edit, undeletable, kind);
 
-    if kind == RemovalKind::KeepRecords {
+    if possible_kind == RemovalKind::KeepRecords {
         for entry in &dropped {
-            let key = entry.selected[0].account_rrset_key();
-            if edit.kind == TaskKind::Add {
-                edit.note(format!(
-                    "{} is no longer updated, and the provider may delete it; to update both \
-                     families, add the name with the type A+AAAA",
-                    key.key
-                ));
-            }
-            edit.note(if is_deletion {
-                removal::manual_deletion_note(&key, &edit.draft)
-            } else {
-                kept_family_note(&key, &edit.draft, &settings)
-            });
+            dropped_families::describe(edit, &entry.selected[0].account_rrset_key(), kind)?;
         }
     }
     removal::keep_shared_records(edit)
-}
-
-/// What happens to a family that the user keeps.
-pub(super) fn kept_family_note(
-    key: &AccountRrSetKey,
-    draft: &ConfigDraft,
-    settings: &Settings,
-) -> String {
-    let AccountRrSetKey { account, key: RrSetKey { name, rtype } } = key;
-    let provider = draft.provider_name(account);
-    let replaces_name = draft.is_write_only(account)
-        && lookup::open(draft, account)
-            .is_ok_and(|(adapter, _)| lookup::replaces_whole_names(adapter.as_ref()));
-
-    let was_sent = || {
-        let state = dynflare_round_setup::read_saved_state(settings).saved_state;
-        !state.managed_values(key).is_empty()
-    };
-
-    if replaces_name && was_sent() {
-        let stop = remove_step(name.as_str(), rtype.as_str(), "--delete-records", settings);
-        format!(
-            "updates of {name} repeat its last {rtype} record, because the provider may otherwise \
-             delete it; before you or another client change that record, {stop}"
-        )
-    } else if replaces_name {
-        format!("if {name} has an {rtype} record, the provider may delete it with the next update")
-    } else {
-        format!(
-            "if {name} has an {rtype} record, it stays at {provider}, and some visitors get its \
-             address"
-        )
-    }
 }
