@@ -10,6 +10,8 @@ updates:
     groups:
       crates:
         update-types: [minor, patch]
+        # Cargo.toml says why its updates need a decision of their own.
+        exclude-patterns: [lettre]
       # These often need changes to the code, and must not hold up the others.
       major-crates:
         update-types: [major]

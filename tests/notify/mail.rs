@@ -360,3 +360,13 @@ async fn a_silent_mail_server_delays_the_shutdown_only_briefly_and_is_reported()
         "without a message there is nothing to wait for"
     );
 }
+
+#[tokio::test]
+async fn the_host_of_an_address_can_have_an_underscore() {
+    let certificate = CertificateAuthority::new().loopback();
+    let Some(mailbox) = Mailbox::start(MailboxSecurity::Open, &certificate) else { return };
+
+    let settings = at(&mailbox, "none", &["root@my_nas.lan"]);
+    deliver(settings, &network(), &changed()).await.expect("delivered");
+    assert_eq!(mailbox.mail().expect("the mail has arrived")["to"][0], "root@my_nas.lan");
+}
