@@ -39,7 +39,7 @@ async fn recorder() -> (TestHttpServer, mpsc::UnboundedReceiver<Seen>) {
     let server =
         TestHttpServer::http(handler(move |request: hyper::Request<hyper::body::Bytes>| {
             let header = |(name, value): (&HeaderName, &HeaderValue)| {
-                (name.to_string(), value.to_str().unwrap_or_default().to_owned())
+                (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into_owned())
             };
             let seen = Seen {
                 line: format!(
@@ -672,4 +672,12 @@ async fn a_login_in_front_of_a_target_is_named_as_the_cause() {
         let ran = home.run(&["notify", "add", &url]).await;
         assert!(ran.code != 0 && ran.stderr.contains("exempt this URL"), "{status}: {ran:?}");
     }
+}
+
+#[tokio::test]
+async fn a_token_can_have_all_letters() {
+    let gotify = |base: &str| {
+        of("gotify").with_value("base_url", text(base)).with_value("token", secret("Büro"))
+    };
+    assert_eq!(seen(gotify, changed()).await.header("x-gotify-key"), Some("Büro"));
 }

@@ -263,7 +263,7 @@ impl Client {
         if needs_length {
             headers.insert(CONTENT_LENGTH, HeaderValue::from(0));
         }
-        if let Ok(agent) = HeaderValue::from_str(&self.target.network.user_agent)
+        if let Ok(agent) = HeaderValue::from_bytes(self.target.network.user_agent.as_bytes())
             && !agent.is_empty()
         {
             headers.insert(USER_AGENT, agent);

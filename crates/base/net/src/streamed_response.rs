@@ -108,7 +108,7 @@ pub async fn get(
     let host = HeaderValue::from_str(&base.authority())
         .map_err(|_| invalid("the host name is invalid"))?;
     request.headers_mut().insert(HOST, host);
-    if let Ok(agent) = HeaderValue::from_str(&network.user_agent) {
+    if let Ok(agent) = HeaderValue::from_bytes(network.user_agent.as_bytes()) {
         request.headers_mut().insert(USER_AGENT, agent);
     }
     request.headers_mut().extend(headers.iter().cloned().collect::<HeaderMap>());

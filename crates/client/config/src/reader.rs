@@ -188,7 +188,7 @@ impl ConfigReader<'_> {
         let reference = SecretReference { kind: SecretReferenceFormat::Header, ..reference };
         let secret = self.secret_or_placeholder(&reference, secret_access)?;
 
-        let mut value = HeaderValue::from_str(secret.expose())
+        let mut value = HeaderValue::from_bytes(secret.expose().as_bytes())
             .map_err(|_| entry.value.error("`headers`: invalid header value"))?;
         value.set_sensitive(true);
         Ok((name, value))

@@ -163,7 +163,7 @@ impl HttpChannel {
         let default_headers = self.row.headers.iter().filter_map(|(name, template)| {
             let name = HeaderName::from_static(name);
             let text = fill(template, EscapeFormat::None, value)?;
-            let mut header_value = HeaderValue::from_str(&text).ok()?;
+            let mut header_value = HeaderValue::from_bytes(text.as_bytes()).ok()?;
             header_value.set_sensitive(name != CONTENT_TYPE);
             custom
                 .iter()

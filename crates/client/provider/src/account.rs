@@ -78,7 +78,7 @@ pub(crate) fn mask<'s>(text: &str, secrets: impl IntoIterator<Item = &'s str>) -
 
 /// The value of a header that contains credentials. It is marked as sensitive.
 pub(crate) fn credential_header(text: &str) -> Result<HeaderValue, Fault> {
-    let mut value = HeaderValue::from_str(text).map_err(|_| {
+    let mut value = HeaderValue::from_bytes(text.as_bytes()).map_err(|_| {
         Fault::new(FaultClass::Denied, "the credentials contain a character that cannot be sent")
             .with_hint("copy them again: they contain a line break or another invisible character")
     })?;
@@ -89,6 +89,12 @@ pub(crate) fn credential_header(text: &str) -> Result<HeaderValue, Fault> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_header_can_have_all_letters_but_no_line_break() {
+        assert_eq!(credential_header("Büro§1").expect("a header"), "Büro§1");
+        assert!(credential_header("one\r\ntwo").is_err());
+    }
 
     fn account(fields: &[(&'static str, &str)]) -> ProviderAccount {
         let fields = fields.iter().map(|(key, value)| (*key, Secret::new(*value)));

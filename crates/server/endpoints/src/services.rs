@@ -80,7 +80,7 @@ fn redirect(request: &IncomingRequest<'_>) -> ServerResponse {
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '[' | ']' | ':');
     let is_valid_host = !host.is_empty() && host.chars().all(plain);
 
-    match HeaderValue::try_from(format!("https://{host}{}", request.path)) {
+    match HeaderValue::from_bytes(format!("https://{host}{}", request.path).as_bytes()) {
         Ok(location) if is_valid_host && !has_credentials => {
             ServerResponse::text(308, message).with_header(LOCATION, location)
         }

@@ -277,7 +277,7 @@ pub fn redirect(address: &str) -> ServerResponse {
     ServerResponse::text(303, "continue")
         .with_header(
             LOCATION,
-            HeaderValue::from_str(address).unwrap_or(HeaderValue::from_static("./")),
+            HeaderValue::from_bytes(address.as_bytes()).unwrap_or(HeaderValue::from_static("./")),
         )
         .with_header(REFERRER_POLICY, HeaderValue::from_static("no-referrer"))
 }

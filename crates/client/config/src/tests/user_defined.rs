@@ -407,3 +407,14 @@ fn warns_that_the_api_of_namecheap_needs_a_fixed_address() {
         "{messages:?}"
     );
 }
+
+#[test]
+fn a_header_can_have_all_letters() {
+    let file = "version = 1\n\
+                [notify.webhook]\n\
+                webhook_url = \"https://chat.example.org\"\n\
+                headers = { X-Title = \"Büro\" }\n";
+    let case = Case { file, world: [], arguments: &[], secrets: SecretsToRead::Notifications };
+    let (settings, _) = good(case.load());
+    assert_eq!(settings.notify["webhook"].headers()[0].1, "Büro");
+}
