@@ -72,6 +72,33 @@ async fn updates_a_record_with_the_configuration_of_another_client() {
 }
 
 #[tokio::test]
+async fn the_note_about_a_removed_name_can_be_ended_but_the_file_never_changes() {
+    let lab = Lab::new().await;
+    let server = TestHttpServer::http(handler(|_| async { reply(200, "ok") })).await;
+    let text = ddns_go(server.base(), lab.sources[0].base(), "");
+    let file = lab.folder.file("config.yaml", &text.replace("home.", "old."));
+    let variables = [("DYNFLARE_CONFIG", file.to_str().expect("UTF-8"))];
+    let type_in =
+        async |line: &str| run(&lab, &line.split(' ').collect::<Vec<_>>(), &variables).await;
+
+    type_in("update").await.exits(0);
+    lab.folder.file("config.yaml", &text);
+    type_in("update").await.exits(0);
+
+    let advice = "remove old.example.org:A --keep-records";
+    assert!(type_in("status").await.stdout.contains(advice));
+    type_in(advice).await.exits(0);
+    assert!(!type_in("status").await.stdout.contains(advice));
+    type_in("set home.example.org type=A --keep-records").await.exits(0);
+
+    for change in ["remove home.example.org --yes", "set home.example.org paused=true"] {
+        let ran = type_in(change).await.exits(2);
+        assert!(ran.stderr.contains("the configuration of another client"), "{ran:?}");
+    }
+    assert_eq!(std::fs::read_to_string(&file).expect("the file exists"), text);
+}
+
+#[tokio::test]
 async fn an_address_that_can_differ_from_that_of_the_other_client_gets_a_remark() {
     let folder = dynflare_testkit::folder::Folder::new();
     let openwrt = "config service 'home6'\n\

@@ -24,8 +24,8 @@ mod other_client;
 mod syntax;
 
 pub(super) use notification_urls::add_notification_tables;
-pub use other_client::belongs_to_other_client;
 pub(super) use other_client::parse_file;
+pub use other_client::{belongs_to_other_client, converted_text};
 
 /// The maximum size of the file in bytes.
 pub const MAX_SIZE: u64 = 4 * 1024 * 1024;

@@ -96,10 +96,10 @@ pub use dynflare_provider::AccountSettings;
 pub use editor::ConfigEditor;
 pub use environment::Environment;
 pub use environment::ServiceInput;
-pub use file::belongs_to_other_client;
 pub use file::{
     MAX_SIZE as MAX_CONFIG_SIZE, default_config_paths, read_config_bytes, read_config_text,
 };
+pub use file::{belongs_to_other_client, converted_text};
 pub use general::{AddressDisclosure, KEYS};
 pub use inherited::{InheritedSocket, inherited};
 pub use installation::{Installation, InstallationKind, is_root};

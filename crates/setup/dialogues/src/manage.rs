@@ -179,7 +179,11 @@ async fn prepare(
     terminal: &TerminalSession<'_>,
 ) -> Result<(PreparedEdit, DnsEffect), EditError> {
     credentials::reject_arguments(&terminal.invocation.arguments)?;
-    let mut draft = ConfigDraft::open(terminal.environment, &terminal.invocation.arguments)?;
+    let open = match command {
+        EditCommand::Set(_) | EditCommand::Remove(_) => ConfigDraft::open_any_format,
+        _ => ConfigDraft::open,
+    };
+    let mut draft = open(terminal.environment, &terminal.invocation.arguments)?;
     draft.adapters = terminal.adapters.clone();
     draft.check_user()?;
 

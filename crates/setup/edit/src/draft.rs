@@ -56,6 +56,8 @@ pub struct ConfigDraft {
     initial_text: String,
     /// The variable that has the records, which the file then does not have.
     records_variable: Option<&'static str>,
+    /// Whether the text is converted from the file of another client, and so cannot change.
+    is_converted: bool,
     /// Loading takes long for a large file, and runs the programs of secrets.
     last_loaded: Arc<Mutex<Option<CachedSettings>>>,
 }
@@ -101,6 +103,16 @@ impl ConfigDraft {
 
     /// The configuration that is in effect, or a new one if there is none.
     pub fn open(environment: &Environment, arguments: &ConfigArguments) -> Result<Self, EditError> {
+        let draft = Self::open_any_format(environment, arguments)?;
+        if draft.is_converted { Err(draft.other_client_error()) } else { Ok(draft) }
+    }
+
+    /// The same for a task that may only change the saved state or DNS. The file of another client
+    /// is accepted until the task changes the text.
+    pub fn open_any_format(
+        environment: &Environment,
+        arguments: &ConfigArguments,
+    ) -> Result<Self, EditError> {
         let path = config::config_path(environment, arguments)
             .unwrap_or_else(|| default_path(environment));
         let mut draft = Self::new(path, environment, arguments);
@@ -113,7 +125,12 @@ impl ConfigDraft {
             let (settings, _) = config::load(environment, arguments, SecretsToRead::None)
                 .map_err(EditError::Invalid)?;
             loaded = Some(Arc::new(settings));
-            draft.file = draft.parse_previous()?;
+
+            let converted =
+                config::converted_text(&draft.path, &draft.previous_text(), environment);
+            let converted = converted.and_then(|text| ConfigEditor::from_bytes(text.as_bytes()));
+            draft.is_converted = converted.is_some();
+            draft.file = converted.map_or_else(|| draft.parse_previous(), Ok)?;
         }
 
         draft.take_records_from_variables(environment);
@@ -151,15 +168,13 @@ impl ConfigDraft {
                 file.begin("version", 1);
                 Ok(file)
             }
-            _ => {
-                let cause = "it is the configuration of another client";
-                Err(EditError::usage(
-                    &self.cannot_change(),
-                    cause,
-                    Some("convert it with `dynflare import`"),
-                ))
-            }
+            _ => Err(self.other_client_error()),
         }
+    }
+
+    fn other_client_error(&self) -> EditError {
+        let cause = "it is the configuration of another client";
+        EditError::usage(&self.cannot_change(), cause, Some("convert it with `dynflare import`"))
     }
 
     /// Ignores the credentials in variables if the file works without them. They are then free for
@@ -197,6 +212,10 @@ impl ConfigDraft {
 
     /// The settings that would result from saving.
     pub fn settings(&self, secrets: SecretsToRead) -> Result<Arc<Settings>, EditError> {
+        if self.is_converted && self.has_changes() {
+            return Err(self.other_client_error());
+        }
+
         let input = self.load_input(secrets);
         if let Some(cached) = self.last_loaded.lock().as_ref()
             && cached.input == input

@@ -46,6 +46,14 @@ pub fn belongs_to_other_client(path: &Path, environment: &Environment) -> bool {
     matches!(conversion, Some(FileConversion::Converted(_) | FileConversion::Refused(_)))
 }
 
+/// The text of another client's file as a configuration of Dynflare, with its secrets.
+pub fn converted_text(path: &Path, text: &str, environment: &Environment) -> Option<String> {
+    match convert(&path.to_string_lossy(), text, environment)? {
+        FileConversion::Converted(file) => Some(file.document),
+        FileConversion::UnknownClient(_) | FileConversion::Refused(_) => None,
+    }
+}
+
 /// `None` if the file is Dynflare's own, or if this build reads no others.
 fn convert(name: &str, text: &str, environment: &Environment) -> Option<FileConversion> {
     if is_own_file(name, text) {

@@ -13,6 +13,10 @@ use toml_edit::Item;
 impl ConfigDraft {
     /// The lines to add and to remove, and the files to create.
     pub fn differences(&self) -> String {
+        if self.is_converted {
+            return String::new();
+        }
+
         let mut text = String::new();
         let mut new = self.file.clone();
         let mut old = self.previous_file();

@@ -96,6 +96,9 @@ impl ConfigDraft {
 
     /// Fails if no change of the text could be saved.
     pub fn check_can_change(&self) -> Result<(), EditError> {
+        if self.is_converted {
+            return Err(self.other_client_error());
+        }
         if let Some(name) = self.records_variable {
             return Err(self.read_only_error(
                 &format!("it is in variables, such as {name}"),
