@@ -75,6 +75,10 @@ async fn a_command_asks_if_the_daemon_certainly_has_another_address() {
 
     let Some((shown, code, _)) = talk("dumb", &add, &[(QUESTION, "")]).await else { return };
     assert!(code == 1 && shown.contains("it sees 203.0.113.9"), "{shown}");
+
+    let in_script = [add, vec!["--json".to_owned()]].concat();
+    let Some((shown, code, _)) = talk("dumb", &in_script, &[]).await else { return };
+    assert!(code == 0 && !shown.contains(QUESTION), "{shown}");
 }
 
 #[tokio::test]

@@ -2,6 +2,7 @@
 
 use crate::manage::EditCommand;
 use crate::terminal::{TerminalSession, require_yes};
+use dynflare_command::options::OutputFormat;
 use dynflare_config::{ConfigArguments, Installation};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
@@ -12,6 +13,7 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_messages::problem::Problem;
 use dynflare_net::suggest::quoted_list;
 use itertools::Itertools as _;
+use std::io::{self, IsTerminal as _};
 
 /// The settings for which a name with its own `source` on this machine has no use.
 const REPLACED_BY_SOURCE: [&str; 5] = ["pool", "panel", "quorum", "rule", "allow"];
@@ -75,7 +77,11 @@ pub(super) async fn warn(
 
     let checks_lack_option = !unsaved.is_empty() && daemon != DaemonOptions::Unknown;
     let is_at_risk = checks_lack_option || !differences.is_empty();
-    if is_at_risk && terminal.is_interactive && !command.is_confirmed() && !terminal.is_dry_run() {
+    // A script that a user starts has the terminal too, but often takes the output.
+    let is_watched = terminal.is_interactive
+        && terminal.invocation.output == OutputFormat::Text
+        && io::stdout().is_terminal();
+    if is_at_risk && is_watched && !command.is_confirmed() && !terminal.is_dry_run() {
         require_yes("Continue anyway?").await?;
     }
     Ok(())
