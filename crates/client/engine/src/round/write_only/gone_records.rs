@@ -15,7 +15,7 @@ use crate::round::write_only::other_family::FamilyRisk;
 use crate::round::write_only::pass::PushPass;
 use crate::round::write_only::plan;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
-use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSet, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_provider::push::PushAdapter;
 use guards::{LookFacts, SentValues};
@@ -27,6 +27,8 @@ use tokio::time::Instant;
 struct SavedRecord<'a> {
     key: AccountRrSetKey,
     values: Vec<String>,
+    /// Whether the machine has lost its family.
+    is_left_over: bool,
     /// What this round has already seen of it in DNS.
     known_answers: Option<DnsAnswers>,
     /// The record of the other family, which shows whether DNS follows the provider.
@@ -61,6 +63,7 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
         let other = pass.family_facts(&key, &state);
         if other.is_in_request() {
             saved.push(SavedRecord {
+                is_left_over: state.is_left_over(&key),
                 key,
                 values: other.values_to_keep(None).to_vec(),
                 known_answers: None,
@@ -142,6 +145,7 @@ fn left_over<'a>(
     Some(SavedRecord {
         key,
         values,
+        is_left_over: true,
         known_answers: first_looks.and_then(|looks| looks.first()).cloned(),
         witness: **witness,
         witness_values: witness_event.desired_values().to_vec(),
@@ -156,7 +160,7 @@ async fn find_gone(
     let deadline = Instant::now() + TIME_LIMIT;
     let mut lookups = Vec::new();
     for record in records {
-        if !record.values.is_empty() && guards::may_look(&look_facts(account, record)) {
+        if can_be_deleted(account, record) && guards::may_look(&look_facts(account, record)) {
             lookups.push((record.key.clone(), look_up(account, record, deadline)));
         }
     }
@@ -173,6 +177,15 @@ async fn find_gone(
     }
 
     gone
+}
+
+/// A provider that resets an omitted family creates an A record with each request. While IPv4 is
+/// lost, that record is wrong in any case, so its warning must stay.
+fn can_be_deleted(account: WriteOnlyAccount, record: &SavedRecord) -> bool {
+    let is_created_again = account.adapter.resets_omitted_family()
+        && record.key.key.rtype == RecordType::A
+        && record.is_left_over;
+    !record.values.is_empty() && !is_created_again
 }
 
 /// Whether this answer shows that a record is gone, if its whole name was removed and so has no
@@ -231,7 +244,7 @@ async fn look_up(
     record: &SavedRecord<'_>,
     deadline: Instant,
 ) -> Option<Replacement> {
-    let SavedRecord { key, values, known_answers, witness, witness_values } = record;
+    let SavedRecord { key, values, known_answers, witness, witness_values, .. } = record;
     let answers = match known_answers {
         Some(answers) => answers.clone().ok()?,
         None => witness.look_at_name(&key.key, values, deadline).await.ok()?,
