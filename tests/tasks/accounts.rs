@@ -362,8 +362,6 @@ async fn an_address_that_has_left_the_file_is_only_sent_again_if_the_user_keeps_
 
         assert_says(&home.type_in("status").await, advice);
         home.type_in(advice).await.exits(0);
-        // A script that states the type again does not change the choice.
-        home.type_in("set router.example.com type=A").await.exits(0);
 
         server.take_requests();
         change_address(&home);
@@ -380,7 +378,6 @@ async fn another_client_can_take_over_a_kept_family() {
 
     let ran = home.type_in("set router.example.com type=A --keep-records").await.exits(0);
     assert_says(&ran, "the provider may delete it with the next update");
-    assert_says(&ran, "run `dynflare remove router.example.com:AAAA --keep-records");
 
     server.take_requests();
     change_address(&home);

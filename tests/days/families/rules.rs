@@ -15,6 +15,7 @@ use crate::days::program::Operation;
 use crate::days::script::{FaultKind, RefusedAddresses};
 use crate::days::servers::DnsBehavior;
 use dynflare_core::address::Family::{self, V4, V6};
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 
 #[test]
@@ -212,9 +213,6 @@ fn a_family_that_the_user_keeps_stays_in_the_requests() {
         day.pass(STEP);
         for command in [
             format!("set {INWX} type=A --keep-records"),
-            // Not every such server deletes the record, so the note names two further commands.
-            format!("set {DYNDNS2} type=A --keep-records"),
-            format!("set {DYNDNS2} type=A+AAAA"),
             format!("remove {DYNDNS2}:AAAA --keep-records"),
         ] {
             assert_eq!(day.run_command(&command.split(' ').collect::<Vec<_>>()), 0, "{command}");
@@ -226,6 +224,31 @@ fn a_family_that_the_user_keeps_stays_in_the_requests() {
         day.pass(STEP);
         day.assert_addresses(INWX, &[ipv4(2), ipv6(1)]);
         day.assert_addresses(DYNDNS2, &[ipv4(2), ipv6(1)]);
+
+        // The user changes their mind.
+        assert_eq!(day.run_command(&["set", &INWX.to_string(), "type=A"]), 0);
+        day.apply(Deletion(INWX, V6));
+        day.apply(NewAddress(ipv4(3)));
+        day.pass(STEP);
+        day.assert_addresses(INWX, &[ipv4(3)]);
+    });
+}
+
+#[test]
+fn a_leftover_a_record_does_not_become_the_loopback_address_at_inwx() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[INWX]), |day| {
+        day.pass(STEP);
+        day.pass(2 * HOUR);
+        day.apply(Deletion(INWX, V4));
+
+        let folder = Folder::new();
+        for address in [ipv6(1), ipv6(2)] {
+            day.apply(NewAddress(address));
+            let only_ipv6 = folder.file("address", &address.to_string());
+            let source = format!("file:{}", only_ipv6.display());
+            assert_eq!(day.run_command(&["update", "--source", &source, "--quorum", "1"]), 0);
+        }
+        day.assert_addresses(INWX, &[ipv4(1), ipv6(2)]);
     });
 }
 

@@ -109,9 +109,12 @@ pub fn keys_to_look_up(state: &SavedState, settings: &Settings) -> BTreeSet<Acco
     keys
 }
 
-/// The records that have a note because the configuration no longer has them.
-pub fn removed_keys(state: &SavedState, settings: &Settings) -> BTreeSet<AccountRrSetKey> {
-    ConfiguredKeys::new(settings, state).removed_records().map(|(key, _)| key.clone()).collect()
+/// The records with saved values that neither the configuration nor another job has.
+pub fn unlisted_keys(state: &SavedState, settings: &Settings) -> BTreeSet<AccountRrSetKey> {
+    let configured = ConfiguredKeys::new(settings, state);
+
+    let with_values = state.entries().filter(|(_, entry)| !entry.published.is_empty());
+    with_values.map(|(key, _)| key).filter(|key| configured.is_unlisted(key)).cloned().collect()
 }
 
 fn seen_note(key: &AccountRrSetKey, seen: &SeenAddresses) -> AddressNote {
@@ -188,9 +191,12 @@ impl<'a> ConfiguredKeys<'a> {
     /// Whether neither the configuration, nor another job, nor a choice of the user covers a
     /// record.
     fn is_unclaimed(&self, key: &AccountRrSetKey) -> bool {
+        self.is_unlisted(key) && !self.state.is_kept(key)
+    }
+
+    fn is_unlisted(&self, key: &AccountRrSetKey) -> bool {
         !self.listed.contains(&key.key)
             && !self.app_names.contains(&key.key.name)
-            && !self.state.is_kept(key)
             && !self.is_of_other_job(key)
     }
 
@@ -245,8 +251,7 @@ impl<'a> ConfiguredKeys<'a> {
         }
 
         let is_write_only = entry.sent.is_some();
-        let is_in_file = matches!(self.settings.records_origin, Origin::File { .. });
-        let staying = other_family(key).filter(|other| is_in_file && self.is_updated(other));
+        let staying = other_family(key).filter(|other| self.is_updated(other));
         let method = if is_write_only && let Some(staying) = staying {
             DeletionMethod::ByHandAfterSet(staying.key.rtype)
         } else if is_write_only || !self.accounts.contains(key.account.as_str()) {
@@ -260,7 +265,8 @@ impl<'a> ConfiguredKeys<'a> {
             kind: AddressNoteKind::Removed,
             values,
             proxied: self.is_name_proxied(key),
-            written: entry.written,
+            // The state also has a time for a record that was correct from the start.
+            written: entry.written.filter(|_| is_write_only || !entry.changes.is_empty()),
             hint: advice::for_removed_record(&key.key, method, self.settings),
         }
     }

@@ -8,7 +8,7 @@ use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_provider::Adapter;
-use dynflare_report::address_notes::{self, advice};
+use dynflare_report::address_notes;
 
 /// Forgets the addresses of these records, because another client may update them from now on. If
 /// the provider would certainly reset a kept record, no client can do that, and its address stays.
@@ -25,17 +25,19 @@ pub(super) fn stop_sending(edit: &mut PreparedEdit, keys: Vec<AccountRrSetKey>, 
     }
 }
 
-/// Forgets those of these records that have already left the list, unless the user has kept them
-/// or another job has them.
+/// Forgets those of these records that have already left the list, unless another job has them.
 pub(super) fn forget_unlisted(
     edit: &mut PreparedEdit,
     keys: Vec<AccountRrSetKey>,
 ) -> Result<(), EditError> {
     let settings = edit.draft.settings_without_secrets()?;
-    let unlisted = address_notes::removed_keys(&edit.saved_state()?, &settings);
+    let unlisted = address_notes::unlisted_keys(&edit.saved_state()?, &settings);
 
     for key in keys {
         if unlisted.contains(&key) && edit.draft.is_write_only(&key.account) {
+            if may_be_deleted(&key, &edit.draft) {
+                edit.note(format!("updates leave out {}, so the provider may delete it", key.key));
+            }
             describe(edit, &key, RemovalKind::DeleteRecords)?;
             edit.removed.insert(key.clone());
             edit.forgotten.insert(key);
@@ -52,9 +54,11 @@ pub(super) fn describe(
 ) -> Result<(), EditError> {
     let RrSetKey { name, rtype } = &key.key;
     if edit.kind == TaskKind::Add {
+        let risk =
+            if may_be_deleted(key, &edit.draft) { ", and the provider may delete it" } else { "" };
         edit.note(format!(
-            "{name} {rtype} is no longer updated, and the provider may delete it; to update both \
-             families, add the name with the type A+AAAA"
+            "{name} {rtype} is no longer updated{risk}; to update both families, add the name \
+             with the type A+AAAA"
         ));
     }
 
@@ -70,21 +74,22 @@ pub(super) fn describe(
 }
 
 fn effect_of_keeping(edit: &PreparedEdit, key: &AccountRrSetKey) -> Result<String, EditError> {
-    if !lookup::replaces_whole_names(write_only_adapter(key, &edit.draft).as_ref()) {
+    if !may_be_deleted(key, &edit.draft) {
         let provider = edit.draft.provider_name(&key.account);
         return Ok(format!("it stays at {provider}, and some visitors get its address"));
     }
 
-    let risk = "the provider may delete it with the next update";
-    if edit.saved_state()?.managed_values(key).is_empty() {
-        Ok(risk.to_owned())
-    } else if edit.forgotten.contains(key) {
-        let settings = edit.draft.settings_without_secrets()?;
-        let steps = advice::for_repeated_family(&key.key, &settings);
-        Ok(format!("{risk}; to let updates repeat its address, {steps}"))
+    if edit.forgotten.contains(key) || edit.saved_state()?.managed_values(key).is_empty() {
+        Ok("the provider may delete it with the next update, despite `--keep-records`".to_owned())
     } else {
-        Ok("updates repeat its last address, so that the provider keeps it".to_owned())
+        Ok("updates repeat the address that Dynflare has last sent; any other may be lost"
+            .to_owned())
     }
+}
+
+/// Whether the provider may delete the record if an update of its name leaves it out.
+fn may_be_deleted(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
+    lookup::replaces_whole_names(write_only_adapter(key, draft).as_ref())
 }
 
 fn write_only_adapter(key: &AccountRrSetKey, draft: &ConfigDraft) -> Option<Adapter> {

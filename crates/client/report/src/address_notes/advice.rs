@@ -68,14 +68,6 @@ pub fn remove_step(name: &str, rtype: &str, option: &str, settings: &Settings) -
     command_step(&format!("remove {} {option}", quote(&format!("{name}:{rtype}"))), settings)
 }
 
-/// The steps after which updates repeat the address of a family that `set` has removed.
-pub fn for_repeated_family(key: &RrSetKey, settings: &Settings) -> String {
-    let name = key.name.as_str();
-    let restore = command_step(&format!("set {} type=A+AAAA", quote(name)), settings);
-    let keep = remove_step(name, key.rtype.as_str(), "--keep-records", settings);
-    format!("{restore}, and then {keep}")
-}
-
 /// The step that runs a command with this configuration. With another one, the command could
 /// remove a name that this one does not have, and that is still in use.
 fn command_step(arguments: &str, settings: &Settings) -> String {

@@ -62,6 +62,15 @@ fn a_written_record_only_gets_a_note_if_the_whole_configuration_lacks_it() {
 }
 
 #[test]
+fn a_record_that_was_correct_from_the_start_is_not_called_written() {
+    let mut state = SavedState::default();
+    state.note_published(&key("home"), &["2001:db8::2".to_owned()], 1_800_000_000);
+
+    let message = notes(&state, &in_file(&[IPV4]))[0].message();
+    assert!(message.ends_with("was last seen as 2001:db8::2"), "{message}");
+}
+
+#[test]
 fn a_record_whose_account_was_renamed_gets_one_note() {
     let mut state = written(&["home"]);
     let renamed = AccountRrSetKey { account: "work".into(), ..key("home") };

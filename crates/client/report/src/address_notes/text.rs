@@ -21,8 +21,9 @@ impl AddressNote {
 
         let message = match self.kind {
             AddressNoteKind::Removed => {
+                let verb = if self.written.is_some() { "written" } else { "seen" };
                 format!(
-                    "{name} {rtype} is not in this configuration, and was last written as {values}"
+                    "{name} {rtype} is not in this configuration, and was last {verb} as {values}"
                 )
             }
             AddressNoteKind::Unmanaged => {
