@@ -677,6 +677,14 @@ async fn writes_the_file_that_the_variable_names() {
     let home = lab.folder.path().display().to_string();
     let variables = [("DYNFLARE_CONFIG", &*path), ("CLOUDFLARE_API_TOKEN", TOKEN), ("HOME", &home)];
     let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    program(words, variables.to_vec()).await.exits(0);
+    program(words.clone(), variables.to_vec()).await.exits(0);
     with_written(&lab, "check").await.exits(0);
+
+    // The file of another client is not replaced. A dry run keeps root out of `/etc`.
+    let other = "protocol=duckdns\npassword=made-up\nhome.duckdns.org\n";
+    let mut variables = variables.to_vec();
+    variables[0].1 = lab.folder.file("ddclient.conf", other).display().to_string();
+    words.extend(["--force", "--dry-run"].map(str::to_owned));
+    let shown = format!("{:?}", program(words, variables).await.exits(0));
+    assert!(shown.contains("dynflare.toml") && !shown.contains("ddclient.conf"), "{shown}");
 }

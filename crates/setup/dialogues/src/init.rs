@@ -34,6 +34,7 @@ use dynflare_messages::problem::Problem;
 pub use first_start::prepare_first_start;
 use questions::{ask_names, ask_start, confirm_overwriting, offer_notifications, offer_page};
 use std::net::SocketAddr;
+use std::path::PathBuf;
 
 const INTRODUCTION: &str = "Nothing is written before the last answer. Ctrl-C cancels.";
 
@@ -114,7 +115,7 @@ pub async fn run(
     let mut terminal = TerminalSession::new(invocation, environment, output);
     terminal.is_interactive &= !arguments.browser;
 
-    let chosen = config::chosen_config_path(environment, &invocation.arguments);
+    let chosen = chosen_path(&terminal);
     let extends_service = terminal.is_interactive
         && !arguments.force
         && invocation.arguments.file().is_none()
@@ -308,13 +309,21 @@ fn given_start(
     }
 }
 
+/// The file that the user has named. Another client's file in `DYNFLARE_CONFIG` is only meant for
+/// the commands that read it.
+fn chosen_path(terminal: &TerminalSession<'_>) -> Option<PathBuf> {
+    let arguments = &terminal.invocation.arguments;
+    config::chosen_config_path(terminal.environment, arguments).filter(|path| {
+        arguments.file().is_some() || !config::belongs_to_other_client(path, terminal.environment)
+    })
+}
+
 /// A configuration with the settings among the arguments.
 fn new_draft(terminal: &TerminalSession<'_>) -> Result<ConfigDraft, EditError> {
     let arguments = &terminal.invocation.arguments;
     credentials::reject_arguments(arguments)?;
 
-    let path = config::chosen_config_path(terminal.environment, arguments)
-        .unwrap_or_else(|| default_path(terminal.environment));
+    let path = chosen_path(terminal).unwrap_or_else(|| default_path(terminal.environment));
     let mut draft = ConfigDraft::new(path, &terminal.environment.without_accounts(), arguments);
     draft.adapters = terminal.adapters.clone();
     // Reports errors in the arguments and the environment now, so that they do not seem to come

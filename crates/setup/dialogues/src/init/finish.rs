@@ -2,6 +2,7 @@
 //! program does.
 
 use crate::init::choices::{NOTHING_WRITTEN, SetupChoices, StartMethod};
+use crate::init::chosen_path;
 use crate::init::deployment;
 use crate::init::missing_settings::missing_settings;
 use crate::terminal::TerminalSession;
@@ -110,8 +111,7 @@ pub(super) async fn write(
 
     let service = if let StartMethod::Service(_) = choices.start {
         // The service gets a copy. Only a file that the user has named is kept next to it.
-        let chosen =
-            config::chosen_config_path(terminal.environment, &terminal.invocation.arguments);
+        let chosen = chosen_path(terminal);
         let is_kept = chosen.is_some() || draft.is_of_service();
         let obsolete =
             if is_kept { Vec::new() } else { files.iter().map(|file| file.path.clone()).collect() };
