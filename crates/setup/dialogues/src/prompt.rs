@@ -37,6 +37,18 @@ pub(crate) fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
+/// Whether the output goes to the terminal too, and the program is in its foreground. In a script,
+/// `timeout` puts it into the background, where it cannot read an answer.
+pub(crate) fn has_whole_terminal() -> bool {
+    #[cfg(unix)]
+    if rustix::termios::tcgetpgrp(io::stdin())
+        .is_ok_and(|group| group != rustix::process::getpgrp())
+    {
+        return false;
+    }
+    io::stdout().is_terminal()
+}
+
 /// The number of questions so far. A step that has asked one cannot be repeated without the user.
 pub(crate) fn questions_asked() -> usize {
     QUESTIONS.load(Ordering::Relaxed)

@@ -1,6 +1,7 @@
 //! Warns if later checks would undo what a command writes, because they have other options.
 
 use crate::manage::EditCommand;
+use crate::prompt;
 use crate::terminal::{TerminalSession, require_yes};
 use dynflare_command::options::OutputFormat;
 use dynflare_config::{ConfigArguments, Installation};
@@ -13,7 +14,6 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_messages::problem::Problem;
 use dynflare_net::suggest::quoted_list;
 use itertools::Itertools as _;
-use std::io::{self, IsTerminal as _};
 
 /// The settings for which a name with its own `source` on this machine has no use.
 const REPLACED_BY_SOURCE: [&str; 5] = ["pool", "panel", "quorum", "rule", "allow"];
@@ -80,7 +80,7 @@ pub(super) async fn warn(
     // A script that a user starts has the terminal too, but often takes the output.
     let is_watched = terminal.is_interactive
         && terminal.invocation.output == OutputFormat::Text
-        && io::stdout().is_terminal();
+        && prompt::has_whole_terminal();
     if is_at_risk && is_watched && !command.is_confirmed() && !terminal.is_dry_run() {
         require_yes("Continue anyway?").await?;
     }
