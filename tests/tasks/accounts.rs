@@ -360,6 +360,9 @@ async fn an_address_that_has_left_the_file_is_only_sent_again_if_the_user_keeps_
             home.type_in("remove router.example.com:AAAA --delete-records").await.exits(1);
         assert_says(&refused, "delete the name on the provider's website");
 
+        let plan = home.type_in("set router.example.com type=A --dry-run").await.exits(0);
+        assert_says(&plan, "updates leave out router.example.com AAAA");
+
         assert_says(&home.type_in("status").await, advice);
         home.type_in(advice).await.exits(0);
 

@@ -253,17 +253,44 @@ fn a_leftover_a_record_does_not_become_the_loopback_address_at_inwx() {
 }
 
 #[test]
-fn a_script_can_remove_a_record_that_is_gone() {
+fn a_script_can_remove_a_record_again_after_it_is_gone() {
     run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
         day.pass(STEP);
         day.pass(2 * HOUR);
+        let remove = ["remove", &format!("{DYNDNS2}:AAAA"), "--keep-records"];
+        assert_eq!(day.run_command(&remove), 0);
         day.apply(Edit(DYNDNS2, V6, Removed));
         day.apply(Deletion(DYNDNS2, V6));
 
         day.apply(NewAddress(ipv4(2)));
         day.pass(STEP);
         day.assert_addresses(DYNDNS2, &[ipv4(2)]);
-        assert_eq!(day.run_command(&["remove", &format!("{DYNDNS2}:AAAA"), "--keep-records"]), 0);
+        assert_eq!(day.run_command(&remove), 0);
+    });
+}
+
+#[test]
+fn the_update_of_set_does_not_restore_the_family_that_it_drops() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.pass(STEP);
+        day.apply(Deletion(DYNDNS2, V6));
+        day.apply(NewAddress(ipv4(2)));
+
+        assert_eq!(day.run_command(&["set", &DYNDNS2.to_string(), "type=A"]), 0);
+        day.assert_addresses(DYNDNS2, &[ipv4(2)]);
+    });
+}
+
+#[test]
+fn set_does_not_give_up_an_a_record_that_has_left_the_file_at_inwx() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[INWX]), |day| {
+        day.pass(STEP);
+        day.apply(Edit(INWX, V4, Removed));
+        assert_eq!(day.run_command(&["set", &INWX.to_string(), "type=AAAA"]), 0);
+
+        day.apply(NewAddress(ipv6(2)));
+        day.pass(STEP);
+        day.assert_addresses(INWX, &[ipv4(1), ipv6(2)]);
     });
 }
 

@@ -138,7 +138,11 @@ async fn change(
         until_set(interrupt, Box::pin(prepare(command, answers, terminal))).await?;
     if terminal.is_dry_run() {
         let end = format!("{}\nnothing was changed", edit.draft.differences());
-        let result = TaskResult { lines: planned.lines, ..TaskResult::default() };
+        let mut result = TaskResult { lines: planned.lines, ..TaskResult::default() };
+        if edit.removes_records() && !edit.draft.has_changes() {
+            // Only the notes describe a change of the saved state.
+            result.notes.clone_from(&edit.notes);
+        }
         print_result(&edit, &result, &planned.concerns, &end, terminal);
         return Ok(());
     }

@@ -6,7 +6,7 @@ use crate::draft::ConfigDraft;
 use crate::lookup;
 use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
-use dynflare_core::record::{AccountRrSetKey, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_provider::Adapter;
 use dynflare_report::address_notes;
 
@@ -14,11 +14,7 @@ use dynflare_report::address_notes;
 /// the provider would certainly reset a kept record, no client can do that, and its address stays.
 pub(super) fn stop_sending(edit: &mut PreparedEdit, keys: Vec<AccountRrSetKey>, kind: RemovalKind) {
     for key in keys {
-        let must_be_repeated = kind == RemovalKind::KeepRecords
-            && matches!(
-                write_only_adapter(&key, &edit.draft),
-                Some(Adapter::Push(adapter)) if adapter.resets_omitted_family()
-            );
+        let must_be_repeated = kind == RemovalKind::KeepRecords && is_reset(&key, &edit.draft);
         if !must_be_repeated {
             edit.forgotten.insert(key);
         }
@@ -34,16 +30,29 @@ pub(super) fn forget_unlisted(
     let unlisted = address_notes::unlisted_keys(&edit.saved_state()?, &settings);
 
     for key in keys {
-        if unlisted.contains(&key) && edit.draft.is_write_only(&key.account) {
-            if may_be_deleted(&key, &edit.draft) {
-                edit.note(format!("updates leave out {}, so the provider may delete it", key.key));
-            }
-            describe(edit, &key, RemovalKind::DeleteRecords)?;
-            edit.removed.insert(key.clone());
-            edit.forgotten.insert(key);
+        if !unlisted.contains(&key) || !edit.draft.is_write_only(&key.account) {
+            continue;
         }
+        if key.key.rtype == RecordType::A && is_reset(&key, &edit.draft) {
+            let reason = "this provider would otherwise give it a wrong address";
+            edit.note(format!("updates still repeat {}, because {reason}", key.key));
+            continue;
+        }
+
+        if may_be_deleted(&key, &edit.draft) {
+            edit.note(format!("updates leave out {}, so the provider may delete it", key.key));
+        }
+        describe(edit, &key, RemovalKind::DeleteRecords)?;
+        edit.removed.insert(key.clone());
+        edit.forgotten.insert(key);
     }
     Ok(())
+}
+
+/// The records that even the task's own update must not restore. After `add`, the user first gets
+/// the chance to read that a family is dropped.
+pub(super) fn unwanted(edit: &PreparedEdit) -> impl Iterator<Item = &AccountRrSetKey> {
+    edit.forgotten.difference(&edit.kept_families).filter(|_| edit.kind != TaskKind::Add)
 }
 
 /// Says what happens to a record that the task does not delete. `wanted` is the user's choice.
@@ -90,6 +99,12 @@ fn effect_of_keeping(edit: &PreparedEdit, key: &AccountRrSetKey) -> Result<Strin
 /// Whether the provider may delete the record if an update of its name leaves it out.
 fn may_be_deleted(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
     lookup::replaces_whole_names(write_only_adapter(key, draft).as_ref())
+}
+
+/// Whether such an update certainly deletes or replaces it.
+fn is_reset(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
+    let adapter = write_only_adapter(key, draft);
+    matches!(adapter, Some(Adapter::Push(adapter)) if adapter.resets_omitted_family())
 }
 
 fn write_only_adapter(key: &AccountRrSetKey, draft: &ConfigDraft) -> Option<Adapter> {

@@ -19,6 +19,7 @@ mod undo;
 use crate::deletion::{DeletionRequest, RecordDeletion};
 use crate::dns_change::{self, DnsChange, RrSetWrite};
 use crate::draft::ConfigDraft;
+use crate::dropped_families;
 use crate::lookup::{self, RecordPlace};
 use crate::name_change::events_by_key;
 use crate::plan::DnsEffect;
@@ -238,7 +239,7 @@ impl<'t> Transaction<'t> {
             return Ok(());
         }
 
-        for key in &planned.gone_records {
+        for key in planned.gone_records.iter().chain(dropped_families::unwanted(edit)) {
             self.state.lock().note_record_gone(key);
         }
 
