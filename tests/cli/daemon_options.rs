@@ -3,7 +3,7 @@
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::OPERATED;
 use crate::tasks::everyday::Home;
-use crate::tasks::init::talk;
+use crate::tasks::init::{talk, talk_through};
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UnixListener;
@@ -75,10 +75,18 @@ async fn a_command_asks_if_the_daemon_certainly_has_another_address() {
 
     let Some((shown, code, _)) = talk("dumb", &add, &[(QUESTION, "")]).await else { return };
     assert!(code == 1 && shown.contains("it sees 203.0.113.9"), "{shown}");
+}
 
-    let in_script = [add, vec!["--json".to_owned()]].concat();
-    let Some((shown, code, _)) = talk("dumb", &in_script, &[]).await else { return };
-    assert!(code == 0 && !shown.contains(QUESTION), "{shown}");
+#[tokio::test]
+async fn a_script_that_was_started_at_a_terminal_gets_the_warning_without_a_question() {
+    for script in [r#""$@" --json"#, r#""$@" > /dev/null"#, r#"timeout 60 "$@"; exit $?"#] {
+        let (_daemon, add) = daemon_with_source("static:203.0.113.9").await;
+
+        let shell = ["/bin/sh", "-c", script, "sh"];
+        let Some((shown, code, _)) = talk_through(&shell, "dumb", &add, &[]).await else { return };
+        assert!(shown.contains("it sees 203.0.113.9"), "{script}: {shown}");
+        assert!(code == 0 && !shown.contains(QUESTION), "{script}: {shown}");
+    }
 }
 
 #[tokio::test]

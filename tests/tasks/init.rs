@@ -426,6 +426,16 @@ pub(crate) async fn talk(
     words: &[String],
     steps: &[(&str, &str)],
 ) -> Option<(String, i64, bool)> {
+    talk_through(&[], terminal, words, steps).await
+}
+
+/// The same if another command starts the program, which it gets as its next argument.
+pub(crate) async fn talk_through(
+    wrapper: &[&str],
+    terminal: &str,
+    words: &[String],
+    steps: &[(&str, &str)],
+) -> Option<(String, i64, bool)> {
     if !installed(&[PYTHON]) {
         return None;
     }
@@ -434,6 +444,7 @@ pub(crate) async fn talk(
     command
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/conversation.py"))
         .arg(json!(steps).to_string())
+        .args(wrapper)
         .arg(env!("CARGO_BIN_EXE_dynflare"))
         .args(words)
         .env_clear()
