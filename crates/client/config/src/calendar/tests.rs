@@ -97,6 +97,11 @@ fn an_error_contains_the_position_of_the_invalid_field() {
             "MOO",
             "expected 0 to 7 or SUN to SAT for the day of the week, found `MOO`",
         ),
+        (
+            "0 0 * * 5#2L",
+            "5#2L",
+            "expected 0 to 7 or SUN to SAT for the day of the week, found `5#2L`",
+        ),
         ("*/0 * * * *", "*/0", "expected 0 to 59 for the minute, found `*/0`"),
         (
             "*/5 * * *",
