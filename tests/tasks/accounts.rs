@@ -344,34 +344,34 @@ async fn the_file_with_a_new_account_causes_no_warning() {
 }
 
 #[tokio::test]
-async fn an_address_that_has_left_the_file_is_only_sent_again_if_the_user_keeps_it() {
-    for (advice, is_sent) in [
-        ("set router.example.com type=A", false),
-        ("remove router.example.com:AAAA --keep-records", true),
-    ] {
-        let (home, server) = home_with_noip().await;
-        let ipv4 = "\"noip:auto:A:router.example.com\"";
-        let both = format!("{ipv4}, \"noip:auto:AAAA:router.example.com?source=fd00::7\"");
-        home.edit(ipv4, &both);
-        home.type_in("update").await.exits(0);
-        home.edit(&both, ipv4);
-
-        let refused =
-            home.type_in("remove router.example.com:AAAA --delete-records").await.exits(1);
-        assert_says(&refused, "delete the name on the provider's website");
-
-        let plan = home.type_in("set router.example.com type=A --dry-run").await.exits(0);
-        assert_says(&plan, "updates leave out router.example.com AAAA");
-
-        assert_says(&home.type_in("status").await, advice);
-        home.type_in(advice).await.exits(0);
-
+async fn set_only_stops_sending_an_address_that_it_takes_out_of_the_file() {
+    let (home, server) = home_with_noip().await;
+    let sends_ipv6 = async |new_ipv4: &str| {
         server.take_requests();
-        change_address(&home);
+        (0..5).for_each(|source| home.lab.say(source, new_ipv4));
         home.type_in("update").await.exits(0);
         let requests = format!("{:?}", server.take_requests());
-        assert_eq!(requests.contains("fd00"), is_sent, "{requests}");
-    }
+        assert!(requests.contains("router"), "{requests}");
+        requests.contains("fd00")
+    };
+
+    let ipv4 = "\"noip:auto:A:router.example.com\"";
+    let both = format!("{ipv4}, \"noip:auto:AAAA:router.example.com?source=fd00::7\"");
+    home.edit(ipv4, &both);
+    home.type_in("update").await.exits(0);
+    home.edit(&both, ipv4);
+
+    let refused = home.type_in("remove router.example.com:AAAA --delete-records").await.exits(1);
+    assert_says(&refused, "delete the name on the provider's website");
+
+    // The address may belong to another job.
+    let unchanged = home.type_in("set router.example.com type=A").await.exits(0);
+    assert_says(&unchanged, "the configuration already has type=A");
+    assert!(sends_ipv6("203.0.113.8").await);
+
+    home.edit(ipv4, &both);
+    home.type_in("set router.example.com type=A").await.exits(0);
+    assert!(!sends_ipv6("203.0.113.9").await);
 }
 
 #[tokio::test]

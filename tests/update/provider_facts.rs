@@ -165,6 +165,44 @@ async fn only_ipv6_at_inwx_dyndns_recommends_the_other_provider() {
     assert_warns(&machine.run("update").await.exits(0), ADVICE);
 }
 
+/// A machine that has sent both addresses of `home.example.org`.
+async fn with_both_families(id: &str) -> Machine {
+    let machine = Machine::new(id, &[&format!("{id}:auto:A+AAAA:home.example.org")], "good").await;
+    machine.folder.file("address", &format!("{IPV4}\n2001:db8::7\n"));
+    machine.run("update").await.exits(0);
+    machine
+}
+
+#[tokio::test]
+async fn set_only_warns_about_the_loopback_address_if_inwx_gets_no_other() {
+    for (option, warns) in [("--yes", true), ("--keep-records", false)] {
+        let machine = with_both_families("inwx-dyndns").await;
+        let ran = machine.run(&format!("set home.example.org type=AAAA {option}")).await.exits(0);
+        assert_eq!(ran.stderr.contains("to 127.0.0.1"), warns, "{ran:?}");
+
+        machine.take_queries();
+        machine.run("update --force").await.exits(0);
+        assert_eq!(machine.take_queries().concat().contains(IPV4), !warns);
+    }
+}
+
+#[tokio::test]
+async fn the_hint_about_a_removed_family_says_if_a_deletion_cannot_last() {
+    for (id, staying, expected) in [
+        ("inwx-dyndns", "AAAA", "would give a deleted one a wrong address"),
+        ("inwx-dyndns", "A", "an update may undo it"),
+        ("noip", "AAAA", "an update may undo it"),
+    ] {
+        let machine = with_both_families(id).await;
+        let file = machine.folder.path().join("dynflare.toml");
+        let text = std::fs::read_to_string(file).expect("the file exists");
+        machine.folder.file("dynflare.toml", &text.replace("A+AAAA", staying));
+
+        let status = machine.run("status").await;
+        assert!(status.stdout.contains(expected), "{status:?}");
+    }
+}
+
 #[tokio::test]
 async fn ipv6_from_reports_is_only_sent_for_records_that_ask_for_it() {
     const IPV6: &str = "2001:db8::7";

@@ -226,7 +226,7 @@ fn a_family_that_the_user_keeps_stays_in_the_requests() {
         day.assert_addresses(DYNDNS2, &[ipv4(2), ipv6(1)]);
 
         // The user changes their mind.
-        assert_eq!(day.run_command(&["set", &INWX.to_string(), "type=A"]), 0);
+        day.pass(2 * HOUR);
         day.apply(Deletion(INWX, V6));
         day.apply(NewAddress(ipv4(3)));
         day.pass(STEP);

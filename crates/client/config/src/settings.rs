@@ -63,6 +63,8 @@ pub struct Settings {
     pub discovery: Option<DiscoverySettings>,
     /// The accounts that the records use, by name.
     pub accounts: BTreeMap<String, AccountSettings>,
+    /// For the account of each record, the identifier of its provider, even if it is not loaded.
+    pub provider_ids: BTreeMap<String, &'static str>,
     /// For each account, a sentence that says where its credentials are set.
     pub credential_sources: BTreeMap<String, CredentialSource>,
     /// For each account whose credentials do not come from the file, the variable or argument that

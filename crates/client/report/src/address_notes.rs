@@ -16,10 +16,12 @@ pub mod text;
 use crate::address_notes::advice::DeletionMethod;
 use crate::event::ExistingValues;
 use dynflare_config::{Origin, RecordSettings, Settings};
+use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, RrSetKey, contains_content};
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey, contains_content};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState, SeenAddresses};
 use dynflare_messages::record::RecordIdentity;
+use dynflare_provider::update_url;
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
@@ -109,14 +111,6 @@ pub fn keys_to_look_up(state: &SavedState, settings: &Settings) -> BTreeSet<Acco
     keys
 }
 
-/// The records with saved values that neither the configuration nor another job has.
-pub fn unlisted_keys(state: &SavedState, settings: &Settings) -> BTreeSet<AccountRrSetKey> {
-    let configured = ConfiguredKeys::new(settings, state);
-
-    let with_values = state.entries().filter(|(_, entry)| !entry.published.is_empty());
-    with_values.map(|(key, _)| key).filter(|key| configured.is_unlisted(key)).cloned().collect()
-}
-
 fn seen_note(key: &AccountRrSetKey, seen: &SeenAddresses) -> AddressNote {
     AddressNote {
         record: key.into(),
@@ -142,7 +136,7 @@ struct ConfiguredKeys<'a> {
     /// All records, without their accounts: an account may have been renamed.
     listed: BTreeSet<&'a RrSetKey>,
     /// Those that are not paused, with their accounts. An unknown account is empty.
-    updated: BTreeSet<(&'a str, &'a RrSetKey)>,
+    updated: BTreeMap<(&'a str, &'a RrSetKey), &'a RecordSettings>,
     /// The names of apps, including those that have stopped.
     app_names: BTreeSet<DomainName>,
     /// The accounts with which a command can delete records.
@@ -163,7 +157,8 @@ impl<'a> ConfiguredKeys<'a> {
         accounts.extend(settings.all_records().map(|record| record.account.as_str()));
         accounts.extend(settings.unused_accounts.iter().map(|account| account.value.as_str()));
 
-        let updated = settings.records.iter().map(|record| (record.account.as_str(), record.key()));
+        let updated =
+            settings.records.iter().map(|record| ((record.account.as_str(), record.key()), record));
         Self {
             settings,
             state,
@@ -178,8 +173,8 @@ impl<'a> ConfiguredKeys<'a> {
         // Only a run knows the records of apps.
         let is_unlisted_app = !self.listed.contains(key) && self.app_names.contains(&key.name);
 
-        self.updated.contains(&(account, key))
-            || self.updated.contains(&("", key))
+        self.updated.contains_key(&(account, key))
+            || self.updated.contains_key(&("", key))
             || is_unlisted_app
     }
 
@@ -191,12 +186,9 @@ impl<'a> ConfiguredKeys<'a> {
     /// Whether neither the configuration, nor another job, nor a choice of the user covers a
     /// record.
     fn is_unclaimed(&self, key: &AccountRrSetKey) -> bool {
-        self.is_unlisted(key) && !self.state.is_kept(key)
-    }
-
-    fn is_unlisted(&self, key: &AccountRrSetKey) -> bool {
         !self.listed.contains(&key.key)
             && !self.app_names.contains(&key.key.name)
+            && !self.state.is_kept(key)
             && !self.is_of_other_job(key)
     }
 
@@ -251,13 +243,12 @@ impl<'a> ConfiguredKeys<'a> {
         }
 
         let is_write_only = entry.sent.is_some();
-        let staying = other_family(key).filter(|other| self.is_updated(other));
-        let method = if is_write_only && let Some(staying) = staying {
-            DeletionMethod::ByHandAfterSet(staying.key.rtype)
-        } else if is_write_only || !self.accounts.contains(key.account.as_str()) {
-            DeletionMethod::ByHand
-        } else {
+        let method = if is_write_only {
+            self.write_only_deletion(key)
+        } else if self.accounts.contains(key.account.as_str()) {
             DeletionMethod::Command
+        } else {
+            DeletionMethod::ByHand
         };
 
         AddressNote {
@@ -268,6 +259,27 @@ impl<'a> ConfiguredKeys<'a> {
             // The state also has a time for a record that was correct from the start.
             written: entry.written.filter(|_| is_write_only || !entry.changes.is_empty()),
             hint: advice::for_removed_record(&key.key, method, self.settings),
+        }
+    }
+
+    /// At a write-only provider, the updates of the other family can bring a deleted record back.
+    fn write_only_deletion(&self, key: &AccountRrSetKey) -> DeletionMethod {
+        let Some(other) = other_family(key) else { return DeletionMethod::ByHand };
+        let Some(staying) = self.updated.get(&(&other.account, &other.key)) else {
+            return DeletionMethod::ByHand;
+        };
+
+        let provider = self.settings.provider_ids.get(&key.account);
+        let needs_ipv4 = provider.is_some_and(|id| update_url::ipv6_only_warning(id).is_some());
+        let is_hidden =
+            matches!(self.state.dns_state(&other).finding(), Some(DnsFinding::Unknown { .. }));
+
+        if needs_ipv4 && key.key.rtype == RecordType::A {
+            DeletionMethod::Impossible
+        } else if is_hidden || !staying.is_compared_with_dns {
+            DeletionMethod::ByHandUnnoticed
+        } else {
+            DeletionMethod::ByHand
         }
     }
 

@@ -243,7 +243,9 @@ impl Facts<'_> {
 
         let mut ipv4 = key.clone();
         ipv4.key.rtype = RecordType::A;
-        if self.is_updated(&ipv4) || !self.is_updated(key) {
+        let is_repeated =
+            !self.state.managed_values(&ipv4).is_empty() && !self.edit.forgotten.contains(&ipv4);
+        if is_repeated || self.is_updated(&ipv4) || !self.is_updated(key) {
             return None;
         }
 

@@ -6,9 +6,8 @@ use crate::draft::ConfigDraft;
 use crate::lookup;
 use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_provider::Adapter;
-use dynflare_report::address_notes;
 
 /// Forgets the addresses of these records, because another client may update them from now on. If
 /// the provider would certainly reset a kept record, no client can do that, and its address stays.
@@ -19,34 +18,6 @@ pub(super) fn stop_sending(edit: &mut PreparedEdit, keys: Vec<AccountRrSetKey>, 
             edit.forgotten.insert(key);
         }
     }
-}
-
-/// Forgets those of these records that have already left the list, unless another job has them.
-pub(super) fn forget_unlisted(
-    edit: &mut PreparedEdit,
-    keys: Vec<AccountRrSetKey>,
-) -> Result<(), EditError> {
-    let settings = edit.draft.settings_without_secrets()?;
-    let unlisted = address_notes::unlisted_keys(&edit.saved_state()?, &settings);
-
-    for key in keys {
-        if !unlisted.contains(&key) || !edit.draft.is_write_only(&key.account) {
-            continue;
-        }
-        if key.key.rtype == RecordType::A && is_reset(&key, &edit.draft) {
-            let reason = "this provider would otherwise give it a wrong address";
-            edit.note(format!("updates still repeat {}, because {reason}", key.key));
-            continue;
-        }
-
-        if may_be_deleted(&key, &edit.draft) {
-            edit.note(format!("updates leave out {}, so the provider may delete it", key.key));
-        }
-        describe(edit, &key, RemovalKind::DeleteRecords)?;
-        edit.removed.insert(key.clone());
-        edit.forgotten.insert(key);
-    }
-    Ok(())
 }
 
 /// The records that even the task's own update must not restore. After `add`, the user first gets

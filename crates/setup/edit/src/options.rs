@@ -75,7 +75,7 @@ pub fn set(
 
     let names = list_names(entries.iter().map(|entry| &entry.label));
     edit.summary = summarize(&given, &names).into();
-    if !edit.draft.has_changes() && !edit.removes_records() {
+    if !edit.draft.has_changes() {
         let note = format!("the configuration already has {} for {names}", list_options(&given));
         edit.notes.insert(0, note.into());
 

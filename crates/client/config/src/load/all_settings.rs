@@ -29,6 +29,7 @@ use dynflare_net::secret::Secret;
 use dynflare_source::router::events::RouterEventMode;
 use dynflare_source::{Source, time_limits};
 use dynflare_targets::settings::NotificationSettings;
+use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -125,6 +126,7 @@ impl<'a> ConfigReader<'a> {
             refused_service_names: Vec::new(),
             named_files,
             general,
+            provider_ids: self.provider_ids(&records),
             records,
             paused: Vec::new(),
             unselected,
@@ -294,6 +296,11 @@ impl<'a> ConfigReader<'a> {
             needed.extend(serve.accounts_of_zones());
         }
         accounts::read(&needed, self)
+    }
+
+    fn provider_ids(&self, records: &[RecordSettings]) -> BTreeMap<String, &'static str> {
+        let accounts = records.iter().map(|record| &record.account).unique();
+        accounts.filter_map(|name| Some((name.clone(), self.layers.provider(name)?.id))).collect()
     }
 
     fn router_events(&mut self, pool: &[Source]) -> Setting<RouterEventMode> {

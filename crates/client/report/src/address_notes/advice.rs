@@ -11,6 +11,7 @@ use std::path::Path;
 
 const DELETE: &str = "delete it at the provider";
 const IGNORE: &str = "if you need it, ignore this note";
+const OTHER_FAMILY_URL: &str = "https://github.com/dynflare/dynflare/blob/main/docs/reference/rules.md#the-other-family-at-write-only-providers";
 
 /// The marks for an address of another machine. This instance can only have one of them itself.
 const OTHER_MARKS: [&str; 2] = ["dynflare:other", "dynflare:manual"];
@@ -38,8 +39,10 @@ pub(super) fn for_unmanaged_value(owner: Option<&OwnerMark>) -> String {
 pub(super) enum DeletionMethod {
     Command,
     ByHand,
-    /// `set` with this other type keeps its updates from restoring the record.
-    ByHandAfterSet(RecordType),
+    /// DNS does not show the deletion, so updates of the other family may still send the address.
+    ByHandUnnoticed,
+    /// The provider creates the record with each update of the other family.
+    Impossible,
 }
 
 /// The hint for such a record.
@@ -55,10 +58,13 @@ pub(super) fn for_removed_record(
     let steps = match method {
         DeletionMethod::Command => format!("{delete}; {keep}"),
         DeletionMethod::ByHand => format!("{DELETE}; afterwards, or {keep}"),
-        DeletionMethod::ByHandAfterSet(staying) => {
-            let set = command_step(&format!("set {} type={staying}", quote(name)), settings);
-            format!("{set}, and {DELETE}; {keep}")
-        }
+        DeletionMethod::ByHandUnnoticed => format!(
+            "{DELETE}; afterwards, or {keep}; Dynflare cannot see the deletion in DNS, so an update \
+             may undo it: see {OTHER_FAMILY_URL}"
+        ),
+        DeletionMethod::Impossible => format!(
+            "add it again, because this provider would give a deleted one a wrong address; {keep}"
+        ),
     };
     format!("unless another job updates it, {steps}")
 }

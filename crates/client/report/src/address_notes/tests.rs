@@ -5,7 +5,6 @@ use crate::history::History;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::human::DetailLevel;
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
-use dynflare_core::record::RecordType;
 use std::path::Path;
 
 const FILE: &str = "dynflare.toml";
@@ -68,6 +67,18 @@ fn a_record_that_was_correct_from_the_start_is_not_called_written() {
 
     let message = notes(&state, &in_file(&[IPV4]))[0].message();
     assert!(message.ends_with("was last seen as 2001:db8::2"), "{message}");
+}
+
+#[test]
+fn the_headline_does_not_count_a_removed_text_as_an_address() {
+    let mut state = written(&["home"]);
+    let mut policy = key("mail");
+    policy.key.rtype = RecordType::Txt;
+    state.note_published(&policy, &["v=spf1 -all".to_owned()], 1_800_000_000);
+
+    let notes = notes(&state, &in_file(&[IPV4]));
+    assert_eq!(notes.len(), 2);
+    assert_eq!(text::with_count("fine", &notes), "fine; 1 name has other addresses");
 }
 
 #[test]

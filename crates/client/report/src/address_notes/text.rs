@@ -71,9 +71,13 @@ fn describe(name: &str, rtype: &str, values: &str, effect: &str) -> String {
     format!("{name} also has the {rtype} record {values}, which Dynflare does not update; {effect}")
 }
 
-/// Adds to a headline how many names have notes.
+/// Adds to a headline how many names have notes about A or AAAA records.
 pub fn with_count(headline: &str, notes: &[AddressNote]) -> String {
-    match notes.iter().map(|note| &note.record.name).unique().count() {
+    let is_address = |note: &&AddressNote| {
+        matches!(note.record.rtype.parse(), Ok(RecordType::A | RecordType::Aaaa))
+    };
+
+    match notes.iter().filter(is_address).map(|note| &note.record.name).unique().count() {
         0 => headline.to_owned(),
         1 => format!("{headline}; 1 name has other addresses"),
         names => format!("{headline}; {names} names have other addresses"),
