@@ -103,6 +103,19 @@ async fn a_removal_that_only_changes_the_state_fails_if_that_cannot_be_saved() {
 }
 
 #[tokio::test]
+async fn a_task_that_also_changes_the_file_says_once_that_the_state_cannot_be_saved() {
+    let home = Home::new().await;
+    let config = home.path("dynflare.toml").display().to_string();
+    let below_a_file = format!("{config}/state");
+
+    for task in ["add nas.example.org", "remove nas.example.org --keep-records"] {
+        let words = task.split(' ').chain(["--config", &config, "--state-dir", &below_a_file]);
+        let ran = program(words.map(str::to_owned).collect(), Vec::new()).await.exits(0);
+        assert_eq!(ran.stderr.matches("cannot save state").count(), 1, "{ran:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_kept_record_gets_a_note_after_the_configuration_has_had_it_again() {
     let home = Home::new().await;
     home.run(&["add", "nas.example.org"]).await.exits(0);

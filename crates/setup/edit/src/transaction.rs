@@ -269,8 +269,15 @@ impl<'t> Transaction<'t> {
 
         // The daemon continues with this state, and a killed process must leave the created records
         // in it.
-        self.state.save_file();
+        self.save_state();
         Ok(())
+    }
+
+    /// Only the first of several failed attempts returns a warning, so each must note it.
+    fn save_state(&mut self) {
+        if let Some(warning) = self.state.save_file() {
+            self.result.note(warning.to_string());
+        }
     }
 
     /// The lines about the round, or its error.
@@ -416,9 +423,7 @@ impl<'t> Transaction<'t> {
         self.note_kept(&self.edit.kept_families);
 
         self.write_history();
-        if let Some(warning) = self.state.save_file() {
-            self.result.note(warning.to_string());
-        }
+        self.save_state();
         self.show_choice_to_daemon().await;
         self.result
     }

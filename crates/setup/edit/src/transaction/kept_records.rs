@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 impl Transaction<'_> {
     /// Saves the removed records as kept before the daemon loads a configuration without them.
     /// Those that are deleted later lose their whole state.
-    pub(super) fn save_removed_as_kept(&self) -> Result<(), EditError> {
+    pub(super) fn save_removed_as_kept(&mut self) -> Result<(), EditError> {
         if !self.edit.removes_records() {
             return Ok(());
         }
@@ -25,7 +25,11 @@ impl Transaction<'_> {
                 let hint = "check the rights and the free space of its folder, and try again";
                 Err(EditError::failed(&head, &os_error_text(&error), Some(hint)))
             }
-            _ => Ok(()),
+            Some(warning) => {
+                self.result.note(warning.to_string());
+                Ok(())
+            }
+            None => Ok(()),
         }
     }
 
