@@ -234,7 +234,7 @@ impl DaemonStatus {
     pub fn shown_records(&self) -> Vec<&RecordStatus> {
         let is_active = |record: &&RecordStatus| match record.condition() {
             RecordCondition::Skipped => false,
-            RecordCondition::Paused => record.has_values(),
+            RecordCondition::Paused => record.has_values() || record.changed.is_some(),
             _ => true,
         };
         let names: BTreeSet<&String> =

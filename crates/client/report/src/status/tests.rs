@@ -532,3 +532,20 @@ fn a_healthy_name_takes_one_row_and_the_proxy_is_explained_once() {
     assert_eq!(shown.matches("b.example.org").count(), 2, "another address is shown: {shown}");
     assert_eq!(shown.matches("DNS cannot tell").count(), 1, "{shown}");
 }
+
+#[test]
+fn a_paused_record_without_a_value_is_only_listed_if_it_has_had_one() {
+    for (changed, rows) in [(None, 1), (Some(1_800_000_000), 2)] {
+        let paused = RecordStatus {
+            state: RecordState::Paused,
+            right: true,
+            changed,
+            ..RecordStatus::default()
+        };
+        let status = DaemonStatus {
+            records: vec![RecordStatus::default(), paused],
+            ..DaemonStatus::default()
+        };
+        assert_eq!(status.shown_records().len(), rows);
+    }
+}
