@@ -142,19 +142,24 @@ impl EditCommand<'_> {
 impl SetArgs {
     /// A sentence for each word that has no effect.
     pub fn ignored_words(&self) -> Vec<String> {
-        let types = given_types(self.options.iter().chain([&self.name]));
+        let types = given_types([&self.name].into_iter().chain(&self.options));
         let mut notes = Vec::new();
         if self.keep_records && types.is_empty() {
             notes.push("`--keep-records` has no effect without `type=…`".to_owned());
         }
-        if !types.iter().all_equal() {
-            notes.push(REPEATED_TYPE.to_owned());
-        }
+        notes.extend(repeated_type(&types));
         notes
     }
 }
 
-const REPEATED_TYPE: &str = "`type` is set more than once, and only one value counts";
+/// The sentence if these values of `type` differ. The last one counts.
+fn repeated_type(types: &[&str]) -> Option<String> {
+    let winner = parse_address_types(types.last()?).ok()?;
+    if types.iter().map(|text| parse_address_types(text)).all_equal() {
+        return None;
+    }
+    Some(format!("`type` is set more than once, and only {} counts", winner.iter().join("+")))
+}
 
 /// The values of the option `type` in these names and options.
 fn given_types<'w>(words: impl IntoIterator<Item = &'w String>) -> Vec<&'w str> {
@@ -164,11 +169,12 @@ fn given_types<'w>(words: impl IntoIterator<Item = &'w String>) -> Vec<&'w str> 
 
 /// The sentence if `--type` loses against the type in one of these names or options.
 pub(crate) fn ignored_type(types: Option<&str>, words: &[String]) -> Option<String> {
-    let is_complete = |word: &String| {
-        RecordNotation::parse(word).is_some_and(|record| record.zone_and_types.is_some())
-    };
-    let has_own_type = !given_types(words).is_empty() || words.iter().any(is_complete);
-    (types.is_some() && has_own_type)
+    let wanted = parse_address_types(types?);
+
+    let complete = words.iter().filter_map(|word| RecordNotation::parse(word)?.zone_and_types);
+    let mut own_types = complete.map(|(_, types)| types.text).chain(given_types(words));
+    own_types
+        .any(|own| parse_address_types(own) != wanted)
         .then(|| "`--type` has no effect on a name that has a type of its own".to_owned())
 }
 
@@ -178,14 +184,11 @@ impl AddArgs {
         let (options, names): (Vec<_>, Vec<_>) =
             self.names.iter().partition(|word| is_record_option(word));
         let shared = given_types(options);
-        let has_two_types =
-            |name: &&String| !given_types([*name]).iter().chain(&shared).all_equal();
+        let types_of = |name| [given_types([name]), shared.clone()].concat();
 
         let mut notes = self.credentials.ignored_words();
         notes.extend(ignored_type(self.types.as_deref(), &self.names));
-        if names.iter().any(has_two_types) {
-            notes.push(REPEATED_TYPE.to_owned());
-        }
+        notes.extend(names.into_iter().find_map(|name| repeated_type(&types_of(name))));
         notes
     }
 
