@@ -337,10 +337,11 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
         _ => "sudo dynflare add".to_owned(),
     };
     let message = format!("this command updates {} only once", join_some(&names));
-    let hint = format!(
-        "to keep it up to date, run `{command} {}`{}",
-        quote(typed),
-        settings.same_options_clause(false)
-    );
+    let list_origin = settings.unselected.first().map(|record| record.location.origin());
+    let step = match list_origin {
+        Some(config::Origin::Variable(variable)) => format!("add `{typed}` to {variable}"),
+        _ => format!("run `{command} {}`{}", quote(typed), settings.same_options_clause(false)),
+    };
+    let hint = format!("to keep it up to date, {step}");
     Some(ConfigNotice::new_note(message, None).with_hint(hint))
 }
