@@ -9,6 +9,7 @@ use crate::tasks::init::talk;
 use dynflare::cli::args::clap_command;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeZone};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use dynflare_testkit::tls::CertificateAuthority;
 
 const HOME: &str = "records = [\"cloudflare:example.org:A:home\"]";
 
@@ -336,6 +337,17 @@ async fn at_a_terminal_add_asks_before_it_uses_an_option_that_is_not_saved() {
         let (shown, code, _) = talk("dumb", &add(&[option]), &[]).await.expect("a terminal");
         assert!(code == 0 && shown.contains("not saved") && !shown.contains(question), "{shown}");
     }
+}
+
+#[tokio::test]
+async fn certificates_that_may_not_be_needed_get_a_warning_without_a_question() {
+    let home = Home::new().await;
+    let authority = CertificateAuthority::new();
+    let file = authority.file().display().to_string();
+
+    let add = home.words(&["add", "nas.example.org", "--ca-file", &file]);
+    let Some((shown, code, _)) = talk("dumb", &add, &[]).await else { return };
+    assert!(code == 0 && shown.contains("`--ca-file` is not saved"), "{shown}");
 }
 
 #[tokio::test]

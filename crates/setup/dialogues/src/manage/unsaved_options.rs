@@ -75,7 +75,9 @@ pub(super) async fn warn(
         terminal.output.problem(&daemon_warning(difference));
     }
 
-    let checks_lack_option = !unsaved.is_empty() && daemon != DaemonOptions::Unknown;
+    // The plan does not show whether a connection has needed the certificates of `ca_file`.
+    let needs_option = unsaved.iter().any(|key| *key != "ca_file");
+    let checks_lack_option = needs_option && daemon != DaemonOptions::Unknown;
     let is_at_risk = checks_lack_option || !differences.is_empty();
     // A script that a user starts has the terminal too, but often takes the output.
     let is_watched = terminal.is_interactive
