@@ -208,6 +208,36 @@ fn a_request_waits_if_the_router_has_changed_a_family_whose_detection_fails() {
 }
 
 #[test]
+fn such_a_request_does_not_wait_if_the_provider_invents_no_address() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[NO_IP]), |day| {
+        day.pass(STEP);
+        day.pass(2 * HOUR);
+
+        day.break_ipv4_detection();
+        day.apply(Replacement(NO_IP, ipv4(2)));
+        day.apply(NewAddress(ipv6(2)));
+        day.run_command(&["update"]);
+        day.assert_addresses(NO_IP, &[ipv4(2), ipv6(2)]);
+    });
+}
+
+#[test]
+fn the_warning_stays_while_the_next_request_may_delete_a_foreign_address() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[NO_IP]), |day| {
+        day.pass(STEP);
+        day.apply(Ipv6Loss);
+        day.apply(Replacement(NO_IP, foreign(V6)));
+        day.pass(2 * HOUR);
+        assert_eq!(count_leftovers(day), 1);
+
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(STEP);
+        day.assert_addresses(NO_IP, &[ipv4(2), foreign(V6)]);
+        assert_eq!(count_leftovers(day), 0);
+    });
+}
+
+#[test]
 fn a_family_that_the_user_keeps_stays_in_the_requests() {
     run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[INWX, DYNDNS2]), |day| {
         day.pass(STEP);

@@ -17,7 +17,7 @@ use crate::round::write_only::plan;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSet, RrSetKey};
 use dynflare_core::saved_state::SavedState;
-use dynflare_provider::push::PushAdapter;
+use dynflare_provider::push::{PushAdapter, PushFamilyScope};
 use guards::{LookFacts, SentValues};
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
@@ -84,9 +84,11 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
 
         let risk = match gone[&key] {
             Replacement::Nothing => FamilyRisk::None,
-            Replacement::OtherAddress => {
+            Replacement::OtherAddress if gets_wrong_address_if_omitted(account, &key) => {
                 pass.family_facts(&key, &account.state()).risk_after_change()
             }
+            // Waiting would leave this family outdated for as long as the other's detection fails.
+            Replacement::OtherAddress => FamilyRisk::MayBeDeleted,
         };
         // Without the saved address, the next round would not know that it has to wait.
         if risk != FamilyRisk::AwaitsDetection {
@@ -107,7 +109,12 @@ pub(super) async fn end_warnings<'a>(account: WriteOnlyAccount<'a>, events: &mut
     let by_key: BTreeMap<_, _> = events.iter().map(|entry| (entry.0.key(), entry)).collect();
     let saved: Vec<SavedRecord> =
         events.iter().filter_map(|(record, event)| left_over(*record, event, &by_key)).collect();
-    let gone = account.context.wait_for_dns(find_gone(account, &saved)).await;
+    let mut gone = account.context.wait_for_dns(find_gone(account, &saved)).await;
+
+    // The next request may delete another address, and only says so if it still has the saved one.
+    if account.adapter.limits().per_call == PushFamilyScope::WholeName {
+        gone.retain(|_, replacement| *replacement == Replacement::Nothing);
+    }
     for key in gone.keys() {
         account.context.note(|state| state.note_record_gone(key));
     }
@@ -179,12 +186,15 @@ async fn find_gone(
     gone
 }
 
-/// A provider that resets an omitted family creates an A record with each request. While IPv4 is
-/// lost, that record is wrong in any case, so its warning must stay.
+/// A provider that resets an omitted family creates an A record with each request.
+fn gets_wrong_address_if_omitted(account: WriteOnlyAccount, key: &AccountRrSetKey) -> bool {
+    account.adapter.resets_omitted_family() && key.key.rtype == RecordType::A
+}
+
+/// While IPv4 is lost, such a record is wrong in any case, so its warning must stay.
 fn can_be_deleted(account: WriteOnlyAccount, record: &SavedRecord) -> bool {
-    let is_created_again = account.adapter.resets_omitted_family()
-        && record.key.key.rtype == RecordType::A
-        && record.is_left_over;
+    let is_created_again =
+        gets_wrong_address_if_omitted(account, &record.key) && record.is_left_over;
     !record.values.is_empty() && !is_created_again
 }
 
