@@ -104,6 +104,7 @@ fn a_word_that_loses_against_another_one_gets_a_note() {
         ("init desec:example.org:AAAA:a --type A", "`--type` has no effect"),
         ("add type=AAAA a.example.org?type=A", "more than once, and only AAAA counts"),
         ("set a.example.org?type=A type=AAAA", "more than once, and only AAAA counts"),
+        ("add desec:example.org:A:a type=AAAA", "more than once, and only A counts"),
         ("set a.example.org ttl=60 --keep-records", "`--keep-records` has no effect"),
         ("login --credential user=a --credential user=b", "only the first `--credential user=…`"),
         ("serve --echo --listen 127.0.0.1:80 --new-key", "`--new-key` starts no server"),

@@ -167,12 +167,18 @@ fn given_types<'w>(words: impl IntoIterator<Item = &'w String>) -> Vec<&'w str> 
     options.filter_map(|option| option.strip_prefix("type=")).collect()
 }
 
+/// The types in a record with all four fields. They win over every option.
+fn notation_types(word: &str) -> Option<&str> {
+    let (_, types) = RecordNotation::parse(word)?.zone_and_types?;
+    Some(types.text)
+}
+
 /// The sentence if `--type` loses against the type in one of these names or options.
 pub(crate) fn ignored_type(types: Option<&str>, words: &[String]) -> Option<String> {
     let wanted = parse_address_types(types?);
 
-    let complete = words.iter().filter_map(|word| RecordNotation::parse(word)?.zone_and_types);
-    let mut own_types = complete.map(|(_, types)| types.text).chain(given_types(words));
+    let mut own_types =
+        words.iter().filter_map(|word| notation_types(word)).chain(given_types(words));
     own_types
         .any(|own| parse_address_types(own) != wanted)
         .then(|| "`--type` has no effect on a name that has a type of its own".to_owned())
@@ -184,11 +190,16 @@ impl AddArgs {
         let (options, names): (Vec<_>, Vec<_>) =
             self.names.iter().partition(|word| is_record_option(word));
         let shared = given_types(options);
-        let types_of = |name| [given_types([name]), shared.clone()].concat();
+        let of_name = |name: &String| {
+            let mut types = given_types([name]);
+            types.extend(&shared);
+            types.extend(notation_types(name));
+            repeated_type(&types)
+        };
 
         let mut notes = self.credentials.ignored_words();
         notes.extend(ignored_type(self.types.as_deref(), &self.names));
-        notes.extend(names.into_iter().find_map(|name| repeated_type(&types_of(name))));
+        notes.extend(names.into_iter().find_map(of_name));
         notes
     }
 
