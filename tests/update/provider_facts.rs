@@ -189,7 +189,7 @@ async fn set_only_warns_about_the_loopback_address_if_inwx_gets_no_other() {
 #[tokio::test]
 async fn the_hint_about_a_removed_family_says_if_a_deletion_cannot_last() {
     for (id, staying, expected) in [
-        ("inwx-dyndns", "AAAA", "would give a deleted one a wrong address"),
+        ("inwx-dyndns", "AAAA", "each update restores a deleted A record"),
         ("inwx-dyndns", "A", "an update may undo it"),
         ("noip", "AAAA", "an update may undo it"),
     ] {

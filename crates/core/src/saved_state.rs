@@ -418,12 +418,6 @@ impl SavedState {
         }
     }
 
-    /// Whether the managed values are kept without an address.
-    #[doc(hidden)]
-    pub fn is_left_over(&self, key: &AccountRrSetKey) -> bool {
-        self.places.get(key).is_some_and(|entry| entry.left_over.is_some())
-    }
-
     /// Notes that there is an address or that it is unknown, so the values do not count as
     /// outdated.
     pub fn note_values_current(&mut self, key: &AccountRrSetKey) {

@@ -188,6 +188,16 @@ impl<'a> FamilyDay<'a> {
         self.processes.wait_for_end(self.start(MAIN, arguments))
     }
 
+    /// The standard output of the last command.
+    pub(super) fn output(&self) -> String {
+        self.installations[MAIN].output()
+    }
+
+    /// The errors and notes of the last command.
+    pub(super) fn errors(&self) -> String {
+        self.installations[MAIN].errors()
+    }
+
     /// The time of the last check.
     pub(super) fn step(&self) -> Time {
         self.step

@@ -329,7 +329,10 @@ impl FamilyReferee {
         let is_other_family_unproven =
             !self.record(record.name, record.family.other()).has_accepted_address();
 
-        is_within_the_hour || is_other_family_unproven || self.is_dns_unusable()
+        // Limit: without an IPv4 address in the request, INWX would publish 127.0.0.1.
+        let is_required = record.name.account == Account::Inwx && record.family == Family::V4;
+
+        is_within_the_hour || is_other_family_unproven || is_required || self.is_dns_unusable()
     }
 
     /// Limit: with `confirm=false` or without public answers, the program cannot see a change.

@@ -172,6 +172,11 @@ fn the_warning_stays_while_dns_has_an_earlier_address_of_this_machine() {
         day.apply(Replacement(DUCK_DNS, foreign(V6)));
         day.pass(HOUR);
         assert_eq!(count_leftovers(day), 0);
+
+        // The record has existed all the time, so it is not "created".
+        day.apply(NewAddress(ipv6(3)));
+        assert_eq!(day.run_command(&["update"]), 0);
+        assert!(day.output().contains("AAAA: set to"), "{}", day.output());
     });
 }
 
@@ -234,6 +239,56 @@ fn the_warning_stays_while_the_next_request_may_delete_a_foreign_address() {
         day.pass(STEP);
         day.assert_addresses(NO_IP, &[ipv4(2), foreign(V6)]);
         assert_eq!(count_leftovers(day), 0);
+    });
+}
+
+#[test]
+fn a_retry_also_says_that_it_may_delete_a_foreign_address() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.pass(STEP);
+        day.apply(Edit(DYNDNS2, V6, Paused));
+        day.apply(Replacement(DYNDNS2, foreign(V6)));
+        day.pass(2 * HOUR);
+
+        day.apply(Fault(DYNDNS2, FaultKind::Refusal, 2 * STEP));
+        day.apply(NewAddress(ipv4(2)));
+        day.pass(3 * STEP);
+        day.assert_addresses(DYNDNS2, &[ipv4(1), foreign(V6)]);
+
+        assert_eq!(day.run_command(&["update", "--retry-stopped"]), 0);
+        assert!(day.errors().contains("may delete an IPv6 address"), "{}", day.errors());
+    });
+}
+
+#[test]
+fn a_paused_a_record_does_not_become_the_loopback_address_at_inwx() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[INWX]), |day| {
+        day.pass(STEP);
+        day.apply(Edit(INWX, V4, Paused));
+        day.apply(Deletion(INWX, V4));
+        day.pass(2 * HOUR);
+
+        day.apply(NewAddress(ipv6(2)));
+        day.pass(STEP);
+        day.assert_addresses(INWX, &[ipv4(1), ipv6(2)]);
+    });
+}
+
+#[test]
+fn rejected_credentials_are_not_blamed_on_a_family_that_returns() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[NO_IP]), |day| {
+        day.pass(STEP);
+        day.apply(Ipv6Loss);
+        day.apply(Deletion(NO_IP, V6));
+        day.pass(2 * HOUR);
+
+        let refusal = FaultKind::BadAddress(RefusedAddresses::Only(ipv6(2)), "badauth");
+        day.apply(Fault(NO_IP, refusal, HOUR));
+        day.apply(NewAddress(ipv6(2)));
+        assert_eq!(day.run_command(&["update"]), 1);
+
+        let errors = day.errors();
+        assert!(errors.contains("credentials") && !errors.contains("no IPv6"), "{errors}");
     });
 }
 

@@ -65,7 +65,10 @@ fn effect_text(steps: &Steps, effect: &PlanEffect, cleaner: &Cleaner) -> String 
     match (effect.removed.as_slice(), effect.added.as_slice()) {
         ([], []) if steps.is_refresh() => "renewed without a change".to_owned(),
         ([], []) => format!("corrected ({})", step_lines(steps, cleaner).join("; ")),
-        ([], added) if !steps.knows_previous() => format!("set to {}", values(added, cleaner)),
+        // At a write-only provider, another client may have created the record.
+        ([], added) if matches!(steps, Steps::Push(_)) => {
+            format!("set to {}", values(added, cleaner))
+        }
         ([], added) => format!("created {}", values(added, cleaner)),
         (removed, []) => format!("deleted {}", values(removed, cleaner)),
         (removed, added) => with_options(

@@ -63,7 +63,7 @@ pub(super) fn for_removed_record(
              may undo it: see {OTHER_FAMILY_URL}"
         ),
         DeletionMethod::Impossible => format!(
-            "add it again, because this provider would give a deleted one a wrong address; {keep}"
+            "add it again, because at this provider, each update restores a deleted A record; {keep}"
         ),
     };
     format!("unless another job updates it, {steps}")

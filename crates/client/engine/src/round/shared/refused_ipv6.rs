@@ -21,12 +21,20 @@ pub(crate) fn note_refused_ipv6(events: &mut RecordEvents) {
 }
 
 fn is_new_refused_ipv6(record: RoundRecord, event: &RecordEvent) -> bool {
+    let key = event.account_rrset_key();
     let state = record.state();
+
+    // If the account could write the record before it was deleted, IPv6 is not what it lacks.
+    let is_denied = event.outcome.fault().is_some_and(|fault| fault.class == FaultClass::Denied);
+    if is_denied && state.accepting_account(&key).is_some() {
+        return false;
+    }
+
     event.key.rtype == RecordType::Aaaa
         // A block is for the whole name, so leaving out IPv6 would not end it.
         && event.outcome.fault().is_some_and(|fault| fault.class != FaultClass::Barred)
         && event.outcome.severity() == OutcomeSeverity::Failed
-        && state.published(&event.account_rrset_key()).is_none_or(<[String]>::is_empty)
+        && state.published(&key).is_none_or(<[String]>::is_empty)
 }
 
 /// Whether the name works with IPv4, or one invalid request may have had both addresses.

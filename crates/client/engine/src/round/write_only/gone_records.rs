@@ -11,7 +11,7 @@ use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::dns::look::{TIME_LIMIT, run_lookups};
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
-use crate::round::write_only::other_family::FamilyRisk;
+use crate::round::write_only::other_family::{FamilyAddress, FamilyRisk};
 use crate::round::write_only::pass::PushPass;
 use crate::round::write_only::plan;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
@@ -27,8 +27,6 @@ use tokio::time::Instant;
 struct SavedRecord<'a> {
     key: AccountRrSetKey,
     values: Vec<String>,
-    /// Whether the machine has lost its family.
-    is_left_over: bool,
     /// What this round has already seen of it in DNS.
     known_answers: Option<DnsAnswers>,
     /// The record of the other family, which shows whether DNS follows the provider.
@@ -44,7 +42,7 @@ enum Replacement {
     OtherAddress,
 }
 
-/// Forgets the gone addresses that the due requests for whole names would contain.
+/// Keeps gone addresses out of the due requests for whole names.
 pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
     let account = pass.account;
     let due: BTreeSet<&RrSetKey> = pass.due.iter().map(|push| &push.step.key).collect();
@@ -61,9 +59,9 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
         }
 
         let other = pass.family_facts(&key, &state);
-        if other.is_in_request() {
+        let can_wait = other.address == FamilyAddress::Undecided;
+        if other.is_in_request() && (can_be_omitted(account.adapter, &key) || can_wait) {
             saved.push(SavedRecord {
-                is_left_over: state.is_left_over(&key),
                 key,
                 values: other.values_to_keep(None).to_vec(),
                 known_answers: None,
@@ -82,20 +80,19 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
             continue;
         };
 
-        let risk = match gone[&key] {
-            Replacement::Nothing => FamilyRisk::None,
-            Replacement::OtherAddress if gets_wrong_address_if_omitted(account, &key) => {
-                pass.family_facts(&key, &account.state()).risk_after_change()
+        let risk = match (gone[&key], can_be_omitted(account.adapter, &key)) {
+            (Replacement::Nothing, true) => {
+                account.context.note(|state| state.note_record_gone(&key));
+                FamilyRisk::None
             }
-            // Waiting would leave this family outdated for as long as the other's detection fails.
-            Replacement::OtherAddress => FamilyRisk::MayBeDeleted,
+            (Replacement::OtherAddress, true) => {
+                push.loses_other_family = true;
+                push.changed_family = Some(key);
+                FamilyRisk::MayBeDeleted
+            }
+            (Replacement::Nothing, false) => FamilyRisk::None,
+            (Replacement::OtherAddress, false) => FamilyRisk::AwaitsDetection,
         };
-        // Without the saved address, the next round would not know that it has to wait.
-        if risk != FamilyRisk::AwaitsDetection {
-            account.context.note(|state| state.note_record_gone(&key));
-        }
-
-        push.loses_other_family = risk == FamilyRisk::MayBeDeleted;
         plan::follow_risk(pass, push, family, risk);
     }
 }
@@ -107,8 +104,9 @@ pub(super) async fn end_warnings<'a>(account: WriteOnlyAccount<'a>, events: &mut
     }
 
     let by_key: BTreeMap<_, _> = events.iter().map(|entry| (entry.0.key(), entry)).collect();
-    let saved: Vec<SavedRecord> =
+    let mut saved: Vec<SavedRecord> =
         events.iter().filter_map(|(record, event)| left_over(*record, event, &by_key)).collect();
+    saved.retain(|record| can_be_omitted(account.adapter, &record.key));
     let mut gone = account.context.wait_for_dns(find_gone(account, &saved)).await;
 
     // The next request may delete another address, and only says so if it still has the saved one.
@@ -152,7 +150,6 @@ fn left_over<'a>(
     Some(SavedRecord {
         key,
         values,
-        is_left_over: true,
         known_answers: first_looks.and_then(|looks| looks.first()).cloned(),
         witness: **witness,
         witness_values: witness_event.desired_values().to_vec(),
@@ -167,7 +164,7 @@ async fn find_gone(
     let deadline = Instant::now() + TIME_LIMIT;
     let mut lookups = Vec::new();
     for record in records {
-        if can_be_deleted(account, record) && guards::may_look(&look_facts(account, record)) {
+        if !record.values.is_empty() && guards::may_look(&look_facts(account, record)) {
             lookups.push((record.key.clone(), look_up(account, record, deadline)));
         }
     }
@@ -186,16 +183,10 @@ async fn find_gone(
     gone
 }
 
-/// A provider that resets an omitted family creates an A record with each request.
-fn gets_wrong_address_if_omitted(account: WriteOnlyAccount, key: &AccountRrSetKey) -> bool {
-    account.adapter.resets_omitted_family() && key.key.rtype == RecordType::A
-}
-
-/// While IPv4 is lost, such a record is wrong in any case, so its warning must stay.
-fn can_be_deleted(account: WriteOnlyAccount, record: &SavedRecord) -> bool {
-    let is_created_again =
-        gets_wrong_address_if_omitted(account, &record.key) && record.is_left_over;
-    !record.values.is_empty() && !is_created_again
+/// A provider that resets an omitted family gives an A record a wrong address, and creates a
+/// deleted one again. The saved address of such a record is therefore never forgotten.
+fn can_be_omitted(adapter: &dyn PushAdapter, key: &AccountRrSetKey) -> bool {
+    key.key.rtype != RecordType::A || !adapter.resets_omitted_family()
 }
 
 /// Whether this answer shows that a record is gone, if its whole name was removed and so has no
@@ -208,7 +199,8 @@ pub fn is_gone_without_witness(
 ) -> bool {
     let sent = sent_values(key, &state.managed_values(key), state);
 
-    state.dns_state(key).is_proven()
+    can_be_omitted(adapter, key)
+        && state.dns_state(key).is_proven()
         && guards::may_look(&saved_facts(key, adapter, state, crate::now()))
         && guards::is_missing_everywhere(&sent, slice::from_ref(answer))
 }

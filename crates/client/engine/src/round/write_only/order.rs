@@ -88,7 +88,8 @@ fn to_update(
     sent: &BTreeMap<&RrSetKey, &[String]>,
 ) -> PushUpdate {
     let state = pass.account.state();
-    let other_values = other_family(&push.target.key).map(|(_, other)| {
+    let included = other_family(&push.target.key).filter(|_| push.changed_family.is_none());
+    let other_values = included.map(|(_, other)| {
         pass.family_facts(&other, &state).values_to_keep(sent.get(&other.key).copied())
     });
 

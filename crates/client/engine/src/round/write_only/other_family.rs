@@ -75,12 +75,6 @@ impl<'a> OtherFamily<'a> {
         }
     }
 
-    /// The risk if DNS shows that someone else has changed the address. It is then as unknown as
-    /// after an unclear request.
-    pub(super) fn risk_after_change(&self) -> FamilyRisk {
-        Self { is_unclear: true, ..*self }.risk(false)
-    }
-
     /// The values that the family must keep. `just_sent` are those of an earlier request of this
     /// pass, which the state does not have yet.
     ///

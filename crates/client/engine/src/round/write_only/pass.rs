@@ -110,6 +110,9 @@ pub(super) struct PendingPush<'a> {
     pub(super) notes: Vec<PlanNote>,
     /// Whether the request leaves out a known address of the other family.
     pub(super) loses_other_family: bool,
+    /// The record of the other family, if someone else has changed it. The request leaves it out.
+    /// Its saved address stays until a success, so that a retry gets the same note.
+    pub(super) changed_family: Option<AccountRrSetKey>,
     /// The previous request. It is set just before this one is sent.
     pub(super) previous: Option<LastPush>,
     /// The previous update, if it has failed.

@@ -81,6 +81,7 @@ fn queue_or_finish<'a>(
             effect,
             notes,
             loses_other_family: false,
+            changed_family: None,
             previous: None,
             last_failure,
             is_only_forced,

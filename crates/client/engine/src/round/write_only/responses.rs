@@ -55,6 +55,10 @@ pub(super) fn note_accepted(push: &PendingPush) {
         state.note_push_reason(key, &push.step.reason, now);
     }
 
+    if let Some(other) = &push.changed_family {
+        state.note_record_gone(other);
+    }
+
     state.lift_refusal(key);
     restored_names::resume_other_family(*account, key, &mut state);
     state.retain_failed_updates(|other, failure| match failure.subject {

@@ -68,9 +68,6 @@ fn a_request_only_waits_or_warns_if_the_value_at_a_whole_name_provider_is_unknow
 
         let other = facts((scope, address, saved, is_unclear), &values);
         assert_eq!(other.risk(is_first), *expected, "{other:?}, first: {is_first}");
-
-        let unclear = facts((scope, address, saved, true), &values);
-        assert_eq!(other.risk_after_change(), unclear.risk(is_first), "{other:?}");
     }
 }
 
