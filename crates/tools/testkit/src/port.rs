@@ -2,11 +2,11 @@
 
 use crate::requirements::loopback_addresses;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
+use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
-use tokio::net::TcpStream;
+use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{sleep, timeout};
 
 /// Below the ports that Linux assigns to outgoing connections (`ip_local_port_range`, 32768 to
@@ -65,15 +65,34 @@ pub async fn wait_until_closed(address: SocketAddr) {
 fn bind_all(port: u16) -> io::Result<()> {
     for address in loopback_addresses() {
         UdpSocket::bind((address, port))?;
-        TcpListener::bind((address, port))?;
+        probe_tcp(SocketAddr::new(address, port))?;
     }
     Ok(())
+}
+
+/// Fails if a server has the address. The socket does not listen, because its copy in a starting
+/// program would then keep the test's own server from the port.
+fn probe_tcp(address: SocketAddr) -> io::Result<TcpSocket> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
+    socket.set_reuseaddr(cfg!(unix))?;
+    socket.bind(address)?;
+    Ok(socket)
 }
 
 #[cfg(test)]
 mod tests {
     use super::{PORTS, free};
     use std::collections::BTreeSet;
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_probe_finds_a_server_but_does_not_block_one() {
+        let address = ([127, 0, 0, 1], free().expect("loopback has free ports")).into();
+        let _still_open = super::probe_tcp(address).expect("the port is free");
+
+        let _server = std::net::TcpListener::bind(address).expect("the probe does not block it");
+        assert!(super::probe_tcp(address).is_err());
+    }
 
     #[test]
     fn reserves_a_port_only_once_even_if_no_server_listens() {
