@@ -243,8 +243,10 @@ impl Facts<'_> {
 
         let mut ipv4 = key.clone();
         ipv4.key.rtype = RecordType::A;
+
+        // A saved address alone is not enough: with new credentials, requests leave it out.
         let is_repeated =
-            !self.state.managed_values(&ipv4).is_empty() && !self.edit.forgotten.contains(&ipv4);
+            self.edit.kept_families.contains(&ipv4) && !self.state.managed_values(&ipv4).is_empty();
         if is_repeated || self.is_updated(&ipv4) || !self.is_updated(key) {
             return None;
         }
