@@ -49,6 +49,7 @@ pub(super) use info::{all as infos, find as info, with_own_zones, with_variables
 pub use reply_rule::ReplyMeaning;
 pub use stored_definition::{CredentialReach, UpdateUrlField};
 
+use crate::push::PushFamilyScope;
 use crate::{Adapter, ProviderAccount};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -116,6 +117,13 @@ pub fn subdomain_fault(id: &str, name: &DomainName) -> Option<Fault> {
 /// What goes wrong if a name at this provider only gets an IPv6 address, and how to avoid that.
 pub fn ipv6_only_warning(id: &str) -> Option<&'static str> {
     builtin(id)?.stored.ipv6_only_warning.as_deref()
+}
+
+/// Whether an account at this provider can have requests that replace both families of a name.
+pub fn may_replace_whole_names(id: &str) -> bool {
+    builtin(id).map_or(id == OWN.id, |known| {
+        known.per_call == PushFamilyScope::WholeName || known.has_field(definition::GRANULARITY)
+    })
 }
 
 /// Opens an account. Nothing is sent until the first update. `None` if the provider does not belong

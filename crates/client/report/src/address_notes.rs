@@ -270,6 +270,10 @@ impl<'a> ConfiguredKeys<'a> {
         };
 
         let provider = self.settings.provider_ids.get(&key.account);
+        if provider.is_some_and(|id| !update_url::may_replace_whole_names(id)) {
+            return DeletionMethod::ByHand;
+        }
+
         let needs_ipv4 = provider.is_some_and(|id| update_url::ipv6_only_warning(id).is_some());
         let is_hidden =
             matches!(self.state.dns_state(&other).finding(), Some(DnsFinding::Unknown { .. }));
