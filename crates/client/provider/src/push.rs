@@ -8,7 +8,8 @@
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::RrSetKey;
+use dynflare_core::record::{AccountRrSetKey, RrSetKey};
+use dynflare_core::saved_state::{SavedState, SettingsFingerprint};
 use dynflare_core::suspension::SuspensionPeriod;
 pub use dynflare_core::waits::RefusalKind;
 use dynflare_net::secret::SecretMasker;
@@ -59,6 +60,16 @@ pub trait PushAdapter: Send + Sync {
     /// one result per update, in order. After a refusal of the whole account, it sends nothing
     /// more, and the remaining updates get the same refusal.
     async fn push(&self, steps: &[PushUpdate]) -> Vec<Result<PushOutcome, PushUpdateError>>;
+}
+
+/// The values that the provider last accepted for a record, with the adapter's settings.
+pub fn accepted_values<'s>(
+    adapter: &dyn PushAdapter,
+    key: &AccountRrSetKey,
+    state: &'s SavedState,
+) -> Option<&'s [String]> {
+    let SettingsFingerprint { salt, mark } = state.accepting_account(key)?;
+    if adapter.settings_digest(salt) == mark { state.published(key) } else { None }
 }
 
 /// Three octets of a salted digest: enough to detect changed settings, but too few to verify a

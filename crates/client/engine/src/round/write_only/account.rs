@@ -14,7 +14,7 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{SavedState, SettingsFingerprint};
 use dynflare_core::suspension::Suspension;
 use dynflare_core::waits::FailureKind;
-use dynflare_provider::push::{PushAdapter, PushFamilyScope};
+use dynflare_provider::push::{self, PushAdapter, PushFamilyScope};
 use parking_lot::MutexGuard;
 use std::collections::BTreeSet;
 
@@ -57,8 +57,7 @@ impl<'a> WriteOnlyAccount<'a> {
         key: &AccountRrSetKey,
         state: &'s SavedState,
     ) -> Option<&'s [String]> {
-        let SettingsFingerprint { salt, mark } = state.accepting_account(key)?;
-        if self.digest(salt, None) == mark { state.published(key) } else { None }
+        push::accepted_values(self.adapter, key, state)
     }
 
     /// Whether the provider has accepted no update of this record with the current settings.
