@@ -58,6 +58,12 @@ impl Machine {
         .await
     }
 
+    fn edit_config(&self, old: &str, new: &str) {
+        let file = self.folder.path().join("dynflare.toml");
+        let text = std::fs::read_to_string(file).expect("the file exists");
+        self.folder.file("dynflare.toml", &text.replace(old, new));
+    }
+
     fn set_reply(&self, body: &str) {
         body.clone_into(&mut self.exchanges.lock().expect("the mutex is not poisoned").0);
     }
@@ -187,19 +193,72 @@ async fn set_only_warns_about_the_loopback_address_if_inwx_gets_no_other() {
 }
 
 #[tokio::test]
+async fn set_does_not_promise_to_repeat_an_address_after_a_new_password() {
+    let machine = with_both_families("inwx-dyndns").await;
+    let password = machine.folder.file("password", "n3w-s3cr3t");
+    machine.edit_config("env:SECRET", &format!("file:{}", password.display()));
+
+    let ran = machine.run("set home.example.org type=AAAA --keep-records").await.exits(0);
+    assert_warns(&ran, "only gets an IPv6 address");
+    assert_warns(&ran, "despite `--keep-records`");
+}
+
+#[tokio::test]
+async fn login_says_that_inwx_no_longer_gets_a_kept_ipv4_address() {
+    let machine = with_both_families("inwx-dyndns").await;
+    machine.run("set home.example.org type=AAAA --keep-records").await.exits(0);
+
+    let password = machine.folder.file("password", "n3w-s3cr3t");
+    let login = format!("login inwx-dyndns --yes --token-file {}", password.display());
+    let ran = machine.run(&login).await.exits(0);
+    assert!(ran.stdout.contains("the provider may delete an IPv4 address"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn set_only_ends_the_repeat_that_it_has_started_at_inwx() {
+    const KEEP: &str = "set home.example.org type=A --keep-records";
+    const SET: &str = "set home.example.org type=A";
+    const OTHER_JOB: &str = "update inwx-dyndns:auto:AAAA:home.example.org";
+
+    for (commands, sends_both) in [
+        (&[KEEP, SET][..], false),
+        (&[KEEP, "update", KEEP, SET], false),
+        (&[KEEP, KEEP], true),
+        (&[KEEP, OTHER_JOB, SET], true),
+        (&[KEEP, "add home.example.org --type A"], true),
+        (&["remove home.example.org:AAAA --keep-records", KEEP, SET], true),
+        (
+            &["set home.example.org type=AAAA --keep-records", "set home.example.org type=AAAA"],
+            true,
+        ),
+    ] {
+        let machine = with_both_families("inwx-dyndns").await;
+        for command in commands {
+            machine.run(command).await.exits(0);
+        }
+
+        machine.take_queries();
+        machine.run("update --force").await.exits(0);
+        let query = machine.take_queries().concat();
+        assert!(query.contains(IPV4), "{commands:?}: {query}");
+        assert_eq!(query.contains("db8"), sends_both, "{commands:?}: {query}");
+    }
+}
+
+#[tokio::test]
 async fn the_hint_about_a_removed_family_says_if_a_deletion_cannot_last() {
     for (id, staying, expected) in [
         ("inwx-dyndns", "AAAA", "each update restores a deleted A record"),
         ("inwx-dyndns", "A", "an update may undo it"),
         ("noip", "AAAA", "an update may undo it"),
+        ("joker", "A", "delete it at the provider"),
     ] {
         let machine = with_both_families(id).await;
-        let file = machine.folder.path().join("dynflare.toml");
-        let text = std::fs::read_to_string(file).expect("the file exists");
-        machine.folder.file("dynflare.toml", &text.replace("A+AAAA", staying));
+        machine.edit_config("A+AAAA", staying);
 
         let status = machine.run("status").await;
         assert!(status.stdout.contains(expected), "{status:?}");
+        assert_eq!(status.stdout.contains("may undo"), expected.contains("may undo"), "{id}");
     }
 }
 

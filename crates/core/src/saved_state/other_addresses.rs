@@ -34,6 +34,9 @@ pub struct KeptRecord {
     /// the same state may still update the record.
     #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
     pub file: Option<String>,
+    /// Whether `set --keep-records` has dropped the record, and no job has run with it since.
+    #[cfg_attr(feature = "serde", serde(skip_serializing_if = "is_default"))]
+    pub is_from_set: bool,
 }
 
 /// Where the job that has last run with a record lists it. Several jobs can share one state.
@@ -83,7 +86,20 @@ impl SavedState {
         self.kept.contains_key(key)
     }
 
-    /// Notes that choice. The record's values stay managed, so it can follow the address again.
+    /// Whether a record only stays because of `set --keep-records`.
+    pub fn is_kept_by_set(&self, key: &AccountRrSetKey) -> bool {
+        self.kept.get(key).is_some_and(|kept| kept.is_from_set)
+    }
+
+    /// Notes that a job runs with a record, so that `set` must not give it up.
+    pub fn note_in_use(&mut self, key: &AccountRrSetKey) {
+        if let Some(kept) = self.kept.get_mut(key) {
+            kept.is_from_set = false;
+        }
+    }
+
+    /// Notes that the user keeps a record. Its values stay managed, so it can follow the address
+    /// again.
     pub fn note_kept(&mut self, key: &AccountRrSetKey, kept: KeptRecord) {
         self.kept.insert(key.clone(), kept);
     }

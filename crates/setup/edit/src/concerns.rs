@@ -2,6 +2,7 @@
 //! warning for scripts.
 
 use crate::EditError;
+use crate::dropped_families::has_address_to_repeat;
 use crate::lookup::RecordPlace;
 use crate::name_answer::{ADDRESS_TYPES, ANSWERING_TYPES, NameAnswer};
 use crate::name_change::AnswerChange;
@@ -244,10 +245,8 @@ impl Facts<'_> {
         let mut ipv4 = key.clone();
         ipv4.key.rtype = RecordType::A;
 
-        // A saved address alone is not enough: with new credentials, requests leave it out.
-        let is_repeated =
-            self.edit.kept_families.contains(&ipv4) && !self.state.managed_values(&ipv4).is_empty();
-        if is_repeated || self.is_updated(&ipv4) || !self.is_updated(key) {
+        let only_updates_ipv6 = self.is_updated(key) && !self.is_updated(&ipv4);
+        if !only_updates_ipv6 || has_address_to_repeat(self.edit, &ipv4, self.state) {
             return None;
         }
 

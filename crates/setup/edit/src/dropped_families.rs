@@ -6,8 +6,9 @@ use crate::draft::ConfigDraft;
 use crate::lookup;
 use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
-use dynflare_core::record::{AccountRrSetKey, RrSetKey};
-use dynflare_provider::Adapter;
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_core::saved_state::SavedState;
+use dynflare_provider::{Adapter, push};
 
 /// Forgets the addresses of these records, because another client may update them from now on. If
 /// the provider would certainly reset a kept record, no client can do that, and its address stays.
@@ -18,6 +19,32 @@ pub(super) fn stop_sending(edit: &mut PreparedEdit, keys: Vec<AccountRrSetKey>, 
             edit.forgotten.insert(key);
         }
     }
+}
+
+/// Forgets those of these addresses that only stay because of an earlier `set --keep-records`. An
+/// IPv4 address stays, because the provider would replace it with a wrong one.
+pub(super) fn stop_keeping(
+    edit: &mut PreparedEdit,
+    keys: Vec<AccountRrSetKey>,
+) -> Result<(), EditError> {
+    for key in keys.into_iter().filter(|key| key.key.rtype == RecordType::Aaaa) {
+        if edit.saved_state()?.is_kept_by_set(&key) && is_reset(&key, &edit.draft) {
+            describe(edit, &key, RemovalKind::DeleteRecords)?;
+            edit.forgotten.insert(key);
+        }
+    }
+    Ok(())
+}
+
+/// Whether updates can repeat the address of a record after the task. New credentials end that.
+pub(super) fn has_address_to_repeat(
+    edit: &PreparedEdit,
+    key: &AccountRrSetKey,
+    state: &SavedState,
+) -> bool {
+    let Some(Adapter::Push(adapter)) = write_only_adapter(key, &edit.draft) else { return false };
+    let accepted = push::accepted_values(&*adapter, key, state).unwrap_or_default();
+    !accepted.is_empty() && !edit.forgotten.contains(key)
 }
 
 /// The records that even the task's own update must not restore. After `add`, the user first gets
@@ -59,11 +86,11 @@ fn effect_of_keeping(edit: &PreparedEdit, key: &AccountRrSetKey) -> Result<Strin
         return Ok(format!("it stays at {provider}, and some visitors get its address"));
     }
 
-    if edit.forgotten.contains(key) || edit.saved_state()?.managed_values(key).is_empty() {
-        Ok("the provider may delete it with the next update, despite `--keep-records`".to_owned())
-    } else {
+    if has_address_to_repeat(edit, key, &edit.saved_state()?) {
         Ok("updates repeat the address that Dynflare has last sent; any other may be lost"
             .to_owned())
+    } else {
+        Ok("the provider may delete it with the next update, despite `--keep-records`".to_owned())
     }
 }
 

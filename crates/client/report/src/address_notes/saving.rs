@@ -45,6 +45,8 @@ pub fn note_event(
 
 fn note_job(state: &mut SavedState, record: &RecordSettings, settings: &Settings) {
     let key = record.account_rrset_key();
+    state.note_in_use(&key);
+
     if state.published(&key).is_some()
         && let Some(job) = jobs::of_record(record, settings)
     {
@@ -71,7 +73,7 @@ pub fn note_events(
 
 /// The user's choice to keep a record that this file lacks. `None` stands for variables.
 pub fn kept_record(file: Option<&Path>) -> KeptRecord {
-    KeptRecord { file: file.and_then(jobs::absolute_text) }
+    KeptRecord { file: file.and_then(jobs::absolute_text), is_from_set: false }
 }
 
 /// Notes the job of the paused records, which get no events, and forgets what a newly loaded
@@ -90,7 +92,8 @@ pub fn note_configuration(state: &mut SavedState, settings: &Settings) {
     let own_choice = own_choice(settings).filter(|_| !configured.may_have_similar_job());
     let mut added_again = Vec::new();
     for (key, kept) in state.kept_records() {
-        if configured.is_updated(key) && own_choice.as_ref() == Some(kept) {
+        let is_own_choice = own_choice.as_ref().is_some_and(|own| own.file == kept.file);
+        if configured.is_updated(key) && is_own_choice {
             added_again.push(key.clone());
         }
     }

@@ -8,7 +8,7 @@ use crate::file_edit::FileEdit;
 use crate::name_answer::ADDRESS_TYPES;
 use crate::options::receivers::require_one_account;
 use crate::options::{OptionRequest, TYPE};
-use crate::prepared::{NamedRecord, PreparedEdit};
+use crate::prepared::{NamedRecord, PreparedEdit, TaskKind};
 use crate::removal::{self, RemovalKind};
 use dynflare_core::record::RecordType;
 use itertools::Itertools as _;
@@ -85,6 +85,8 @@ pub(super) fn remove_types(
 
     if kind == RemovalKind::KeepRecords {
         edit.kept_families.extend(left_out);
+    } else if dropped.is_empty() && edit.kind != TaskKind::Add {
+        dropped_families::stop_keeping(edit, left_out)?;
     }
 
     let is_write_only = |entry: &&ConfigEntry<'_>| edit.draft.is_write_only(&entry.record.account);

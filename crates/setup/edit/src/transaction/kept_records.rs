@@ -4,6 +4,7 @@ use crate::EditError;
 use crate::transaction::Transaction;
 use dynflare_command::kick::send_kick;
 use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::saved_state::KeptRecord;
 use dynflare_engine::state_file::StateFileWarning;
 use dynflare_net::error::os_error_text;
 use dynflare_report::address_notes::saving::kept_record;
@@ -36,7 +37,10 @@ impl Transaction<'_> {
     pub(super) fn note_kept(&self, keys: &BTreeSet<AccountRrSetKey>) {
         let kept = kept_record(self.edit.draft.file_with_records());
         for key in keys {
-            self.state.lock().note_kept(key, kept.clone());
+            let is_dropped =
+                self.edit.removed.contains(key) || self.state_before.is_kept_by_set(key);
+            let is_from_set = is_dropped && self.edit.kept_families.contains(key);
+            self.state.lock().note_kept(key, KeptRecord { is_from_set, ..kept.clone() });
         }
     }
 
