@@ -246,6 +246,28 @@ async fn set_only_ends_the_repeat_that_it_has_started_at_inwx() {
 }
 
 #[tokio::test]
+async fn a_failed_change_of_the_type_does_not_lose_the_configured_family() {
+    for (id, is_at_risk) in [("noip", true), ("inwx-dyndns", false), ("joker", false)] {
+        let machine = Machine::new(id, &[&format!("{id}:auto:A:home.example.org")], "good").await;
+        machine.folder.file("address", &format!("{IPV4}\n2001:db8::7\n"));
+        machine.run("update").await.exits(0);
+        machine.pass_time(HOUR);
+
+        machine.set_reply("an unknown reply");
+        let ran = machine.run("set home.example.org type=AAAA").await;
+        assert_warns(&ran, "these changes in DNS may remain");
+        assert_eq!(ran.stderr.contains("home.example.org A: deleted"), is_at_risk, "{ran:?}");
+        let request = machine.take_queries().pop().expect("a request");
+        assert_eq!(request.contains(IPV4), id == "inwx-dyndns", "{request}");
+
+        machine.set_reply("good");
+        machine.pass_time(HOUR);
+        machine.run("update").await.exits(0);
+        assert_eq!(machine.take_queries().concat().contains(IPV4), is_at_risk, "{id}");
+    }
+}
+
+#[tokio::test]
 async fn the_hint_about_a_removed_family_says_if_a_deletion_cannot_last() {
     for (id, staying, expected) in [
         ("inwx-dyndns", "AAAA", "each update restores a deleted A record"),

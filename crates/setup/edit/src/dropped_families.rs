@@ -48,9 +48,10 @@ pub(super) fn has_address_to_repeat(
 }
 
 /// The records that even the task's own update must not restore. After `add`, the user first gets
-/// the chance to read that a family is dropped.
+/// the chance to read that a family is dropped. A task that may still fail causes no wrong address.
 pub(super) fn unwanted(edit: &PreparedEdit) -> impl Iterator<Item = &AccountRrSetKey> {
-    edit.forgotten.difference(&edit.kept_families).filter(|_| edit.kind != TaskKind::Add)
+    let dropped = edit.forgotten.difference(&edit.kept_families);
+    dropped.filter(|key| edit.kind != TaskKind::Add && !gets_wrong_address(key, &edit.draft))
 }
 
 /// Says what happens to a record that the task does not delete. `wanted` is the user's choice.
@@ -95,7 +96,7 @@ fn effect_of_keeping(edit: &PreparedEdit, key: &AccountRrSetKey) -> Result<Strin
 }
 
 /// Whether the provider may delete the record if an update of its name leaves it out.
-fn may_be_deleted(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
+pub(super) fn may_be_deleted(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
     lookup::replaces_whole_names(write_only_adapter(key, draft).as_ref())
 }
 
@@ -103,6 +104,11 @@ fn may_be_deleted(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
 fn is_reset(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
     let adapter = write_only_adapter(key, draft);
     matches!(adapter, Some(Adapter::Push(adapter)) if adapter.resets_omitted_family())
+}
+
+/// Whether such an update gives it an address that the provider chooses.
+fn gets_wrong_address(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
+    key.key.rtype == RecordType::A && is_reset(key, draft)
 }
 
 fn write_only_adapter(key: &AccountRrSetKey, draft: &ConfigDraft) -> Option<Adapter> {

@@ -2,6 +2,7 @@
 
 use crate::EditError;
 use crate::dns_change::{self, DnsChange};
+use crate::dropped_families;
 use crate::prepared::TaskKind;
 use crate::transaction::{SavingProgress, Transaction, until_signal};
 use dynflare_command::output_file::WrittenFiles;
@@ -95,8 +96,24 @@ impl Transaction<'_> {
             ));
         }
 
+        for key in self.omitted_families() {
+            lines.push(format!("  {}: deleted (the update of its name has left it out)", key.key));
+        }
+
         self.restore_state(&remaining);
         lines
+    }
+
+    /// The records that a provider may have deleted, because the task's update has left them out.
+    fn omitted_families(&self) -> Vec<&AccountRrSetKey> {
+        let was_name_sent = |key: &AccountRrSetKey| {
+            self.dns_changes.iter().any(|change| change.place.with_type(key.key.rtype).key == *key)
+        };
+
+        dropped_families::unwanted(self.edit)
+            .filter(|key| was_name_sent(key) && !self.state_before.managed_values(key).is_empty())
+            .filter(|key| dropped_families::may_be_deleted(key, &self.edit.draft))
+            .collect()
     }
 
     /// Returns to the state from before the task, except for the values that DNS still has. Checks
@@ -115,6 +132,10 @@ impl Transaction<'_> {
             state.note_unmanaged(key, noted.unmanaged_values(key).to_vec());
             state.details_mut(key).options =
                 self.state_before.details(key).and_then(|details| details.options.clone());
+        }
+
+        for key in self.omitted_families() {
+            state.note_repeat_due(key);
         }
 
         drop(state);
