@@ -268,6 +268,22 @@ async fn a_failed_change_of_the_type_does_not_lose_the_configured_family() {
 }
 
 #[tokio::test]
+async fn a_kept_family_is_sent_once_when_it_returns() {
+    let machine = with_both_families("inwx-dyndns").await;
+    machine.run("set home.example.org type=A --keep-records").await.exits(0);
+    machine.pass_time(HOUR);
+    machine.take_queries();
+
+    machine.run("set home.example.org type=A+AAAA").await.exits(0);
+    assert!(machine.take_queries().concat().contains("db8"));
+
+    machine.pass_time(2 * HOUR);
+    machine.run("set home.example.org type=A+AAAA").await.exits(0);
+    machine.run("update").await.exits(0);
+    assert_eq!(machine.take_queries().concat(), "");
+}
+
+#[tokio::test]
 async fn the_hint_about_a_removed_family_says_if_a_deletion_cannot_last() {
     for (id, staying, expected) in [
         ("inwx-dyndns", "AAAA", "each update restores a deleted A record"),

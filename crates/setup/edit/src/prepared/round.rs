@@ -44,6 +44,7 @@ impl PreparedEdit {
 
         self.forget_named_options(settings, &mut state.lock());
         self.lift_suspensions(&mut state.lock());
+        self.repeat_returning_families(&mut state.lock());
         Arc::make_mut(&mut round.credential_sources)
             .retain(|account, _| !self.has_new_credentials(account));
 
@@ -66,6 +67,15 @@ impl PreparedEdit {
             });
             for key in self.named.keys() {
                 state.lift_refusal(key);
+            }
+        }
+    }
+
+    /// A family that `set` has dropped may have been deleted since, although its address is saved.
+    fn repeat_returning_families(&self, state: &mut SavedState) {
+        for key in self.named.keys() {
+            if state.is_kept_by_set(key) {
+                state.note_repeat_due(key);
             }
         }
     }
