@@ -187,7 +187,7 @@ async fn set_only_warns_about_the_loopback_address_if_inwx_gets_no_other() {
         assert_eq!(ran.stderr.contains("to 127.0.0.1"), warns, "{ran:?}");
 
         machine.take_queries();
-        machine.run("update --force").await.exits(0);
+        assert_warns(&machine.run("update --force").await.exits(0), "ignore this if you have kept");
         assert_eq!(machine.take_queries().concat().contains(IPV4), !warns);
     }
 }

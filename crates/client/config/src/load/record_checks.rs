@@ -206,7 +206,11 @@ impl ConfigReader<'_> {
             {
                 let message =
                     format!("{} only gets an IPv6 address: {warning}", record.shown_name());
-                self.add(Diagnostic::note(message, &record.location).before_changes());
+                let hint = "ignore this if you have kept an A record that Dynflare has sent with \
+                            the current password";
+                self.add(
+                    Diagnostic::note(message, &record.location).with_hint(hint).before_changes(),
+                );
             }
         }
     }
