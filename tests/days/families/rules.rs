@@ -473,6 +473,21 @@ fn an_update_does_not_wait_for_name_servers_that_were_silent() {
 }
 
 #[test]
+fn a_warning_does_not_wait_a_second_time_for_silent_name_servers() {
+    run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
+        day.pass(STEP);
+        day.apply(Ipv6Loss);
+        day.pass(4 * HOUR);
+        assert!(count_queries(day, V6, day.step()) > 0);
+
+        day.apply(Dns(DnsBehavior::Silent));
+        day.pass(STEP);
+        assert!(count_queries(day, V4, day.step()) > 0);
+        assert_eq!(count_queries(day, V6, day.step()), 0);
+    });
+}
+
+#[test]
 fn an_update_whose_families_both_have_an_address_needs_no_further_lookup() {
     run_scripted_day(&[Operation::Cron], &FamilyConfig::new(&[DYNDNS2]), |day| {
         day.pass(STEP);

@@ -74,7 +74,7 @@ pub(super) async fn update<'a>(
     corrections::look_for_effects(account, &events, &mut unchanged).await;
 
     judge_looks(&mut events, &unchanged);
-    gone_records::end_warnings(account, &mut events).await;
+    gone_records::end_warnings(account, &mut events, &unchanged).await;
     events
 }
 

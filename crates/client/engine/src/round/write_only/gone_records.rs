@@ -8,6 +8,7 @@
 mod guards;
 
 use crate::event::{RecordEvent, RecordOutcome};
+use crate::round::dns::check::{UnchangedRecord, UnchangedRecords};
 use crate::round::dns::look::{TIME_LIMIT, run_lookups};
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
@@ -98,7 +99,11 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
 }
 
 /// Ends the warnings about leftover records that are gone.
-pub(super) async fn end_warnings<'a>(account: WriteOnlyAccount<'a>, events: &mut RecordEvents<'a>) {
+pub(super) async fn end_warnings<'a>(
+    account: WriteOnlyAccount<'a>,
+    events: &mut RecordEvents<'a>,
+    unchanged: &UnchangedRecords<'a>,
+) {
     if !events.values().any(|event| event.outcome.is_left_over()) {
         return;
     }
@@ -107,6 +112,7 @@ pub(super) async fn end_warnings<'a>(account: WriteOnlyAccount<'a>, events: &mut
     let mut saved: Vec<SavedRecord> =
         events.iter().filter_map(|(record, event)| left_over(*record, event, &by_key)).collect();
     saved.retain(|record| can_be_omitted(account.adapter, &record.key));
+    saved.retain(|record| !unchanged.get(&record.witness).is_some_and(has_only_failed_looks));
     let mut gone = account.context.wait_for_dns(find_gone(account, &saved)).await;
 
     // The next request may delete another address, and only says so if it still has the saved one.
@@ -126,6 +132,11 @@ pub(super) async fn end_warnings<'a>(account: WriteOnlyAccount<'a>, events: &mut
             event.notes.clear();
         }
     }
+}
+
+/// Whether this round has asked for a record in vain. Another lookup would only wait again.
+fn has_only_failed_looks(record: &UnchangedRecord) -> bool {
+    !record.looks.is_empty() && record.looks.iter().all(Result::is_err)
 }
 
 /// The record of an event, if it is left over and the other family can be its witness.
