@@ -274,7 +274,8 @@ async fn a_kept_family_is_sent_once_when_it_returns() {
     machine.pass_time(HOUR);
     machine.take_queries();
 
-    machine.run("set home.example.org type=A+AAAA").await.exits(0);
+    let ran = machine.run("set home.example.org type=A+AAAA").await.exits(0);
+    assert!(ran.stdout.contains("sent 2001:db8::7 again"), "{ran:?}");
     assert!(machine.take_queries().concat().contains("db8"));
 
     machine.pass_time(2 * HOUR);

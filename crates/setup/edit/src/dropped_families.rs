@@ -48,7 +48,8 @@ pub(super) fn has_address_to_repeat(
 }
 
 /// The records that even the task's own update must not restore. After `add`, the user first gets
-/// the chance to read that a family is dropped. A task that may still fail causes no wrong address.
+/// the chance to read that a family is dropped. A record that would get a wrong address is still
+/// sent, because the task may fail.
 pub(super) fn unwanted(edit: &PreparedEdit) -> impl Iterator<Item = &AccountRrSetKey> {
     let dropped = edit.forgotten.difference(&edit.kept_families);
     dropped.filter(|key| edit.kind != TaskKind::Add && !gets_wrong_address(key, &edit.draft))

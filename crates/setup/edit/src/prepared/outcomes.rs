@@ -192,7 +192,7 @@ fn lines(
     for event in events {
         match &event.outcome {
             RecordOutcome::Changed(steps, effect)
-                if effect.added.is_empty() && effect.removed.is_empty() =>
+                if effect.added.is_empty() && effect.removed.is_empty() && !steps.is_refresh() =>
             {
                 let changes = step_lines(steps, cleaner).join("; ");
                 let line = format!("{}: {changes}", label(&event.account_rrset_key()));
