@@ -19,6 +19,7 @@ pub mod man;
 mod notifications;
 mod notify;
 mod providers;
+pub mod reader;
 mod records;
 mod reload;
 mod run;
@@ -58,10 +59,9 @@ use dynflare_dialogues::{init, service_setup};
 use dynflare_install::service::unit_command::{CommandUnit, UnitInput};
 #[cfg(feature = "setup")]
 use dynflare_install::{generate, service};
+use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
-use dynflare_messages::{container, shell};
-#[cfg(all(feature = "setup", target_os = "linux"))]
-use dynflare_net::process_limits::UNIT_INPUT_VARIABLE;
+use dynflare_messages::shell::ProgramNames;
 use dynflare_report::human::DetailLevel;
 #[cfg(feature = "serve")]
 use dynflare_server_commands::{command as serve, demo};
@@ -127,9 +127,14 @@ fn run_for(owner: ProcessOwner, words: &[OsString], environment: &Environment) -
         return Exit::Success;
     }
 
+    let program = match owner {
+        ProcessOwner::Dynflare => ProgramNames::detect(|name| environment.get(name)),
+        ProcessOwner::Caller => ProgramNames::default(),
+    };
     let format = args::requested_format(words);
     match args::parse(words.to_vec()) {
-        Ok(ParsedArguments { command, invocation }) => {
+        Ok(ParsedArguments { command, name, invocation }) => {
+            reader::describe(name, program, &invocation.arguments, environment);
             for note in &invocation.ignored_words {
                 invocation.note_ignored_word(note);
             }
@@ -144,7 +149,10 @@ fn run_for(owner: ProcessOwner, words: &[OsString], environment: &Environment) -
             let exit = start(owner, &command, &invocation, environment);
             check_output(exit, is_result)
         }
-        Err(early_exit) => check_output(report_early_exit(&early_exit, format), true),
+        Err(early_exit) => {
+            reader::describe("update", program, &reader::files_in(words), environment);
+            check_output(report_early_exit(&early_exit, format), true)
+        }
     }
 }
 
@@ -158,12 +166,11 @@ fn check_output(exit: Exit, is_result: bool) -> Exit {
     if matches!(exit, Exit::Success | Exit::Pending | Exit::Warnings) { Exit::Failed } else { exit }
 }
 
-/// Finds out once what all commands need to know about the terminal, the installation and the user.
+/// Finds out once what all commands need to know about the terminal and the installation.
 fn read_surroundings(environment: &Environment) {
     terminal::read_environment(environment);
     container::detect(|name| environment.get(name));
     Installation::detect();
-    shell::read_privileges(|name| environment.get(name));
 }
 
 /// Runs root's command with the settings of the service's unit. `None` if that is not necessary or
@@ -188,6 +195,7 @@ fn run_in_unit(
         words: words.iter().map(|word| word.to_string_lossy().into_owned()).collect(),
         environment: environment.for_service(&references).to_service_input(),
         machine: machine_report(command, invocation),
+        reader: dynflare_messages::shell::CommandReader::current().as_ref().clone(),
     };
     Some(unit.run(&input, reads_input, &Output::without_masking(invocation.output)))
 }
@@ -195,13 +203,12 @@ fn run_in_unit(
 /// The other side of [`run_in_unit`].
 #[cfg(all(feature = "setup", target_os = "linux"))]
 fn continue_in_unit(input: UnitInput, environment: &Environment) -> Exit {
-    let with_input = environment.clone().with_service_input(input.environment);
-    // The variable with the input shows that root has started the command.
-    read_surroundings(&with_input.clone().with(UNIT_INPUT_VARIABLE, "set"));
-    let environment = &with_input;
+    let environment = &environment.clone().with_service_input(input.environment);
+    read_surroundings(environment);
+    input.reader.make_current();
 
     match args::parse(input.words.into_iter().map(OsString::from)) {
-        Ok(ParsedArguments { command, ref invocation }) => dispatch(
+        Ok(ParsedArguments { command, ref invocation, .. }) => dispatch(
             &command,
             &CommandContext {
                 owner: ProcessOwner::Dynflare,

@@ -38,6 +38,8 @@ use std::path::PathBuf;
 pub struct ParsedArguments {
     /// The command, with its own options.
     pub command: CliCommand,
+    /// Its name in the table of general options, such as `notify add`.
+    pub name: &'static str,
     /// The options that all commands have.
     pub invocation: Invocation,
 }
@@ -391,7 +393,7 @@ pub fn parse_for(
         ignored_words,
         shows_ignored_words,
     };
-    Ok(ParsedArguments { command, invocation })
+    Ok(ParsedArguments { command, name: given.command, invocation })
 }
 
 /// Whether a command changes records or files, and cannot show that instead.

@@ -132,7 +132,6 @@ pub fn print_settings(settings: &Settings, output: &Output) -> Exit {
             let row = |row: &EffectiveSetting| {
                 let value = if row.name == "pool" && sources > MAX_LISTED_SOURCES {
                     adapt_commands(&format!("{sources} sources (`dynflare sources` lists them)"))
-                        .into_owned()
                 } else {
                     row.value.clone()
                 };

@@ -85,7 +85,7 @@ impl EventLogger {
                 if is_accepted {
                     return;
                 }
-                text.into_owned()
+                text
             }
         };
         match stream {

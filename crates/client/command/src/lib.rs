@@ -26,6 +26,7 @@ pub mod output;
 pub mod output_file;
 pub mod privileges;
 pub mod progress;
+pub mod reader_files;
 pub mod runtime;
 pub mod state_dirs;
 pub mod status;

@@ -6,6 +6,7 @@ use dynflare_config::ConfigEditor;
 use dynflare_config::SERVICE_CONFIG;
 use dynflare_config::record::full_name;
 use dynflare_core::name::DomainName;
+use dynflare_messages::shell::quote;
 use itertools::Itertools;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -52,7 +53,7 @@ impl OtherInstance {
         }
         format!(
             "to move this to the service, run `sudo dynflare add {}`; then {}",
-            self.own_names.join(" "),
+            self.own_names.iter().map(|name| quote(name)).join(" "),
             self.removal
         )
     }

@@ -17,6 +17,9 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use std::io::{self, IsTerminal, Write};
 
+/// The fields of JSON whose texts can contain commands.
+const ADVICE_FIELDS: [&str; 4] = ["config_hint", "hint", "notes", "short_hint"];
+
 /// Prints text or JSON, with secrets masked and commands adapted to the reader.
 #[derive(Clone, Debug)]
 pub struct Output {
@@ -157,16 +160,23 @@ impl Output {
             Value::Array(items) => items.iter().map(|item| self.without_secrets(item)).collect(),
             Value::Object(fields) => {
                 let field = |(key, value): (&String, &Value)| {
-                    let value = match value {
-                        Value::String(hint) if key == "hint" => adapt_commands(hint).into(),
-                        value => value.clone(),
-                    };
+                    let is_advice = ADVICE_FIELDS.contains(&key.as_str());
+                    let value =
+                        if is_advice { with_adapted_commands(value) } else { value.clone() };
                     (key.clone(), self.without_secrets(&value))
                 };
                 fields.iter().map(field).collect()
             }
             _ => value.clone(),
         }
+    }
+}
+
+fn with_adapted_commands(value: &Value) -> Value {
+    match value {
+        Value::String(text) => adapt_commands(text).into(),
+        Value::Array(items) => items.iter().map(with_adapted_commands).collect(),
+        _ => value.clone(),
     }
 }
 

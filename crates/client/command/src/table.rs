@@ -1,8 +1,9 @@
 //! Tables as text: columns two spaces apart, without borders. On a terminal, cells are wrapped to
 //! fit its width. Lines only break between words. A word that is too long for the terminal is not
-//! broken.
+//! broken, and neither is a command in backquotes.
 
 use crate::terminal;
+use dynflare_messages::shell::unbroken_words;
 use dynflare_report::human::StandardStream;
 use dynflare_report::style::{self, Style};
 use itertools::Itertools;
@@ -88,7 +89,7 @@ fn total_width(widths: &[usize]) -> usize {
 /// The longest word of a cell, including the indentation.
 fn longest_word(cell: &str) -> usize {
     let indent = indentation(cell);
-    cell.split(' ').map(style::width).max().unwrap_or(0) + indent
+    unbroken_words(cell).into_iter().map(style::width).max().unwrap_or(0) + indent
 }
 
 /// The lines of a row. Each cell is wrapped to the width of its column.
@@ -143,7 +144,7 @@ fn wrap(line: &str, width: usize, hanging: usize) -> Vec<String> {
     let indent = indentation(line);
     let mut lines: Vec<String> = Vec::new();
     let mut length = 0;
-    for word in line[indent..].split(' ') {
+    for word in unbroken_words(&line[indent..]) {
         let word_length = style::width(word);
         match lines.last_mut() {
             Some(last) if length + 1 + word_length <= width => {

@@ -53,7 +53,7 @@ const VARIABLES: &[(&str, &str)] = &[
 
 /// The same for names that many other programs use. They only count together with another variable.
 const COMMON_VARIABLES: &[(&str, &str)] = &[
-    ("CONFIG", "convert it with `dynflare import`"),
+    ("CONFIG", "convert it with `dynflare import FILE`"),
     (
         "API_KEY API_KEY_FILE",
         "set CLOUDFLARE_API_TOKEN, or CLOUDFLARE_EMAIL and CLOUDFLARE_API_KEY",

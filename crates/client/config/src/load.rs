@@ -11,6 +11,7 @@ use crate::paths::{self, NamedFile};
 use crate::reader::{ConfigReader, SecretAccess};
 use crate::settings::Settings;
 use crate::{file, pasted, variables};
+use dynflare_messages::shell::quote_path;
 use dynflare_net::secret::Secret;
 use std::path::{Path, PathBuf};
 
@@ -80,8 +81,9 @@ pub fn service_notice(
 
     let message = format!("this command uses {path}, but the service uses {service}");
     let hint = format!(
-        "to move your names there, run `sudo dynflare service install --config {path}`, and delete \
-         that file"
+        "to move your names there, run `sudo dynflare service install --config {}`, and delete \
+         that file",
+        quote_path(&file.path)
     );
     Some(ConfigNotice::new_note(message, None).with_hint(hint))
 }

@@ -107,7 +107,7 @@ pub struct Settings {
     /// The password for changes in the browser, or its hash.
     pub page_password: Option<Setting<Secret>>,
     /// Whether the file has the list `records`, which can be empty.
-    pub(super) has_record_list: bool,
+    pub has_record_list: bool,
     /// `None` if there is no file, or if the settings come from a text.
     pub(super) config_file: Option<PathBuf>,
     /// Where a file is searched by default. Empty if the settings come from a text.
@@ -157,11 +157,6 @@ impl Settings {
     /// The configuration file, if there is one.
     pub fn config_file(&self) -> Option<&Path> {
         self.config_file.as_deref()
-    }
-
-    /// The configuration file, unless it is at a default path.
-    pub fn chosen_config_file(&self) -> Option<&Path> {
-        self.config_file().filter(|file| !self.default_paths.iter().any(|path| path == file))
     }
 
     /// The files with the addresses of sources that records or labels name.

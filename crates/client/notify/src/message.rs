@@ -94,7 +94,7 @@ impl NotificationMessage {
                 (Some("run `dynflare check` to see the errors"), true)
             }
         };
-        let hint = hint.map(|hint| adapt_commands(hint).into_owned());
+        let hint = hint.map(adapt_commands);
         let (at, kind) = (first.at, first.details.kind().as_str());
         Self { id: random_id(), at, kind, title, text, hint, is_urgent, events }
     }

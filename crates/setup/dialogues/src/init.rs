@@ -153,9 +153,8 @@ async fn add_to_service(
         manage::run(EditCommand::Add(&add), terminal).await
     } else {
         if arguments.has_name_options() || terminal.invocation.arguments.values().next().is_some() {
-            terminal.say(
-                "note: only the names are passed on; to use the options, run `sudo dynflare add`",
-            );
+            terminal
+                .say("note: only the names are passed on; to use the options, pass them to `add`");
         }
         service::add_names(&names, terminal.output)
     };

@@ -35,7 +35,7 @@ use dynflare_engine::round::Interrupt;
 use dynflare_install::service;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::ProblemLevel;
-use dynflare_messages::shell::{quote, quote_path};
+use dynflare_messages::shell::{adapt_commands, quote};
 use dynflare_net::suggest::quoted_list;
 use dynflare_report::block::Block;
 use dynflare_report::words::join_some;
@@ -300,7 +300,7 @@ fn print_result(
         })),
         OutputFormat::Text => {
             for line in &lines {
-                output.line(line);
+                output.line(&adapt_commands(line));
             }
             output.line(end);
             for note in notes {
@@ -327,14 +327,11 @@ pub fn reminder(settings: &Settings, is_at_terminal: bool) -> Option<ConfigNotic
     }
     let first = names.first()?;
     let typed = &settings.records.iter().find(|record| record.name().as_str() == first)?.text;
-    let command = match (kind, settings.config_file(), settings.chosen_config_file()) {
+    let command = match (kind, settings.config_file()) {
         // `init` would offer to replace the file.
-        (InstallationKind::User, _, Some(path)) => {
-            format!("dynflare add --config {}", quote_path(path))
-        }
-        (InstallationKind::User, Some(_), None) => "dynflare add".to_owned(),
-        (InstallationKind::User, None, None) => "dynflare init".to_owned(),
-        _ => "sudo dynflare add".to_owned(),
+        (InstallationKind::User, Some(_)) => "dynflare add",
+        (InstallationKind::User, None) => "dynflare init",
+        _ => "sudo dynflare add",
     };
     let message = format!("this command updates {} only once", join_some(&names));
     let list_origin = settings.unselected.first().map(|record| record.location.origin());

@@ -174,7 +174,11 @@ impl ConfigDraft {
 
     fn other_client_error(&self) -> EditError {
         let cause = "it is the configuration of another client";
-        EditError::usage(&self.cannot_change(), cause, Some("convert it with `dynflare import`"))
+        EditError::usage(
+            &self.cannot_change(),
+            cause,
+            Some("convert it with `dynflare import FILE`"),
+        )
     }
 
     /// Ignores the credentials in variables if the file works without them. They are then free for

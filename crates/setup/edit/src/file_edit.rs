@@ -183,7 +183,7 @@ fn check_entry(head: Option<&EntryHead>, options: &EntryOptions) -> Result<(), E
         // Other kinds of sources read files, run programs or contact servers.
         let is_safe = key != "source" || !value.contains(':') || value.starts_with("interface:");
         if !BROWSER_OPTIONS.contains(&key) || !is_safe {
-            return Err(refusal(&format!("set `{key}` with `dynflare set` instead")));
+            return Err(refusal(&format!("set `{key}` with the command `set` instead")));
         }
     }
     Ok(())

@@ -7,6 +7,7 @@ use crate::prepared::{PreparedEdit, TaskKind};
 use crate::{EditError, lookup};
 use dynflare_config::{Environment, Settings};
 use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::shell::quote;
 use dynflare_provider::AccountSettings;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use std::collections::BTreeMap;
@@ -78,7 +79,7 @@ fn note_replaced_secret(edit: &mut PreparedEdit, account: &str, key: &str) {
 
     for other in accounts::with_same_secret(&edit.draft, account, key) {
         let note = Hint::from(format!("the account `{other}` keeps the previous `{key}`"));
-        let command = format!("to replace that too, run `dynflare login {other}`");
+        let command = format!("to replace that too, run `dynflare login {}`", quote(&other));
         edit.note(note.and_command(command, HintAction::LogIn(other)));
     }
 }

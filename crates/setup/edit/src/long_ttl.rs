@@ -5,6 +5,7 @@ use dynflare_config::{RecordSelector, Settings};
 use dynflare_core::quantity::format_rounded_duration;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_engine::confirm::{Confirmer, DnsQuestion, NameServers as _};
+use dynflare_messages::shell::quote;
 use futures_util::future::join_all;
 use itertools::Itertools as _;
 use std::time::Duration;
@@ -33,7 +34,7 @@ pub struct LongTtl {
 impl LongTtl {
     /// How the user can shorten it later.
     pub fn hint(&self) -> String {
-        format!("run `dynflare set {} ttl={}`", self.selector.label(), self.recommended)
+        format!("run `dynflare set {} ttl={}`", quote(&self.selector.label()), self.recommended)
     }
 
     /// What it means for visitors.

@@ -20,6 +20,7 @@ use dynflare_edit::providers::{self, asked_fields};
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
+use dynflare_messages::shell::quote;
 use dynflare_net::encoding::percent;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_net::secret::Secret;
@@ -172,7 +173,7 @@ fn explain_refusal(AccountRefusal { account, error, .. }: &AccountRefusal) -> Ex
         return Explanation { cause, short_cause, hint: None };
     }
 
-    let command = format!("run `dynflare login {account}`");
+    let command = format!("run `dynflare login {}`", quote(account));
     let hint = Hint::from("if this name belongs to it, replace them first")
         .and_command(command, HintAction::LogIn(account.clone()));
     let short_cause = Some(format!("the credentials of the account `{account}` were rejected"));

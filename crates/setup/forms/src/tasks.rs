@@ -125,7 +125,7 @@ impl TaskPages {
         draft.adapters = self.adapters.clone();
 
         if has_records_argument(&self.arguments) {
-            let cause = "the names are arguments of `dynflare run`";
+            let cause = "the names are arguments of the command `run`";
             return Err(EditError::failed(
                 "cannot change the configuration",
                 cause,

@@ -13,6 +13,7 @@ use crate::{
 use dynflare_config::converters::{ConvertedFile, ConvertedTarget, FileConversion};
 use dynflare_config::origin::{ConfigInput, ConfigLocation, ConfigText};
 use dynflare_config::{ConfigNotice, Diagnostic};
+use dynflare_messages::shell::quote;
 use itertools::Itertools;
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -165,7 +166,7 @@ impl<'f> OtherFile<'f> {
 
     /// The command that converts the file.
     fn import_command(&self) -> String {
-        format!("dynflare import {} --output dynflare.toml", self.name)
+        format!("dynflare import {} --output dynflare.toml", quote(self.name))
     }
 
     /// The error for a file that cannot be converted.

@@ -146,9 +146,7 @@ impl InputFiles {
 /// The remark for a file that cannot be opened.
 pub(crate) fn unreadable_reason(name: &str, error: &io::Error) -> String {
     let cause = match error.kind() {
-        ErrorKind::NotFound => {
-            "it does not exist here; pass it to `dynflare import` as well".to_owned()
-        }
+        ErrorKind::NotFound => "it does not exist here; pass it to `import` as well".to_owned(),
         ErrorKind::PermissionDenied => "permission denied".to_owned(),
         _ => error.to_string(),
     };

@@ -87,7 +87,7 @@ pub fn run(
     if let Some(command) = kind.install_command(&program) {
         output.error(&format!(
             "warning: the service cannot run {program}, because systemd hides home and temporary \
-             directories from it\n  hint: install the program, as root: {command}"
+             directories from it\n  hint: install the program, as root: `{command}`"
         ));
     }
 

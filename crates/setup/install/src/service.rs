@@ -15,6 +15,8 @@ mod install;
 #[cfg(unix)]
 mod steps;
 #[cfg(unix)]
+mod sudo_marker;
+#[cfg(unix)]
 mod systemd;
 #[cfg(unix)]
 mod tasks;
@@ -111,6 +113,10 @@ pub struct NewServiceConfig {
     pub obsolete: Vec<PathBuf>,
     /// What the user needs once the service runs.
     pub last_notes: Vec<String>,
+    /// The notes about the names. They are printed even if the installation fails.
+    pub name_notes: Vec<Problem>,
+    /// The variables of the user who reads them.
+    pub environment: Environment,
 }
 
 /// What [`install_without_password`] has done.

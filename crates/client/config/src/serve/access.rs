@@ -14,6 +14,7 @@ use crate::tsig_key::parse_key;
 use crate::value::LocatedValue;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
+use dynflare_messages::shell::quote;
 use dynflare_net::secret::Secret;
 use dynflare_provider::rfc2136::settings::TsigKey;
 use dynflare_server_settings::DnsKey;
@@ -122,8 +123,10 @@ pub(super) fn accounts(
         let AccountTable { names, password, token, types } =
             AccountTable::read(&table, reader, secret_access);
 
-        let hint =
-            format!("run `dynflare serve account add {name}` and copy the lines that it prints");
+        let hint = format!(
+            "run `dynflare serve account add {}` and copy the lines that it prints",
+            quote(&name)
+        );
         if !table.has("password") && !table.has("token") {
             let message = format!("the account `{name}` has neither a password nor a token");
             reader.add(table.error(message, &hint));

@@ -5,9 +5,8 @@ use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_core::record_notation::split_options;
-use dynflare_messages::shell::{quote, quote_path};
+use dynflare_messages::shell::{CommandReader, quote};
 use itertools::Itertools;
-use std::path::Path;
 
 const DELETE: &str = "delete it at the provider";
 const IGNORE: &str = "if you need it, ignore this note";
@@ -74,22 +73,12 @@ pub fn remove_step(name: &str, rtype: &str, option: &str, settings: &Settings) -
     command_step(&format!("remove {} {option}", quote(&format!("{name}:{rtype}"))), settings)
 }
 
-/// The step that runs a command with this configuration. With another one, the command could
-/// remove a name that this one does not have, and that is still in use.
+/// The step that runs a command with this configuration. It names the files at once, because the
+/// reader of a saved hint may have others, and could then remove a name that is still in use.
 fn command_step(arguments: &str, settings: &Settings) -> String {
-    let option = |name: &str, path: &Path| {
-        let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        format!("{name} {}", quote_path(&absolute))
-    };
-
-    let mut words = vec![format!("dynflare {arguments}")];
-    words.extend(settings.chosen_config_file().map(|file| option("--config", file)));
-    if matches!(settings.state_dir.origin, Origin::Argument(_)) {
-        words.extend(settings.state_dir.value.iter().map(|folder| option("--state-dir", folder)));
-    }
-
+    let arguments = CommandReader::current().with_files(arguments);
     let has_records_variable = matches!(settings.records_origin, Origin::Variable(_));
-    format!("run `{}`{}", words.join(" "), settings.same_options_clause(has_records_variable))
+    format!("run `dynflare {arguments}`{}", settings.same_options_clause(has_records_variable))
 }
 
 /// The hint for the values of a record that is skipped.

@@ -10,7 +10,7 @@ use dynflare_core::record::RecordType;
 use dynflare_endpoints::database::Database;
 use dynflare_login::password::{self, HashedPassword, HashedToken, SecretKind};
 use dynflare_messages::problem::Problem;
-use dynflare_messages::shell::adapt_commands;
+use dynflare_messages::shell::{adapt_commands, quote};
 use dynflare_net::secret::Secret;
 use dynflare_net::suggest::quoted_list;
 use dynflare_round_setup as round_setup;
@@ -198,7 +198,8 @@ pub(super) async fn create(
         }
         let added = database.add_account(name, &account.options).await;
         if !added.map_err(|error| fail(&error.to_string(), None))? {
-            let hint = format!("to replace it, run `dynflare serve account remove {name}` first");
+            let hint =
+                format!("to replace it, run `dynflare serve account remove {}` first", quote(name));
             return Err(fail(&format!("there is already an account `{name}`"), Some(&hint)));
         }
     }

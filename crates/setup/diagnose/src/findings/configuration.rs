@@ -5,6 +5,7 @@ use crate::findings::FindingSubject::Configuration;
 use dynflare_config::{Diagnostic, Origin, Settings};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::shell::quote;
 use dynflare_report::words::{group, pluralize};
 use itertools::Itertools;
 
@@ -23,7 +24,7 @@ pub fn judge(settings: &Settings, notices: &[Diagnostic], cleaner: &Cleaner) -> 
         let message = format!("the account `{}` ({}) is not used", account.value, account.origin);
         let hint = match account.origin {
             Origin::File { .. } => Hint::command(
-                format!("use it in a record, or run `dynflare remove {}`", account.value),
+                format!("use it in a record, or run `dynflare remove {}`", quote(&account.value)),
                 HintAction::ShowAccounts,
             ),
             _ => "remove it, or use it in a record".into(),

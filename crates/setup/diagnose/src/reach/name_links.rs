@@ -6,6 +6,7 @@ use crate::reach::facts::{VisitorFacts, is_proxy};
 use crate::reach::link::{LinkOutcome, LinkRelevance};
 use dynflare_core::record::RrSetKey;
 use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::shell::quote;
 use dynflare_net::port_probe::PortProtocol;
 use dynflare_report::words::{format_duration, join_and};
 use std::net::IpAddr;
@@ -85,7 +86,7 @@ fn record_fix(facts: &VisitorFacts) -> Hint {
         Some(record) if record.is_paused => {
             let name = record.name();
             Hint::command(
-                format!("run `dynflare set {name} paused=false`"),
+                format!("run `dynflare set {} paused=false`", quote(name.as_str())),
                 HintAction::set(name, "paused", false),
             )
         }
@@ -172,7 +173,7 @@ fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
         LinkOutcome::ok(format!("Cloudflare's proxy passes {port}, for web traffic only"))
     } else {
         let name = &facts.key.name;
-        let command = format!("run `dynflare set {name} proxied=false`");
+        let command = format!("run `dynflare set {} proxied=false`", quote(name.as_str()));
         let fix = Hint::from("turn the proxy off, which reveals your address")
             .and_command(command, HintAction::set(name, "proxied", false));
         LinkOutcome::broken(format!("Cloudflare's proxy does not pass {port}"), fix)

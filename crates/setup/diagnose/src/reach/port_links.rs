@@ -10,6 +10,7 @@ use crate::reach::link::{LinkOutcome, LinkRelevance};
 use dynflare_core::address::Family;
 use dynflare_messages::container;
 use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::shell::quote;
 use dynflare_net::port_probe::{PortProtocol, PortState};
 use dynflare_report::nat::Reachability;
 
@@ -118,10 +119,8 @@ fn judge_missing_listener(target: &ServiceTarget, port: &PortFacts, place: &str)
         } else {
             "on another device"
         };
-        let elsewhere = format!(
-            "if it runs {place}, run `dynflare doctor {}:{}{protocol}` there",
-            target.name, target.port
-        );
+        let service = quote(&format!("{}:{}{protocol}", target.name, target.port));
+        let elsewhere = format!("if it runs {place}, run `dynflare doctor {service}` there");
         let fix = Hint::from(format!("start your app on {}", target.port_text())).and(elsewhere);
         return LinkOutcome::broken(missing, fix);
     };
@@ -254,7 +253,7 @@ fn with_home_alternative(start: &str, target: &ServiceTarget, port: &PortFacts) 
         target.name.as_str().trim_start_matches("*.")
     );
     Hint::from(format!("{start} use a second name at home"))
-        .and_command(format!("run `dynflare add '{name}'`"), HintAction::AddName(name))
+        .and_command(format!("run `dynflare add {}`", quote(&name)), HintAction::AddName(name))
 }
 
 /// Whether the program answers behind a router, and nothing shows that the router forwards the

@@ -12,14 +12,15 @@ use dynflare_command::failure::print_notices;
 use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{self, FileMode, FileToWrite, WrittenFiles};
-use dynflare_config::{self as config, ConfigArguments, Origin, SecretsToRead};
+use dynflare_command::reader_files;
+use dynflare_config::{self as config, Origin, SecretsToRead};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::transaction::lock_for_saving;
 use dynflare_install::argument_settings::arguments_for;
 use dynflare_install::service::NewServiceConfig;
 use dynflare_messages::problem::Problem;
-use dynflare_messages::shell;
+use dynflare_messages::shell::CommandReader;
 use dynflare_net::own_machine::link_address;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -86,6 +87,7 @@ pub(super) async fn write(
     };
     drop(lock);
 
+    reader_files::use_arguments(&arguments, terminal.environment);
     let written = saved.written();
     print_notices(&notices, output);
     let next_steps = match deployment_steps {
@@ -95,21 +97,25 @@ pub(super) async fn write(
         None if draft.environment.is_for_service() => {
             "This is now the configuration of the service.".to_owned()
         }
-        None => manual_steps(draft),
+        None => manual_steps(),
     };
     report_written(choices, &files, &written, &next_steps, output);
 
-    let mut notes: Vec<Problem> = choices.edit.notes.iter().cloned().map(Problem::note).collect();
-    notes.extend(Box::pin(choices.edit.write_shortened_ttls()).await);
+    let name_notes: Vec<Problem> = choices.edit.notes.iter().cloned().map(Problem::note).collect();
+    let mut notes = Vec::from_iter(Box::pin(choices.edit.write_shortened_ttls()).await);
     notes.extend(missing_settings_warning(draft, &written));
     if settings.general.privacy.origin == Origin::Default {
         notes.push(Problem::note(PRIVACY_NOTE));
     }
-    for note in &notes {
+
+    // The commands in the notes about names depend on the installation of the service.
+    let is_for_service = matches!(choices.start, StartMethod::Service(_));
+    let printed_now = if is_for_service { &[] } else { name_notes.as_slice() };
+    for note in printed_now.iter().chain(&notes) {
         output.problem(note);
     }
 
-    let service = if let StartMethod::Service(_) = choices.start {
+    let service = if is_for_service {
         // The service gets a copy. Only a file that the user has named is kept next to it.
         let chosen = chosen_path(terminal);
         let is_kept = chosen.is_some() || draft.is_of_service();
@@ -119,7 +125,14 @@ pub(super) async fn write(
         let last_notes = pages
             .map(|address| format!("\nThe page is at http://{}/", link_address(address)))
             .collect();
-        Some(NewServiceConfig { path: draft.path.clone(), files: saved, obsolete, last_notes })
+        Some(NewServiceConfig {
+            path: draft.path.clone(),
+            files: saved,
+            obsolete,
+            name_notes: name_notes.clone(),
+            last_notes,
+            environment: terminal.environment.clone(),
+        })
     } else {
         drop(saved);
         None
@@ -129,7 +142,7 @@ pub(super) async fn write(
         check::print_summary(&settings, output);
         output.line(&format!("\n{next_steps}"));
     }
-    Ok(SetupResult { next_steps: Some(next_steps), service, notes })
+    Ok(SetupResult { next_steps: Some(next_steps), service, notes: [name_notes, notes].concat() })
 }
 
 /// Names the settings of the replaced configuration that the new one does not have.
@@ -255,15 +268,12 @@ fn report_written(
 }
 
 /// The next steps for a user who starts Dynflare by hand.
-fn manual_steps(draft: &ConfigDraft) -> String {
-    let default_path = config::config_path(&draft.environment, &ConfigArguments::default());
-    let program = if default_path.as_ref() == Some(&draft.path) {
-        "dynflare".to_owned()
-    } else {
-        format!("dynflare --config {}", shell::quote_path(&draft.path))
-    };
+fn manual_steps() -> String {
+    let reader = CommandReader::current();
+    let [plan, update, run] =
+        ["dynflare plan", "dynflare update", "dynflare run"].map(|line| reader.command_line(line));
     format!(
-        "Next steps:\n  {program} plan      show pending changes\n  {program} update    apply them \
-         once\n  {program} run       keep the records up to date"
+        "Next steps:\n  {plan}      show pending changes\n  {update}    apply them once\n  \
+         {run}       keep the records up to date"
     )
 }

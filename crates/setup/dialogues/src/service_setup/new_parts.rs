@@ -23,6 +23,7 @@ use dynflare_install::service::configuration::{
     lock, service_arguments, sudo_home, with_service_rights,
 };
 use dynflare_install::service::{ConfigChange, has_additions};
+use dynflare_messages::shell::quote_path;
 use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
 
@@ -108,7 +109,7 @@ fn read_new_parts(
     let exists = Path::new(SERVICE_CONFIG).exists();
     let (mut config, records) = match &source {
         ConfigSource::File(path) if exists && invocation.arguments.file().is_none() => {
-            let path = path.display();
+            let path = quote_path(path);
             notes.push(format!(
                 "the service uses {SERVICE_CONFIG}; to add the names in {path}, add `--config \
                  {path}`"

@@ -4,6 +4,7 @@ use crate::draft::ConfigDraft;
 use crate::{EditError, lookup};
 use dynflare_core::name::DomainName;
 use dynflare_messages::problem::ProblemLevel;
+use dynflare_messages::shell::quote;
 use dynflare_net::suggest::{nearest, quoted_alternatives};
 use dynflare_provider::name_servers::suitable_adapter;
 use dynflare_provider::registry::ProviderInfo;
@@ -67,7 +68,10 @@ impl MissingAccount {
         if let Some(refusal) = refusals.last() {
             return refusal.error.clone();
         }
-        let hint = format!("run `dynflare add {name}` alone, which asks for credentials");
+        let hint = format!(
+            "run `dynflare add {}` alone, which asks for credentials",
+            quote(name.as_str())
+        );
         EditError::usage(&format!("cannot add {name}"), "no account can update it", Some(&hint))
     }
 }

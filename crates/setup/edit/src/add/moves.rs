@@ -12,6 +12,7 @@ use crate::{EditError, lookup};
 use dynflare_config::{AUTOMATIC_TTL, RecordSettings, supports_option};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::ExistingValues;
+use dynflare_messages::shell::quote;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,15 +101,15 @@ impl EntryMoves {
         let next_step = match (paused.map(RecordSettings::name), write_only) {
             (Some(name), _) => format!(
                 "{name} is paused, so it only gets records in the new account after `dynflare set \
-                 {name} paused=false`"
+                 {} paused=false`",
+                quote(name.as_str())
             ),
             (None, Some(provider)) => {
                 format!("you can only delete them at {}", provider.name)
             }
             (None, None) => format!(
-                "to delete them, run `dynflare remove {}:{} --delete-records`",
-                first.account,
-                first.name()
+                "to delete them, run `dynflare remove {} --delete-records`",
+                quote(&format!("{}:{}", first.account, first.name()))
             ),
         };
         let names = list_names(self.records.iter().map(RecordSettings::name));

@@ -18,6 +18,7 @@ use dynflare_core::fault::FaultClass;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, Record, RecordType, RrSetKey};
 use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::shell::quote;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
 use dynflare_provider::update_url::CredentialReach;
 use dynflare_provider::{Adapter, NEW_RECORD_TTL, rest, update_url};
@@ -164,7 +165,8 @@ impl AccountTrial<'_> {
         if is_first_name && update_url::credential_reach(self.info.id) == CredentialReach::Name {
             edit.note(format!(
                 "the credentials of `{account}` only update the name that they were made for; if \
-                 that is another one, run `dynflare login {account}`"
+                 that is another one, run `dynflare login {}`",
+                quote(account)
             ));
         }
     }
@@ -386,6 +388,6 @@ fn note_ipv4_only(edit: &mut PreparedEdit, names: &[String]) {
     let Some(first) = names.first() else { return };
 
     let note = format!("only IPv4 is published for {}, as for your other names", list_names(names));
-    let command = format!("to add IPv6, run `dynflare set {first} type=A+AAAA`");
+    let command = format!("to add IPv6, run `dynflare set {} type=A+AAAA`", quote(first));
     edit.note(Hint::from(note).and_command(command, HintAction::set(first, "type", "A+AAAA")));
 }

@@ -9,6 +9,7 @@ use dynflare_core::record::RecordType;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use dynflare_messages::hint::Hint;
+use dynflare_messages::shell::quote;
 use itertools::Itertools as _;
 
 /// The options that are properties of the record at the provider.
@@ -46,7 +47,7 @@ fn pause_note(changes: &[EntryChange<'_>], is_for_browser: bool) -> Option<Strin
     if is_for_browser {
         return Some(note);
     }
-    Some(format!("{note}; to resume, run `dynflare set {first} paused=false`"))
+    Some(format!("{note}; to resume, run `dynflare set {} paused=false`", quote(first)))
 }
 
 fn removed_attribute_note(changes: &[EntryChange<'_>], key: &str) -> Option<String> {
@@ -105,7 +106,7 @@ fn explain(
             let remedy = if is_for_browser {
                 "change the IP versions of this name".to_owned()
             } else {
-                format!("run `dynflare set {} type={other_type}`", event.key.name)
+                format!("run `dynflare set {} type={other_type}`", quote(event.key.name.as_str()))
             };
             format!(
                 "the source has no {family} address, so the old one stays; to delete it, {remedy}"

@@ -26,7 +26,7 @@ fn address_entries<'s>(
         return Err(EditError::usage(
             &head,
             "it has no A or AAAA record",
-            Some("`dynflare add` adds one"),
+            Some("the command `add` adds one"),
         ));
     }
     Ok(found)

@@ -5,13 +5,14 @@ use crate::service::configuration::{self, with_service_rights};
 use crate::service::init_system::{InitSystem, succeeds, wait_until};
 use crate::service::install::{self, InstallReport, StartPolicy};
 use crate::service::{
-    ConfigChange, ConfigChanger, ServiceCommand, files, systemd, uninstall, upgrade,
+    ConfigChange, ConfigChanger, ServiceCommand, files, sudo_marker, systemd, uninstall, upgrade,
 };
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::output::Output;
 use dynflare_command::privileges::sandbox::is_root;
+use dynflare_command::reader_files;
 use dynflare_command::runtime::block_on;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::{privileges::service_secrets, status};
@@ -47,13 +48,15 @@ pub(super) fn run(
     let is_reading = matches!(command, ServiceCommand::Status | ServiceCommand::Logs { .. });
     if !is_reading && invocation.steps == StepMode::Apply && !is_root() {
         let command = sudo_command(command, invocation, environment);
-        return output
-            .fail(&Problem::error(format!("only root can do this; run: {command}")), Exit::Failed);
+        return output.fail(
+            &Problem::error(format!("only root can do this; run `{command}`")),
+            Exit::Failed,
+        );
     }
 
     match command {
         ServiceCommand::Install { yes, .. } => {
-            match install(init_system, || change_config(*yes), invocation, output) {
+            match install(init_system, || change_config(*yes), invocation, environment, output) {
                 Ok(()) => Exit::Success,
                 Err(exit) => exit,
             }
@@ -85,6 +88,7 @@ fn install(
     init_system: &'static InitSystem,
     change_config: impl FnOnce() -> Result<ConfigChange, Exit>,
     invocation: &Invocation,
+    environment: &Environment,
     output: &Output,
 ) -> Result<(), Exit> {
     // A restored configuration can only be checked by the user that may have written it.
@@ -99,8 +103,12 @@ fn install(
     }
 
     let change = change_config()?;
+    let marker = sudo_marker::find(init_system, environment);
+    let draft = change.draft.as_ref();
     let installed =
-        install::run(init_system, change.draft.as_ref(), StartPolicy::Enable, invocation, output)?;
+        install::run(init_system, draft, StartPolicy::Enable, marker, invocation, output)?;
+    reader_files::use_service(environment);
+
     let mut steps = installed.steps;
     if output.detail.is_brief()
         && output.format == OutputFormat::Text
@@ -136,44 +144,31 @@ fn has_first_result(status: &serde_json::Value) -> bool {
     !status["round"].is_null() && records.all(|record| record["unanswered"].is_null())
 }
 
-/// How to call this program with `sudo`, which only searches system directories.
-pub(super) fn program() -> String {
-    let program = std::env::current_exe().unwrap_or_default();
-    let is_in_path =
-        ["/usr/bin", "/usr/local/bin"].iter().any(|path| program.parent() == Some(Path::new(path)));
-    if is_in_path { "dynflare".to_owned() } else { program.display().to_string() }
-}
-
 /// The same command with `sudo`.
 fn sudo_command(
     command: &ServiceCommand,
     invocation: &Invocation,
     environment: &Environment,
 ) -> String {
-    let program = shell::quote(&program());
     match command {
-        ServiceCommand::Install { .. } => sudo_install_command(&program, invocation, environment),
+        ServiceCommand::Install { .. } => sudo_install_command(invocation, environment),
         ServiceCommand::Uninstall { purge: true } => {
-            format!("sudo {program} service uninstall --purge")
+            "sudo dynflare service uninstall --purge".to_owned()
         }
-        ServiceCommand::Uninstall { purge: false } => format!("sudo {program} service uninstall"),
-        _ => format!("sudo {program} service install"),
+        ServiceCommand::Uninstall { purge: false } => "sudo dynflare service uninstall".to_owned(),
+        _ => "sudo dynflare service install".to_owned(),
     }
 }
 
 /// `sudo … service install` with the same arguments. Variables are named, but their values are not
 /// shown.
-fn sudo_install_command(
-    program: &str,
-    invocation: &Invocation,
-    environment: &Environment,
-) -> String {
+fn sudo_install_command(invocation: &Invocation, environment: &Environment) -> String {
     let mut words = vec!["sudo".to_owned()];
     let variables = environment.setting_variables();
     if !variables.is_empty() {
         words.push(format!("--preserve-env={}", variables.join(",")));
     }
-    words.push(format!("{program} service install"));
+    words.push("dynflare service install".to_owned());
 
     let arguments = &invocation.arguments;
     words.extend(arguments.words().iter().map(|word| shell::quote(word)));

@@ -1,7 +1,6 @@
 //! Runs `service install` and `add` as root for the setup, and cleans up afterwards.
 
 use crate::generate::absolute_path;
-use crate::service::commands::program;
 use crate::service::files::{self, CreatedFiles};
 use crate::service::init_system::{InitSystem, succeeds};
 use crate::service::{NewServiceConfig, ServiceInstallation};
@@ -11,6 +10,7 @@ use dynflare_command::other_instances;
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{FileError, WrittenFiles};
 use dynflare_command::privileges::sandbox::is_root;
+use dynflare_command::reader_files;
 use dynflare_config::{Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;
@@ -29,7 +29,8 @@ struct RootCommand {
 }
 
 fn as_root(arguments: &[&str]) -> RootCommand {
-    let program = program();
+    // `sudo` may not search the folder of this program.
+    let program = std::env::current_exe().unwrap_or_default().display().to_string();
     let mut words = if is_root() { Vec::new() } else { vec!["sudo"] };
     words.push(&program);
     words.extend(arguments);
@@ -74,6 +75,13 @@ fn finish(
     output: &Output,
 ) -> Result<(), String> {
     if has_succeeded {
+        reader_files::use_service(&config.environment);
+    }
+    for note in &config.name_notes {
+        output.problem(note);
+    }
+
+    if has_succeeded {
         clean_up(&config, output);
         return Ok(());
     }
@@ -81,8 +89,8 @@ fn finish(
     if config.path != Path::new(SERVICE_CONFIG) || config.files.written().backups.is_empty() {
         let line = complete_command_line(&config);
         return Err(format!(
-            "the configuration is complete, but the service is not installed; to try again, run: \
-             {line}"
+            "the configuration is complete, but the service is not installed; to try again, run \
+             `{line}`"
         ));
     }
 
@@ -203,7 +211,7 @@ pub fn install_new_config(config: NewServiceConfig, output: &Output) -> Exit {
 pub fn add_names(names: &[String], output: &Output) -> Exit {
     let RootCommand { mut command, line } =
         as_root(&["add"].into_iter().chain(names.iter().map(String::as_str)).collect_vec());
-    output.error(&format!("Running: {line}"));
+    output.error(&format!("Running `{line}`"));
     Exit::success_if(command.status().is_ok_and(|status| status.success()))
 }
 

@@ -22,16 +22,13 @@ use dynflare_config::{Diagnostic, Installation, SERVICE_STATE_DIR, ServiceUser};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_engine::config_lock::ConfigLock;
-use dynflare_messages::shell;
+use dynflare_messages::shell::{self, INSTALLED_PROGRAMS};
 use itertools::Itertools as _;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::lchown;
 use std::path::{Path, PathBuf};
-
-/// Programs at these paths are run there, and not copied.
-pub(super) const INSTALLED_PROGRAMS: [&str; 2] = ["/usr/bin/dynflare", "/usr/local/bin/dynflare"];
 
 /// The first line of a definition, after the line that names its interpreter or format.
 pub(super) const NOTE: &str = "Created by `dynflare service install`, which replaces this file.";
@@ -78,6 +75,7 @@ pub(super) fn run(
     init_system: &'static InitSystem,
     draft: Option<&ConfigDraft>,
     policy: StartPolicy,
+    sudo_marker: Option<FileToWrite>,
     invocation: &Invocation,
     output: &Output,
 ) -> Result<InstallReport, Exit> {
@@ -93,7 +91,7 @@ pub(super) fn run(
     if let Some(draft) = draft {
         draft.check_unchanged().map_err(|error| error.report("nothing was changed", output))?;
     }
-    let mut plan = InstallPlan::new(init_system, draft, policy)
+    let mut plan = InstallPlan::new(init_system, draft, policy, sudo_marker)
         .map_err(|errors| report_errors(&errors, output.format))?;
 
     let names = match draft {
@@ -137,6 +135,7 @@ impl InstallPlan {
         init_system: &'static InitSystem,
         draft: Option<&ConfigDraft>,
         policy: StartPolicy,
+        sudo_marker: Option<FileToWrite>,
     ) -> Result<Self, Vec<Diagnostic>> {
         let error = |message: String| vec![Diagnostic::without_location(message)];
         let created = CreatedFiles::load(init_system).map_err(|reason| {
@@ -146,6 +145,7 @@ impl InstallPlan {
         let ServiceConfig { files, secrets, notes, .. } = &mut config;
 
         let program = plan_program(init_system, files).map_err(error)?;
+        files.extend(sudo_marker);
 
         let path = init_system.definition_path;
         let foreign = if created.contains(Path::new(path)) {

@@ -4,7 +4,6 @@
 use crate::service::configuration;
 use crate::service::files::{self, CreatedFiles};
 use crate::service::init_system::{InitSystem, InitSystemCommand, succeeds};
-use crate::service::install::INSTALLED_PROGRAMS;
 use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
 use dynflare_command::other_instances;
@@ -15,6 +14,7 @@ use dynflare_config::{
     Environment, Installation, SERVICE_CONFIG, SERVICE_CONFIG_DIR, chosen_config_path,
 };
 use dynflare_messages::problem::Problem;
+use dynflare_messages::shell::INSTALLED_PROGRAMS;
 use dynflare_net::atomic_file;
 use dynflare_net::error::os_error_text;
 use dynflare_report::words::join_and;

@@ -17,6 +17,7 @@ use dynflare_command::runtime::block_on;
 use dynflare_config::{self as config, Environment, SecretsToRead, ServiceInput};
 use dynflare_edit::signals::wait_for_interrupt;
 use dynflare_messages::problem::Problem;
+use dynflare_messages::shell::CommandReader;
 use dynflare_net::atomic_file;
 use dynflare_net::encoding::{from_percent, percent};
 use dynflare_net::process_limits::UNIT_INPUT_VARIABLE;
@@ -69,6 +70,8 @@ pub struct UnitInput {
     pub environment: ServiceInput,
     /// What only root can find out for `doctor`.
     pub machine: MachineReport,
+    /// How the user runs commands, which the variables of the unit do not show.
+    pub reader: CommandReader,
 }
 
 impl UnitInput {

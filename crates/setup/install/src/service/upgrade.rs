@@ -5,7 +5,7 @@
 
 use crate::service::files::{self, CreatedFiles};
 use crate::service::init_system::{InitSystem, succeeds};
-use crate::service::install::{self, INSTALLED_PROGRAMS, InstallReport, StartPolicy};
+use crate::service::install::{self, InstallReport, StartPolicy};
 use dynflare_command::exit::Exit;
 use dynflare_command::obsolete_units::obsolete_units;
 use dynflare_command::options::{Invocation, OutputFormat, StepMode};
@@ -16,6 +16,7 @@ use dynflare_config::{
     SERVICE_STATE_DIR,
 };
 use dynflare_messages::problem::Problem;
+use dynflare_messages::shell::INSTALLED_PROGRAMS;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -112,5 +113,5 @@ pub(super) fn run(
         init_system.is_systemd() && succeeds(&["systemctl", "is-failed", "dynflare.service"]);
     let policy =
         if is_running || has_failed { StartPolicy::Restart } else { StartPolicy::KeepStopped };
-    install::run(init_system, None, policy, invocation, output)
+    install::run(init_system, None, policy, None, invocation, output)
 }

@@ -14,6 +14,7 @@ use dynflare_forms::layout::{self, FormField, FormPage, choice};
 use dynflare_forms::{notification_fields, ttl_choice};
 use dynflare_install::service::{self, ServiceInstallation};
 use dynflare_messages::problem::Problem;
+use dynflare_messages::shell::CommandReader;
 use dynflare_net::http_server::ServerResponse;
 use dynflare_provider::registry::FieldVisibility;
 use dynflare_report::words::capitalize;
@@ -176,7 +177,7 @@ fn render_result(
                 p { "It updates your records whenever your address changes, and starts with this \
                      machine." }
                 p { "To see its status later, run this command on this machine:" }
-                pre { "sudo dynflare status" }
+                pre { (CommandReader::current().command_line("sudo dynflare status")) }
             };
             respond("Dynflare is running", &[], content)
         }
