@@ -463,7 +463,7 @@ fn check_config(context: &CommandContext<'_>, plain: &Output) -> Exit {
 /// `dynflare status`. It also works with an invalid configuration.
 fn show_status(arguments: &status::Args, context: &CommandContext<'_>, output: &Output) -> Exit {
     let CommandContext { invocation, environment, .. } = *context;
-    let settings = || status::configured_settings(environment, &invocation.arguments);
+
     let state_dirs = StateDirs::find(environment, &invocation.arguments);
     let config_file = config::config_path(environment, &invocation.arguments);
     // This only runs if a daemon has answered.
@@ -483,7 +483,14 @@ fn show_status(arguments: &status::Args, context: &CommandContext<'_>, output: &
 
     block_on(
         invocation.output,
-        status::run(arguments, &state_dirs, daemon_config, settings, output),
+        status::run(
+            arguments,
+            &state_dirs,
+            daemon_config,
+            &invocation.arguments,
+            environment,
+            output,
+        ),
     )
 }
 

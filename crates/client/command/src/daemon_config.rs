@@ -66,6 +66,11 @@ impl DaemonConfig {
         Self::NoDaemon
     }
 
+    /// The configuration file of the daemon in a state directory.
+    pub(crate) async fn file_of(state_dir: &Path) -> Option<PathBuf> {
+        request_report(state_dir, ReloadMode::Keep).await.ok()?.config.path
+    }
+
     /// Asks the daemon in a state directory about the file at `path`.
     pub async fn ask(state_dir: &Path, path: &Path, mode: ReloadMode) -> Self {
         let ConfigReport { config, is_outdated, mistake, hint } =

@@ -1,9 +1,12 @@
 //! `dynflare status`: the status of the daemon, or of the last run if none is running.
 
+mod config_problem;
+
 use crate::daemon_config::DaemonConfig;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::output::Output;
+use crate::reader_files;
 use crate::state_dirs::StateDirs;
 use dynflare_config::{
     self as config, Environment, RecordSelector, RecordSettings, SecretsToRead, Settings,
@@ -25,11 +28,13 @@ use dynflare_report::words::join_and;
 use itertools::Itertools;
 use serde_json::json;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// What to do if the service is installed but does not run.
 pub const STOPPED_SERVICE_HINT: &str = "`sudo dynflare service logs` shows the reason, and `sudo \
                                         dynflare service install` starts it again";
+
+const WITHOUT_DAEMON: &str = "without a daemon, the next check comes from cron or by hand";
 
 /// The options of `dynflare status`.
 #[derive(clap::Args, Debug, Default, PartialEq, Eq)]
@@ -104,15 +109,6 @@ pub fn missing_name_hint<'r>(
     }
 }
 
-/// The settings without secrets, if the configuration can be loaded.
-pub fn configured_settings(
-    environment: &Environment,
-    arguments: &config::ConfigArguments,
-) -> Option<Settings> {
-    let (settings, _) = config::load(environment, arguments, SecretsToRead::None).ok()?;
-    Some(settings)
-}
-
 fn records_of(settings: &Settings) -> ConfiguredRecords {
     let records = || settings.known_records();
     let has_accounts = records().all(|record| !record.account.is_empty());
@@ -153,19 +149,28 @@ pub fn of_last_run(folder: &Path, settings: &Settings) -> DaemonStatus {
     LastRun::read(folder, Some(settings)).status()
 }
 
-/// Prints the status of the first daemon that answers. `configured` returns the settings: without a
-/// daemon, only they list all records.
+/// Prints the status of the first daemon that answers. The configuration is only loaded without a
+/// daemon.
 pub async fn run(
     arguments: &Args,
     folders: &StateDirs,
     daemon_config: impl Future<Output = DaemonConfig>,
-    configured: impl FnOnce() -> Option<Settings>,
+    config_arguments: &config::ConfigArguments,
+    environment: &Environment,
     output: &Output,
 ) -> Exit {
     let reasons = match find_daemon(folders).await {
         Ok(_) if arguments.alive => return report_alive(Ok(()), output),
         Ok((status, folder)) => {
             let daemon_config = daemon_config.await;
+            // The hints are about the daemon's file. Without an own file, nothing was compared.
+            if matches!(daemon_config, DaemonConfig::OtherFile(_) | DaemonConfig::NoDaemon)
+                && !arguments.check
+                && let Some(file) = DaemonConfig::file_of(folder).await
+            {
+                reader_files::use_config(&file, environment);
+            }
+
             if let Err(exit) = arguments.check_names(&identities(&status), output) {
                 return exit;
             }
@@ -201,17 +206,36 @@ pub async fn run(
         }
         return Exit::Failed;
     }
-    let configured = configured();
+
+    let (configured, errors) =
+        match config::load(environment, config_arguments, SecretsToRead::None) {
+            Ok((settings, _)) => (Some(settings), Vec::new()),
+            Err(errors) => (None, errors),
+        };
     let last_runs = folders.all.iter().zip(reasons);
     let last_runs =
         last_runs.map(|(folder, reason)| (LastRun::read(folder, configured.as_ref()), reason));
     // If there is none, the configured directory counts, which is the first one.
     let latest = last_runs.rev().max_by_key(|(last_run, _)| last_run.at);
-    let (last_run, reason) = match latest {
+    let (mut last_run, reason) = match latest {
         Some((last_run, _)) if has_hidden_daemon => (last_run, reason),
         Some(latest) => latest,
         None => (LastRun::default(), reason),
     };
+
+    let mut is_invalid = false;
+    match (config::config_path(environment, config_arguments), &last_run.job_file) {
+        _ if has_hidden_daemon => {}
+        (Some(file), _) => {
+            if let Some(problem) = config_problem::find(&file, &errors, last_run.at) {
+                is_invalid = problem.is_failure;
+                last_run.problems.insert(0, problem);
+            }
+        }
+        (None, Some(file)) => reader_files::use_config(file, environment),
+        (None, None) => {}
+    }
+
     let check_names = || {
         if arguments.names.is_empty() {
             return Ok(());
@@ -240,9 +264,21 @@ pub async fn run(
 
             let mut status = arguments.select(last_run.status());
             leave_removed_records_to_notes(&mut status, &last_run.records);
-            output.blocks(&text::last_run_blocks(&status, now, output.detail, &reason));
-            let has_advice =
-                folders.service_hint("status").is_some() || !folders.mistakes.is_empty();
+            if is_invalid {
+                // Only the configuration could tell whether such a name is a corrected mistake.
+                status.records.retain(|record| record.has_values() || record.changed.is_some());
+            }
+
+            let needs_no_daemon = last_run.has_ended
+                && !status.records.is_empty()
+                && !folders.have_installed_service()
+                && output.detail.is_brief();
+            let last_line = if needs_no_daemon { WITHOUT_DAEMON } else { &reason };
+            output.blocks(&text::last_run_blocks(&status, now, output.detail, last_line));
+
+            let has_advice = is_invalid
+                || folders.service_hint("status").is_some()
+                || !folders.mistakes.is_empty();
             if last_run.at.is_none() && !has_advice {
                 output.hint(first_step(configured.as_ref().map(records_of).as_ref()));
             }
@@ -273,8 +309,10 @@ pub async fn run(
         output.error(&format!("note: {warning}"));
     }
     // An error in the configuration may be the reason why the wrong state directory was used.
-    for error in &folders.mistakes {
-        output.error(&format!("note: {}", error.sentence()));
+    if !is_invalid {
+        for error in &folders.mistakes {
+            output.error(&format!("note: {}", error.sentence()));
+        }
     }
     Exit::Success
 }
@@ -400,6 +438,18 @@ pub async fn query_status(_: &Path) -> Result<DaemonStatus, String> {
     .await
 }
 
+/// A daemon removes its socket when it is stopped.
+#[cfg(unix)]
+fn may_have_daemon(folder: &Path) -> bool {
+    folder.join(dynflare_daemon::status_server::control::SOCKET_NAME).exists()
+}
+
+/// Without a control socket, a daemon cannot be seen.
+#[cfg(not(unix))]
+fn may_have_daemon(_: &Path) -> bool {
+    true
+}
+
 /// The state that the last run saved.
 #[derive(Default)]
 struct LastRun {
@@ -408,6 +458,10 @@ struct LastRun {
     records: LastRunRecords,
     problems: Vec<DaemonProblem>,
     other_addresses: Vec<AddressNote>,
+    /// The configuration file, if the saved records are all from one.
+    job_file: Option<PathBuf>,
+    /// Whether its process has ended properly, and neither hangs nor has crashed.
+    has_ended: bool,
     /// Why the saved state cannot be read.
     warning: Option<StateFileWarning>,
 }
@@ -428,8 +482,13 @@ impl LastRun {
         if let Some(settings) = settings {
             address_notes::saving::note_earlier_removals(&mut saved_state, settings, Some(folder));
         }
+
+        let jobs = saved_state.entries().filter_map(|(key, _)| saved_state.job(key));
+        let job_file = jobs.map(|job| job.file.as_deref()).all_equal_value().ok().flatten();
         Self {
             at,
+            job_file: job_file.map(PathBuf::from),
+            has_ended: !may_have_daemon(folder),
             records: LastRunRecords::new(&saved_state, history.events, configured.as_ref()),
             problems,
             other_addresses: address_notes::find(&saved_state, settings, &LookedUpRecords::new()),

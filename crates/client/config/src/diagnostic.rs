@@ -29,6 +29,8 @@ pub struct Diagnostic {
     pub exposes_secret: bool,
     /// Whether the user must know about it before any record is changed.
     pub precedes_changes: bool,
+    /// Whether a run with other variables, options or rights may not have this error.
+    pub depends_on_run: bool,
 }
 
 /// A diagnostic that does not stop the program.
@@ -52,6 +54,7 @@ impl Diagnostic {
             location: None,
             exposes_secret: false,
             precedes_changes: false,
+            depends_on_run: false,
         }
     }
 
@@ -100,6 +103,12 @@ impl Diagnostic {
     #[must_use]
     pub fn before_changes(self) -> Self {
         Self { precedes_changes: true, ..self }
+    }
+
+    /// Marks the error as one that other variables, options or rights can avoid.
+    #[must_use]
+    pub(super) fn depending_on_run(self) -> Self {
+        Self { depends_on_run: true, ..self }
     }
 
     /// Adds a hint.

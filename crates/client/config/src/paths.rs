@@ -151,11 +151,12 @@ impl PathVisitor<'_> {
 
         let is_program = key == "command" || prefix == "command:";
         if !is_program && pasted::unquoted(written).is_some() {
-            self.report_invalid_path(key, "the path is in quotes", location);
+            self.errors.push(invalid_path_error(key, "the path is in quotes", location));
             return text.to_owned();
         }
         let Some(path) = expand_home(written, self.environment) else {
-            self.report_invalid_path(key, "this home directory is unknown", location);
+            let error = invalid_path_error(key, "this home directory is unknown", location);
+            self.errors.push(error.depending_on_run());
             return text.to_owned();
         };
 
@@ -175,11 +176,6 @@ impl PathVisitor<'_> {
         if path == written { text.to_owned() } else { prefix + &path }
     }
 
-    fn report_invalid_path(&mut self, key: &str, reason: &str, location: &ConfigLocation) {
-        let error = Diagnostic::error(format!("`{key}`: {reason}"), location);
-        self.errors.push(error.with_hint("write only the complete path"));
-    }
-
     /// Whether the state is in a directory that is really named `~`, and not in the home directory.
     fn has_state_only_as_written(&self, written: &str) -> bool {
         let has_state = |directory: &str| Path::new(directory).join(STATE_FILE_NAME).is_file();
@@ -191,4 +187,9 @@ impl PathVisitor<'_> {
     fn note_file(&mut self, key: &str, path: PathBuf, location: &ConfigLocation) {
         self.files.push(NamedFile { key: key.to_owned(), path, location: location.clone() });
     }
+}
+
+fn invalid_path_error(key: &str, reason: &str, location: &ConfigLocation) -> Diagnostic {
+    Diagnostic::error(format!("`{key}`: {reason}"), location)
+        .with_hint("write only the complete path")
 }

@@ -70,7 +70,7 @@ impl AllowedOperators {
                 );
                 let hint =
                     "remove it, or set `operator = \"self\"` in its table if you run it yourself";
-                reader.add(item.error(message).with_hint(hint));
+                reader.add(item.error(message).with_hint(hint).depending_on_run());
             }
         }
     }

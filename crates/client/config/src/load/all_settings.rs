@@ -94,12 +94,14 @@ impl<'a> ConfigReader<'a> {
         }
 
         // The vote, which the sources must be able to decide for each record.
+        let first_of_vote = self.diagnostics.len();
         let rules = self.quorum_rules(panel.value, quorum.value, &general, privacy_limit.as_ref());
         self.check_pool(&pool.value, &rules, &records, privacy_limit.as_ref());
         if let Some(limit) = &privacy_limit {
             limit.check_families(&pool.value, &records, self);
             self.add(limit.notice(&pool.value, &rules));
         }
+        self.mark_as_depending_on_run(first_of_vote);
 
         // What the records refer to: uplinks, policies and accounts.
         let uplinks = uplinks::read(self);
@@ -246,7 +248,17 @@ impl<'a> ConfigReader<'a> {
     ) {
         record_policy::apply_to_records(general, records, self);
         self.add_all(record_policy::ineffective_on_no_address_notice(records, pool));
+
+        let first = self.diagnostics.len();
         record_policy::check_cleanup_policies(general, records, self);
+        self.mark_as_depending_on_run(first);
+    }
+
+    /// Marks the errors from this position on. They compare settings, which several layers can set.
+    fn mark_as_depending_on_run(&mut self, first: usize) {
+        for diagnostic in &mut self.diagnostics[first..] {
+            diagnostic.depends_on_run = true;
+        }
     }
 
     /// The accounts that neither a record nor a zone of `[serve]` uses: tables, and built-in

@@ -44,11 +44,17 @@ impl ConfigReader<'_> {
             && !["caddy", "docker", "kubernetes", "traefik"].into_iter().any(is_platform_invalid)
         {
             let message = "`[discovery]` has no platform whose services get records";
-            self.add(table.error(message, "add `docker = true`, or the URL of another platform"));
+            self.add(
+                table
+                    .error(message, "add `docker = true`, or the URL of another platform")
+                    .depending_on_run(),
+            );
         } else if domains.is_empty() && errors.is_empty() {
             let message = "`[discovery]` has no `domains`, so no service may have a record";
             self.add(
-                table.error(message, "add your own domain, such as `domains = [\"example.org\"]`"),
+                table
+                    .error(message, "add your own domain, such as `domains = [\"example.org\"]`")
+                    .depending_on_run(),
             );
         }
         self.add_all(errors);

@@ -64,15 +64,28 @@ pub fn last_run_blocks(
     detail: DetailLevel,
     reason: &str,
 ) -> Vec<Block> {
+    // Without a daemon, a failure stops every run, so it comes before the result of the last one.
+    let (failures, problems): (Vec<_>, Vec<_>) =
+        status.problems.iter().cloned().partition(|problem| problem.is_failure);
+    let mut blocks =
+        failures.iter().map(|failure| Block::Text(failure.text(&Cleaner::default()))).collect_vec();
+
     if status.records.is_empty() && status.other_addresses.is_empty() {
-        return vec![Block::Text(format!("{reason}; no earlier run is recorded"))];
+        if failures.is_empty() {
+            blocks.push(Block::Text(format!("{reason}; no earlier run is recorded")));
+        }
+        return blocks;
     }
 
+    let state = if failures.is_empty() {
+        summary(status, now)
+    } else {
+        Style::Bad.paint("no name is updated until this is corrected")
+    };
     let last =
         status.round.as_ref().map(|round| format!(" · last run {}", format_ago(round.at, now)));
-    let headline = summary(status, now) + &last.unwrap_or_default();
-    let mut blocks = vec![Block::Text(headline)];
-    blocks.extend(problem_block(status, status.problems.clone(), now, detail));
+    blocks.push(Block::Text(state + &last.unwrap_or_default()));
+    blocks.extend(problem_block(status, problems, now, detail));
     blocks.extend(record_list(status, now));
     blocks.extend(address_notes::text::block(&status.other_addresses, detail));
 

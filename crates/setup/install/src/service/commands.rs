@@ -189,11 +189,18 @@ fn show_records(init_system: &InitSystem, output: &Output) {
             environment,
         ))));
         let arguments = configuration::service_arguments();
-        let settings = || status::configured_settings(environment, &arguments);
+
         let daemon_config = DaemonConfig::find(environment, &arguments);
         block_on(
             output.format,
-            status::run(&status::Args::default(), &state_dirs, daemon_config, settings, output),
+            status::run(
+                &status::Args::default(),
+                &state_dirs,
+                daemon_config,
+                &arguments,
+                environment,
+                output,
+            ),
         )
     };
     if let Err(problem) = with_service_rights(show) {
