@@ -7,14 +7,16 @@
 //! each check has seen. Its table is "Other addresses of a name" in `docs/reference/rules.md`.
 
 pub mod advice;
+pub mod group;
 mod jobs;
 pub mod saving;
 #[cfg(test)]
 mod tests;
 pub mod text;
 
-use crate::address_notes::advice::DeletionMethod;
+use crate::address_notes::advice::{DeletionMethod, RemovedRecords};
 use crate::event::ExistingValues;
+use crate::words;
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::name::DomainName;
@@ -23,6 +25,7 @@ use dynflare_core::saved_state::{SavedRrSetState, SavedState, SeenAddresses};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_provider::update_url;
 use itertools::Itertools as _;
+pub use jobs::may_have_other_job;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,6 +47,12 @@ pub struct AddressNote {
     pub written: Option<u64>,
     /// How to delete them, and how to keep them.
     pub hint: String,
+    /// Whether the configuration still has another record of a removed record's name.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub name_configured: bool,
+    /// What the page says about a removed record next to its button.
+    #[serde(skip)]
+    pub page_advice: String,
 }
 
 /// Why Dynflare does not update a value.
@@ -88,12 +97,7 @@ pub fn find(
             }
         }
         // If both apply to a record, this note is the more exact one.
-        for (key, entry) in configured.removed_records() {
-            let note = configured.removed_note(key, entry, looked_up.get(key));
-            if !note.values.is_empty() {
-                notes.insert(key.clone(), note);
-            }
-        }
+        notes.extend(configured.removed_notes(looked_up));
     }
 
     let mut notes: Vec<AddressNote> = notes.into_values().collect();
@@ -119,7 +123,22 @@ fn seen_note(key: &AccountRrSetKey, seen: &SeenAddresses) -> AddressNote {
         proxied: seen.is_proxied,
         written: None,
         hint: seen.hint.clone(),
+        name_configured: false,
+        page_advice: String::new(),
     }
+}
+
+/// The saved values are only a memory, so those that a lookup has not found are left out.
+fn remaining_values(
+    key: &AccountRrSetKey,
+    entry: &SavedRrSetState,
+    looked_up: &LookedUpRecords,
+) -> Vec<String> {
+    let mut values = entry.published.clone();
+    if let Some(found) = looked_up.get(key) {
+        values.retain(|value| contains_content(key.key.rtype, &found.values, value));
+    }
+    values
 }
 
 /// The record of the other family of the same name. `None` for other types than A and AAAA.
@@ -230,35 +249,55 @@ impl<'a> ConfiguredKeys<'a> {
         })
     }
 
-    /// The saved values are only a memory, so those that were not `found` are left out.
-    fn removed_note(
-        &self,
-        key: &AccountRrSetKey,
-        entry: &SavedRrSetState,
-        found: Option<&ExistingValues>,
-    ) -> AddressNote {
-        let mut values = entry.published.clone();
-        if let Some(found) = found {
-            values.retain(|value| contains_content(key.key.rtype, &found.values, value));
-        }
+    /// The notes about these records. Both families of a name share one hint.
+    fn removed_notes(&self, looked_up: &LookedUpRecords) -> Vec<(AccountRrSetKey, AddressNote)> {
+        let existing = self
+            .removed_records()
+            .filter(|(key, entry)| !remaining_values(key, entry, looked_up).is_empty());
+        let groups = words::group(existing.map(|(key, entry)| {
+            ((&key.account, &key.key.name, key.key.rtype.is_address()), (key, entry))
+        }));
+        let configured_names: BTreeSet<_> = self.listed.iter().map(|key| &key.name).collect();
 
-        let is_write_only = entry.sent.is_some();
-        let method = if is_write_only {
+        let mut notes = Vec::new();
+        for ((_, name, _), records) in groups {
+            let (first, first_entry) = records[0];
+            let types = records.iter().map(|(key, _)| key.key.rtype.as_str());
+            let removed = RemovedRecords {
+                selector: group::selector(name.as_str(), types),
+                deletion: self.deletion_method(first, first_entry),
+                may_have_other_job: records
+                    .iter()
+                    .any(|(key, _)| may_have_other_job(key, self.state, self.settings)),
+            };
+
+            for (key, entry) in records {
+                let note = AddressNote {
+                    record: key.into(),
+                    kind: AddressNoteKind::Removed,
+                    values: remaining_values(key, entry, looked_up),
+                    proxied: self.is_name_proxied(key),
+                    // The state also has a time for a record that was correct from the start.
+                    written: entry
+                        .written
+                        .filter(|_| entry.sent.is_some() || !entry.changes.is_empty()),
+                    hint: removed.hint(self.settings),
+                    name_configured: configured_names.contains(name),
+                    page_advice: removed.page_advice(),
+                };
+                notes.push((key.clone(), note));
+            }
+        }
+        notes
+    }
+
+    fn deletion_method(&self, key: &AccountRrSetKey, entry: &SavedRrSetState) -> DeletionMethod {
+        if entry.sent.is_some() {
             self.write_only_deletion(key)
         } else if self.accounts.contains(key.account.as_str()) {
             DeletionMethod::Command
         } else {
             DeletionMethod::ByHand
-        };
-
-        AddressNote {
-            record: key.into(),
-            kind: AddressNoteKind::Removed,
-            values,
-            proxied: self.is_name_proxied(key),
-            // The state also has a time for a record that was correct from the start.
-            written: entry.written.filter(|_| is_write_only || !entry.changes.is_empty()),
-            hint: advice::for_removed_record(&key.key, method, self.settings),
         }
     }
 
@@ -300,6 +339,8 @@ impl<'a> ConfiguredKeys<'a> {
             proxied: found.is_proxied || self.is_name_proxied(key),
             written: None,
             hint: advice::for_missing_family(configured, key.key.rtype, self.settings),
+            name_configured: false,
+            page_advice: String::new(),
         }
     }
 

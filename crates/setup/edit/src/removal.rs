@@ -16,6 +16,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::suggest::quoted_list;
+use dynflare_report::address_notes::may_have_other_job;
 use dynflare_round_setup as round_setup;
 use itertools::Itertools as _;
 use std::cell::LazyCell;
@@ -56,7 +57,7 @@ pub fn remove(
     let selection = select(words, &edit.draft, &settings)?;
 
     remove_leftovers(&mut edit, &selection.leftovers, kind)?;
-    note_leftovers(&mut edit, &selection.leftover_labels, kind);
+    note_leftovers(&mut edit, &selection, kind, &settings);
     remove_entries(&mut edit, &selection.entries, kind)?;
     if kind == RemovalKind::KeepRecords && !selection.labels.is_empty() {
         let names = list_names(&selection.labels);
@@ -184,7 +185,13 @@ fn remove_leftovers(
 
 /// Says that the task does not stop the updates of these names. The user may have meant another
 /// configuration with the same state.
-fn note_leftovers(edit: &mut PreparedEdit, labels: &[String], kind: RemovalKind) {
+fn note_leftovers(
+    edit: &mut PreparedEdit,
+    selection: &Selection<'_>,
+    kind: RemovalKind,
+    settings: &Settings,
+) {
+    let labels = selection.leftover_labels.as_slice();
     let (verb, pronoun) = match labels {
         [] => return,
         [_] => ("was", "it"),
@@ -195,15 +202,19 @@ fn note_leftovers(edit: &mut PreparedEdit, labels: &[String], kind: RemovalKind)
         Some(path) if !edit.draft.is_for_browser => format!(" ({})", path.display()),
         Some(_) | None => String::new(),
     };
-    let records = match kind {
-        RemovalKind::DeleteRecords => "",
-        RemovalKind::KeepRecords => "the DNS records stay, and ",
-    };
 
-    edit.note(format!(
-        "{} {verb} not in this configuration{place}; {records}another job may update {pronoun}",
-        list_names(labels)
-    ));
+    let mut clauses =
+        vec![format!("{} {verb} not in this configuration{place}", list_names(labels))];
+    if kind == RemovalKind::KeepRecords {
+        clauses.push("the DNS records stay".to_owned());
+    }
+
+    let state = round_setup::read_saved_state(settings).saved_state;
+    let mut written = selection.leftovers.iter().filter(|key| state.published(key).is_some());
+    if written.any(|key| may_have_other_job(key, &state, settings)) {
+        clauses.push(format!("another job may update {pronoun}"));
+    }
+    edit.note(clauses.join("; "));
 }
 
 /// Removes the selected records of these entries. An entry with another type stays.

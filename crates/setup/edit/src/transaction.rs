@@ -37,6 +37,7 @@ use dynflare_engine::round::{Interrupt, RoundMode};
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
+use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::block::Block;
 use dynflare_round_setup as round_setup;
 use std::sync::Arc;
@@ -256,7 +257,7 @@ impl<'t> Transaction<'t> {
             &self.events,
             &self.state.lock(),
         ));
-        for note in edit.address_notes(&self.events, &self.settings) {
+        for note in NoteGroup::all(&edit.address_notes(&self.events, &self.settings)) {
             self.result.note(note.sentence());
         }
 

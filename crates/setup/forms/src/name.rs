@@ -5,7 +5,7 @@ use crate::form::FormData;
 use crate::layout::{FormField, FormPage, redirect};
 use crate::page_task::PageTask;
 use crate::reach;
-use dynflare_config::RecordSettings;
+use dynflare_config::{RecordSelector, RecordSettings};
 use dynflare_core::record_notation::split_options;
 use dynflare_daemon::page::{PageBody, PageRoute, hidden, name_address, name_page};
 use dynflare_edit::draft::ConfigDraft;
@@ -265,6 +265,24 @@ pub(super) fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, Ed
     let confirmation =
         if return_address == own_page { capitalize(&result) } else { edit.summary.to_string() };
     Ok(PageTask { confirmation, ..PageTask::new(edit, return_address) })
+}
+
+/// Ends the note about records that have left the configuration.
+pub(super) fn dismiss_note(draft: ConfigDraft, page: &FormPage) -> Result<PageTask, EditError> {
+    let word = page.form.text("dismiss");
+    let selector = RecordSelector::parse(word);
+    let name = &selector.name;
+
+    // The page with the button can be older than the configuration.
+    if draft.settings_without_secrets()?.all_records().any(|record| selector.selects(record)) {
+        let cause = format!("{name} is in the configuration again");
+        return Err(EditError::usage("cannot dismiss the note", &cause, None));
+    }
+
+    let mut edit = removal::remove(draft, &[word.to_owned()], RemovalKind::KeepRecords)?;
+    edit.notes.clear();
+    let confirmation = format!("Dismissed the note about {name}; DNS was not changed");
+    Ok(PageTask { confirmation, ..PageTask::new(edit, PageRoute::Home.address()) })
 }
 
 /// The effect of an option, as a clause.

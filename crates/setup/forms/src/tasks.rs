@@ -141,6 +141,9 @@ impl TaskPages {
             PageRoute::Add => return self.add_names(&draft, page).await,
             PageRoute::Confirm => return self.confirm(page).await,
             PageRoute::Reach => return reach::answer(&draft, page).await,
+            PageRoute::Name if page.is_submitted && page.form.has("dismiss") => {
+                return self.review(name::dismiss_note(draft, page)?, page).await;
+            }
             PageRoute::Name => name::render,
             PageRoute::Accounts => accounts::render,
             // Of the `ROUTES`, only the notifications are left.

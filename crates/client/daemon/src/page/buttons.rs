@@ -41,6 +41,11 @@ impl PageButton {
         Self::new("Check now", PageRoute::Check, Request::Form(fields))
     }
 
+    /// Ends the note about these removed records, and leaves DNS as it is.
+    pub(super) fn dismiss_note(selector: String) -> Self {
+        Self::new("Dismiss this note", PageRoute::Name, Request::Form(vec![("dismiss", selector)]))
+    }
+
     /// Runs the checks of `dynflare doctor`.
     pub fn doctor() -> Self {
         Self::new("Look for problems", PageRoute::Doctor, Request::Form(Vec::new()))
@@ -115,6 +120,11 @@ impl PageFrame {
                 }
             }
         }
+    }
+
+    /// A row with one button that the user need not press.
+    pub(super) fn secondary_button(&self, button: &PageButton) -> Markup {
+        html! { div.buttons { (self.button(button, false)) } }
     }
 
     fn button(&self, PageButton { label, route, request }: &PageButton, is_first: bool) -> Markup {

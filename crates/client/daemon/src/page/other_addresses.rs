@@ -1,14 +1,16 @@
 //! The addresses that visitors may get besides those that Dynflare updates. They may be wanted, so
 //! they do not look like problems.
 
+use crate::page::buttons::PageButton;
 use crate::page::{PageContent, paragraph, section};
-use dynflare_report::address_notes::AddressNote;
+use dynflare_report::address_notes::AddressNoteKind;
+use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::address_notes::text::MAX_EXPLAINED;
 use maud::{Markup, html};
 
 /// The section with all notes, or an empty element in its place.
 pub(super) fn render_other_addresses(page: PageContent<'_>) -> Markup {
-    let notes = &page.status.other_addresses;
+    let notes = NoteGroup::all(&page.status.other_addresses);
     if notes.is_empty() {
         return html! { div #other-addresses {} };
     }
@@ -16,17 +18,32 @@ pub(super) fn render_other_addresses(page: PageContent<'_>) -> Markup {
     let is_folded = notes.len() > MAX_EXPLAINED + 1;
     let (visible, folded) = notes.split_at(if is_folded { MAX_EXPLAINED } else { notes.len() });
     let content = html! {
-        @for note in visible { (render_note(note)) }
+        @for note in visible { (render_note(note, page)) }
         @if is_folded {
             details #further-addresses {
-                summary { (folded.len()) " more records" }
-                @for note in folded { (render_note(note)) }
+                summary { (folded.len()) " more notes" }
+                @for note in folded { (render_note(note, page)) }
             }
         }
     };
-    section("other-addresses", "Other addresses", &content)
+    let title = if notes.iter().all(is_removed) { "No longer updated" } else { "Other addresses" };
+    section("other-addresses", title, &content)
 }
 
-fn render_note(note: &AddressNote) -> Markup {
-    html! { article.card.panel { (paragraph(&note.message())) (paragraph(&note.hint)) } }
+fn is_removed(note: &NoteGroup<'_>) -> bool {
+    note.first().kind == AddressNoteKind::Removed
+}
+
+fn render_note(note: &NoteGroup<'_>, page: PageContent<'_>) -> Markup {
+    html! {
+        article.card.panel {
+            (paragraph(&note.message()))
+            @if is_removed(note) && page.frame.is_for_owner() {
+                (paragraph(&note.first().page_advice))
+                (page.frame.secondary_button(&PageButton::dismiss_note(note.selector())))
+            } @else {
+                (paragraph(&note.first().hint))
+            }
+        }
+    }
 }

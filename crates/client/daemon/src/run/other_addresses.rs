@@ -2,6 +2,7 @@
 
 use crate::run::Daemon;
 use dynflare_messages::record::RecordIdentity;
+use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::address_notes::{self, LookedUpRecords, saving};
 use dynflare_report::event::LogEvent;
 use std::collections::BTreeMap;
@@ -26,14 +27,18 @@ impl Daemon {
     pub(super) fn report_other_addresses(&mut self) {
         self.find_other_addresses();
 
-        let mut events = Vec::new();
+        let mut new_notes = Vec::new();
         for note in &self.recorder.daemon.other_addresses {
             let logged = self.logged_addresses.entry(note.record.clone()).or_default();
             if note.values.iter().any(|value| !logged.contains(value)) {
                 logged.clone_from(&note.values);
-                events.push(LogEvent::Notice(note.sentence()));
+                new_notes.push(note);
             }
         }
+
+        let groups = NoteGroup::all(new_notes);
+        let events: Vec<_> =
+            groups.iter().map(|group| LogEvent::Notice(group.sentence())).collect();
         self.log_events(&events);
     }
 

@@ -3,13 +3,16 @@
 use dynflare_config::record::complete_notation;
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::desired::{OwnerMark, Ownership};
-use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_core::record::RecordType;
 use dynflare_core::record_notation::split_options;
 use dynflare_messages::shell::{CommandReader, quote};
 use itertools::Itertools;
 
 const DELETE: &str = "delete it at the provider";
 const IGNORE: &str = "if you need it, ignore this note";
+const UNNOTICED: &str = "Dynflare cannot see the deletion in DNS, so an update may undo it";
+const ADD_AGAIN: &str =
+    "add it again, because at this provider, each update restores a deleted A record";
 const OTHER_FAMILY_URL: &str = "https://github.com/dynflare/dynflare/blob/main/docs/reference/rules.md#the-other-family-at-write-only-providers";
 
 /// The marks for an address of another machine. This instance can only have one of them itself.
@@ -44,33 +47,54 @@ pub(super) enum DeletionMethod {
     Impossible,
 }
 
-/// The hint for such a record.
-pub(super) fn for_removed_record(
-    key: &RrSetKey,
-    method: DeletionMethod,
-    settings: &Settings,
-) -> String {
-    let (name, rtype) = (key.name.as_str(), key.rtype.as_str());
-    let keep = format!("to keep it, {}", remove_step(name, rtype, "--keep-records", settings));
-    let delete = remove_step(name, rtype, "--delete-records", settings);
-
-    let steps = match method {
-        DeletionMethod::Command => format!("{delete}; {keep}"),
-        DeletionMethod::ByHand => format!("{DELETE}; afterwards, or {keep}"),
-        DeletionMethod::ByHandUnnoticed => format!(
-            "{DELETE}; afterwards, or {keep}; Dynflare cannot see the deletion in DNS, so an update \
-             may undo it: see {OTHER_FAMILY_URL}"
-        ),
-        DeletionMethod::Impossible => format!(
-            "add it again, because at this provider, each update restores a deleted A record; {keep}"
-        ),
-    };
-    format!("unless another job updates it, {steps}")
+/// Such records of one name.
+pub(super) struct RemovedRecords {
+    /// The name with their types.
+    pub(super) selector: String,
+    pub(super) deletion: DeletionMethod,
+    pub(super) may_have_other_job: bool,
 }
 
-/// The step for such a record. `option` decides about its values.
-pub fn remove_step(name: &str, rtype: &str, option: &str, settings: &Settings) -> String {
-    command_step(&format!("remove {} {option}", quote(&format!("{name}:{rtype}"))), settings)
+impl RemovedRecords {
+    pub(super) fn hint(&self, settings: &Settings) -> String {
+        let keep =
+            format!("to keep it, {}", remove_step(&self.selector, "--keep-records", settings));
+        let delete = remove_step(&self.selector, "--delete-records", settings);
+
+        self.with_condition(match self.deletion {
+            DeletionMethod::Command => format!("{delete}; {keep}"),
+            DeletionMethod::ByHand => format!("{DELETE}; afterwards, or {keep}"),
+            DeletionMethod::ByHandUnnoticed => {
+                format!("{DELETE}; afterwards, or {keep}; {UNNOTICED}: see {OTHER_FAMILY_URL}")
+            }
+            DeletionMethod::Impossible => format!("{ADD_AGAIN}; {keep}"),
+        })
+    }
+
+    /// The same without commands.
+    pub(super) fn page_advice(&self) -> String {
+        let delete = format!("{DELETE} if you no longer need it");
+        self.with_condition(match self.deletion {
+            DeletionMethod::Command | DeletionMethod::ByHand => delete,
+            DeletionMethod::ByHandUnnoticed => {
+                format!("{delete}; {UNNOTICED} ({OTHER_FAMILY_URL})")
+            }
+            DeletionMethod::Impossible => ADD_AGAIN.to_owned(),
+        })
+    }
+
+    fn with_condition(&self, steps: String) -> String {
+        if self.may_have_other_job {
+            format!("unless another job updates it, {steps}")
+        } else {
+            steps
+        }
+    }
+}
+
+/// The step for such records. `option` decides about their values.
+pub fn remove_step(selector: &str, option: &str, settings: &Settings) -> String {
+    command_step(&format!("remove {} {option}", quote(selector)), settings)
 }
 
 /// The step that runs a command with this configuration. It names the files at once, because the

@@ -5,7 +5,8 @@
 
 use dynflare_config::record::RecordDefinition;
 use dynflare_config::{Origin, RecordSettings, Settings};
-use dynflare_core::saved_state::RecordJob;
+use dynflare_core::record::AccountRrSetKey;
+use dynflare_core::saved_state::{RecordJob, SavedState};
 use std::path::Path;
 
 /// The job that has this record. `None` if an argument only selects it from the configuration.
@@ -37,4 +38,10 @@ pub(super) fn is_other(job: &RecordJob, settings: &Settings) -> bool {
     let real_path = |job: &RecordJob| Path::new(job.file.as_ref()?).canonicalize().ok();
 
     *job != own && real_path(job).is_none_or(|path| Some(path) != real_path(&own))
+}
+
+/// Whether another job may update a record that these settings lack.
+pub fn may_have_other_job(key: &AccountRrSetKey, state: &SavedState, settings: &Settings) -> bool {
+    matches!(settings.records_origin, Origin::Variable(_))
+        || state.job(key).is_none_or(|job| is_other(job, settings))
 }

@@ -1,5 +1,6 @@
 //! The words of the notes, which all reports share.
 
+use crate::address_notes::group::NoteGroup;
 use crate::address_notes::{AddressNote, AddressNoteKind};
 use crate::block::Block;
 use crate::human::DetailLevel;
@@ -13,43 +14,61 @@ use itertools::Itertools;
 pub const MAX_EXPLAINED: usize = 3;
 
 impl AddressNote {
-    /// The record with its values, and what they mean for visitors.
-    pub fn message(&self) -> String {
-        let name = &self.record.name;
-        let rtype = &self.record.rtype;
-        let values = self.values_text();
-
-        let message = match self.kind {
-            AddressNoteKind::Removed => {
-                let verb = if self.written.is_some() { "written" } else { "seen" };
-                format!(
-                    "{name} {rtype} is not in this configuration, and was last {verb} as {values}"
-                )
-            }
-            AddressNoteKind::Unmanaged => {
-                let effect = if self.proxied { PROXY_EFFECT } else { "some visitors go there" };
-                describe(name, rtype, &values, effect)
-            }
-            AddressNoteKind::Skipped | AddressNoteKind::NotConfigured => {
-                describe_other_family(name, rtype, &values, self.proxied)
-            }
-        };
-        Cleaner::default().clean(&message)
-    }
-
     /// The values, or what stands for them if the reader may not see them.
     pub fn values_text(&self) -> String {
         if self.values.is_empty() { "(hidden)".to_owned() } else { join_some(&self.values) }
     }
 
+    fn is_address(&self) -> bool {
+        matches!(self.record.rtype.parse(), Ok(RecordType::A | RecordType::Aaaa))
+    }
+}
+
+impl NoteGroup<'_> {
+    /// The records with their values, and what they mean for visitors.
+    pub fn message(&self) -> String {
+        let first = self.first();
+        let name = &first.record.name;
+        let rtype = &first.record.rtype;
+        let values = self.notes().iter().map(|note| note.values_text()).dedup().join(" and ");
+
+        let message = match first.kind {
+            AddressNoteKind::Removed => {
+                let was_written = self.notes().iter().all(|note| note.written.is_some());
+                let verb = if was_written { "written" } else { "seen" };
+                let subject = self.subject();
+                format!("{subject} is not in this configuration, and was last {verb} as {values}")
+            }
+            AddressNoteKind::Unmanaged => {
+                let effect = if first.proxied { PROXY_EFFECT } else { "some visitors go there" };
+                describe(name, rtype, &values, effect)
+            }
+            AddressNoteKind::Skipped | AddressNoteKind::NotConfigured => {
+                describe_other_family(name, rtype, &values, first.proxied)
+            }
+        };
+        Cleaner::default().clean(&message)
+    }
+
+    /// The name with the types, unless both families have left with the whole name.
+    pub fn subject(&self) -> String {
+        let first = self.first();
+        if self.notes().len() > 1 && first.is_address() && !first.name_configured {
+            return first.record.name.clone();
+        }
+
+        let types = self.notes().iter().map(|note| &note.record.rtype).join("+");
+        format!("{} {types}", first.record.name)
+    }
+
     /// The message and the hint in one line.
     pub fn sentence(&self) -> String {
-        format!("{}; {}", self.message(), self.hint)
+        format!("{}; {}", self.message(), self.first().hint)
     }
 
     /// The note for a terminal.
     pub fn problem(&self) -> Problem {
-        Problem::note(self.message()).with_hint(Cleaner::default().clean(&self.hint))
+        Problem::note(self.message()).with_hint(Cleaner::default().clean(&self.first().hint))
     }
 }
 
@@ -71,28 +90,53 @@ fn describe(name: &str, rtype: &str, values: &str, effect: &str) -> String {
     format!("{name} also has the {rtype} record {values}, which Dynflare does not update; {effect}")
 }
 
-/// Adds to a headline how many names have notes about A or AAAA records.
+/// Adds to a headline how many names have other addresses, and what is no longer updated.
 pub fn with_count(headline: &str, notes: &[AddressNote]) -> String {
-    let is_address = |note: &&AddressNote| {
-        matches!(note.record.rtype.parse(), Ok(RecordType::A | RecordType::Aaaa))
-    };
+    let (removed, mut others): (Vec<_>, Vec<_>) =
+        notes.iter().partition(|note| note.kind == AddressNoteKind::Removed);
+    others.retain(|note| note.is_address());
 
-    match notes.iter().filter(is_address).map(|note| &note.record.name).unique().count() {
-        0 => headline.to_owned(),
-        1 => format!("{headline}; 1 name has other addresses"),
-        names => format!("{headline}; {names} names have other addresses"),
+    let mut clauses = vec![headline.to_owned()];
+    match count_names(&others) {
+        0 => {}
+        1 => clauses.push("1 name has other addresses".to_owned()),
+        names => clauses.push(format!("{names} names have other addresses")),
     }
+    clauses.extend(removed_clause(&removed));
+    clauses.join("; ")
+}
+
+fn removed_clause(removed: &[&AddressNote]) -> Option<String> {
+    let (records, whole_names): (Vec<&AddressNote>, Vec<_>) =
+        removed.iter().partition(|note| note.name_configured);
+    let names = count_names(&whole_names);
+
+    let subject = match (names, records.len()) {
+        (0, 0) => return None,
+        (names, 0) => pluralize(names, "name"),
+        (0, records) => pluralize(records, "record"),
+        (names, records) => {
+            format!("{} and {}", pluralize(names, "name"), pluralize(records, "record"))
+        }
+    };
+    let verb = if names + records.len() == 1 { "is" } else { "are" };
+    Some(format!("{subject} {verb} no longer updated"))
+}
+
+fn count_names(notes: &[&AddressNote]) -> usize {
+    notes.iter().map(|note| &note.record.name).unique().count()
 }
 
 /// The notes for a terminal. Without `-v`, the first ones stand for all.
 pub(crate) fn problems(notes: &[AddressNote], detail: DetailLevel) -> Vec<Problem> {
+    let notes = NoteGroup::all(notes);
     // A single further note takes little more room than its number.
     let is_shortened = detail < DetailLevel::Verbose && notes.len() > MAX_EXPLAINED + 1;
     let (shown, hidden) = notes.split_at(if is_shortened { MAX_EXPLAINED } else { notes.len() });
 
-    let mut problems = shown.iter().map(AddressNote::problem).collect_vec();
+    let mut problems = shown.iter().map(NoteGroup::problem).collect_vec();
     if !hidden.is_empty() {
-        let count = pluralize(hidden.len(), "more record");
+        let count = pluralize(hidden.iter().flat_map(NoteGroup::notes).count(), "more record");
         problems.push(Problem::note(format!("{count} have notes; `-v` shows all")));
     }
     problems

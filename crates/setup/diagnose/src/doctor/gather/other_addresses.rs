@@ -9,7 +9,7 @@ use dynflare_edit::name_answer::read_from_dns;
 use dynflare_edit::{lookup, unconfigured};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
-use dynflare_messages::record::RecordIdentity;
+use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::address_notes::text::describe_other_family;
 use dynflare_report::address_notes::{
     self, AddressNote, AddressNoteKind, LookedUpRecords, advice, saving,
@@ -41,8 +41,9 @@ pub(super) async fn check(
 
     let notes = address_notes::find(&state, Some(settings), &looked_up);
     let warned: BTreeSet<_> = skipped.iter().map(|(_, event)| event.identity()).collect();
-    for note in notes.iter().filter(|note| !warned.contains(&note.record)) {
-        let finding = Finding::prominent_note(Record, cleaner.clean(&note.message()));
+    for group in NoteGroup::all(notes.iter().filter(|note| !warned.contains(&note.record))) {
+        let note = group.first();
+        let finding = Finding::prominent_note(Record, cleaner.clean(&group.message()));
         let mut hint = note.hint.clone();
         if note.kind == AddressNoteKind::NotConfigured {
             hint.push_str(deletion_remark(&note.record.account, settings, adapters));
@@ -103,17 +104,18 @@ fn outdated_notes(
     current: &[AddressNote],
     settings: &Settings,
 ) -> Vec<Finding> {
-    let removed_records = |notes: &[AddressNote]| -> BTreeSet<RecordIdentity> {
-        let removed = notes.iter().filter(|note| note.kind == AddressNoteKind::Removed);
-        removed.map(|note| note.record.clone()).collect()
-    };
+    let is_removed = |note: &&AddressNote| note.kind == AddressNoteKind::Removed;
+    let existing: BTreeSet<_> =
+        current.iter().filter(is_removed).map(|note| &note.record).collect();
+    let gone = remembered.iter().filter(is_removed).filter(|note| !existing.contains(&note.record));
 
     let mut findings = Vec::new();
-    for record in &removed_records(remembered) - &removed_records(current) {
-        let message = format!("{record} no longer has the value that Dynflare last wrote");
-        let remove = advice::remove_step(&record.name, &record.rtype, "--keep-records", settings);
-        let hint = format!("to take it out of the status, {remove}");
-        findings.push(Finding::note(Record, message).hint(hint));
+    for group in NoteGroup::all(gone) {
+        let message =
+            format!("{} no longer has the value that Dynflare last wrote", group.subject());
+        let remove = advice::remove_step(&group.selector(), "--keep-records", settings);
+        let hint = format!("to end the note about it, {remove}");
+        findings.push(Finding::prominent_note(Record, message).hint(hint));
     }
     findings
 }
