@@ -133,7 +133,11 @@ impl VisitorPath {
             Some((name, outcome)) => {
                 format!("{}: {}", name.consequence(outcome), outcome.message)
             }
-            None if !self.is_tested() => format!("not tested: {}", self.outcomes[0].message),
+            None if !self.is_tested()
+                || self.outcomes[0].relevance == LinkRelevance::AllVisitors =>
+            {
+                format!("not tested: {}", self.outcomes[0].message)
+            }
             None if untested.is_empty() => "visitors can connect".to_owned(),
             None => format!("no fault was found; not tested: {}", untested.join(", ")),
         }

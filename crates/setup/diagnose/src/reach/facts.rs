@@ -17,7 +17,9 @@ pub(super) struct VisitorFacts {
     pub(super) key: RrSetKey,
     /// Its settings, if it is in the configuration.
     pub(super) record: Option<RecordSettings>,
-    /// Otherwise, the configured name that the user may have meant.
+    /// The name of the configured record that answers for the other family.
+    pub(super) other_family_name: Option<String>,
+    /// The configured name that the user may have meant.
     pub(super) similar_name: Option<String>,
     /// The addresses at each name server that has answered.
     pub(super) published: Vec<Vec<IpAddr>>,

@@ -94,11 +94,14 @@ impl Survey<'_> {
         let (published, expected) =
             tokio::join!(self.confirmer.look_up_addresses(&key, deadline), detection);
 
+        let other_key = RrSetKey { name: key.name.clone(), rtype: family.other().into() };
+        let other_family = find_record(self.settings, &other_key);
         let similar_name = find_similar_name(self.settings, key.name.as_str());
         VisitorFacts {
             family,
             key,
             record: record.cloned(),
+            other_family_name: other_family.map(|record| record.name().to_string()),
             similar_name,
             published,
             resolved,

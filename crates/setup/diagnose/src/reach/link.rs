@@ -41,7 +41,7 @@ impl VisitorLink {
     pub fn consequence(self, outcome: &LinkOutcome) -> &'static str {
         match self {
             _ if outcome.relevance == LinkRelevance::AllVisitors => {
-                "visitors probably cannot connect"
+                "visitors may be unable to connect"
             }
             Self::Record | Self::Resolver => "the name does not lead here",
             Self::Listener => "visitors cannot connect",
@@ -82,7 +82,7 @@ pub(super) enum LinkRelevance {
     Unused,
     /// The visitors who use this link.
     OwnVisitors,
-    /// The likely cause also stops those who use another link.
+    /// The cause may stop all visitors, but this machine cannot tell.
     AllVisitors,
 }
 

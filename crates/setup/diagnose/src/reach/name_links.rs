@@ -32,6 +32,14 @@ fn judge_record(facts: &VisitorFacts) -> LinkOutcome {
         return LinkOutcome::not_tested(format!("no name server of {name} has answered"))
             .with_hint(network_hint());
     };
+    if facts.is_proxied() && facts.record.is_none() && facts.other_family_name.is_none() {
+        let message =
+            format!("Dynflare does not update {name}, and Cloudflare's proxy hides its address");
+        let fix = "add the name, unless a tunnel or another client keeps it up to date";
+        return LinkOutcome::not_tested(message)
+            .with_hint(with_add_command(fix, facts))
+            .concerning(LinkRelevance::AllVisitors);
+    }
     if facts.is_proxied() {
         return LinkOutcome::not_tested(
             "the name servers return Cloudflare's proxy, which hides your address",
@@ -96,19 +104,28 @@ fn record_fix(facts: &VisitorFacts) -> Hint {
                 .into()
         }
         None => {
-            let RrSetKey { name, rtype } = &facts.key;
-            let question =
-                facts.similar_name.as_ref().map(|similar| format!("did you mean `{similar}`? "));
-            let advice = format!(
-                "{}Dynflare does not update this {rtype} record",
-                question.unwrap_or_default()
-            );
-            Hint::from(advice).and_command(
-                format!("run `dynflare add {name}`"),
-                HintAction::AddName(name.to_string()),
-            )
+            let advice = format!("Dynflare does not update this {} record", facts.key.rtype);
+            let Some(name) = &facts.other_family_name else {
+                return with_add_command(&advice, facts);
+            };
+
+            let command = format!("run `dynflare set {} type=A+AAAA`", quote(name));
+            Hint::from(advice)
+                .and_command(command, HintAction::set(name, "type", "A+AAAA"))
+                .and("if you do not need it, delete it at the provider")
         }
     }
+}
+
+/// Completes the advice about a name that is not configured.
+fn with_add_command(advice: &str, facts: &VisitorFacts) -> Hint {
+    let name = facts.key.name.as_str();
+    let question = facts.similar_name.as_ref().map(|similar| format!("did you mean `{similar}`?"));
+
+    Hint::from(question.unwrap_or_default()).and(advice).and_command(
+        format!("run `dynflare add {}`", quote(name)),
+        HintAction::AddName(name.to_owned()),
+    )
 }
 
 fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
@@ -147,7 +164,8 @@ fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
         return LinkOutcome::ok(returned);
     }
 
-    let time = format_duration(answer.ttl.into());
+    // A resolver rounds the remaining time down.
+    let time = format_duration(answer.ttl.max(1).into());
     let fix = if answer.addresses.is_empty() {
         format!(
             "wait {time}; if that does not help, exempt the name from your router's DNS rebind \

@@ -20,14 +20,14 @@ pub(super) fn judge(
     port: &PortFacts,
 ) -> [LinkOutcome; 4] {
     [
-        judge_connection(port),
+        judge_connection(target, port),
         judge_listener(target, port),
         judge_outside(target, facts, port),
         judge_inside(target, facts, port),
     ]
 }
 
-fn judge_connection(port: &PortFacts) -> LinkOutcome {
+fn judge_connection(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
     let address = port.address;
     if port.is_private {
         return LinkOutcome::not_tested(format!(
@@ -49,6 +49,10 @@ fn judge_connection(port: &PortFacts) -> LinkOutcome {
                 "the port answers at {address} from inside, although the router does not have this \
                  address"
             ))
+        }
+        // A UDP app can be silent although both routers forward its port.
+        Some((nat, _)) if nat.is_obstructed() && target.protocol == PortProtocol::Udp => {
+            LinkOutcome::not_tested(nat.description()).with_hint(nat.advice().unwrap_or_default())
         }
         Some((nat, _)) if nat.is_obstructed() => {
             LinkOutcome::broken(nat.description(), nat.advice().unwrap_or_default())
@@ -267,12 +271,18 @@ fn may_lack_forwarding(port: &PortFacts) -> bool {
 
 fn missing_forwarding(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
     let device = port.device;
-    let message =
-        format!("your router probably does not forward {} to {}", target.port_text(), device.ip());
+    let message = format!(
+        "your router does not forward {} to {}, or has no NAT loopback",
+        target.port_text(),
+        device.ip()
+    );
     let test = format!("test {}:{} on your phone over mobile data", target.name, target.port);
-    let fix = Hint::from(format!("add this port forwarding in the router, and {test}"))
-        .with_detail(format!("if the name then only fails at home, use {device} there"))
-        .with_detail("if the phone cannot connect, allow the port in this machine's firewall");
+    let fix = Hint::from(test)
+        .and("if that fails, add this port forwarding in the router")
+        .and(format!("if it works, only NAT loopback is missing, so use {device} at home"))
+        .with_detail(
+            "if the phone still cannot connect, allow the port in this machine's firewall",
+        );
 
     // Unless the router has confirmed its public address, a forwarding may be useless.
     let has_public_address =
