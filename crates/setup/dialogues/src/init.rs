@@ -359,6 +359,7 @@ fn add_options(arguments: &Args) -> Result<AddOptions, EditError> {
         base_url: arguments.base_url.clone(),
         types: types.map_err(|reason| EditError::in_argument("--type", &reason))?,
         accepts_untested: true,
+        notes_unlisted_names: true,
         ..AddOptions::default()
     })
 }

@@ -19,14 +19,17 @@ use crate::options::{self, OptionRequest};
 use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
 use crate::summary::TaskSummary;
+use crate::unlisted_names::UnlistedNames;
 use crate::{EditError, write_test};
 use account_search::AccountSearch;
 use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;
+use dynflare_messages::hint::Hint;
 use dynflare_net::suggest::quoted_list;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
+use futures_util::future::try_join;
 use itertools::Itertools as _;
 pub use missing_account::{AccountRefusal, MissingAccount, similar_name, suggest_provider};
 use new_entry::{NewEntry, SortedRequests, sort_requests};
@@ -62,6 +65,8 @@ pub struct AddOptions {
     pub accepts_untested: bool,
     /// Whether a new account must show now that it can write, because the task updates no records.
     pub tests_writing: bool,
+    /// Whether a note names the other records of the zones that have the same address.
+    pub notes_unlisted_names: bool,
     /// Whether the names leave the account that they have.
     pub moves_names: bool,
 }
@@ -113,7 +118,7 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Prepare
     options::change(&mut edit, &existing, RemovalKind::DeleteRecords)?;
     note_other_accounts(&mut edit, &before);
 
-    if !has_automatic_types && !options.tests_writing {
+    if !has_automatic_types && !options.tests_writing && !options.notes_unlisted_names {
         return Ok(edit);
     }
 
@@ -121,9 +126,24 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Prepare
     let events = edit.plan_round(&settings).await?;
     edit.planned = Some(events.clone());
 
-    if options.tests_writing {
-        Box::pin(test_new_account(&mut edit, &events, &settings)).await?;
-    }
+    let state = edit.saved_state()?;
+    let adapters = edit.draft.adapters.clone();
+    let test = async {
+        if options.tests_writing {
+            test_new_account(&mut edit, &events, &settings).await
+        } else {
+            Ok(())
+        }
+    };
+    let search = async {
+        if !options.notes_unlisted_names {
+            return Ok(None);
+        }
+        Ok(UnlistedNames::find(&events, &settings, &state, &adapters).await)
+    };
+    let ((), unlisted) = Box::pin(try_join(test, search)).await?;
+    edit.note_all(unlisted.map(|names| Hint::from(names.message()).and(names.hint(&settings))));
+
     if let Some(nat_check) = nat_check {
         edit.note_all(Box::pin(nat_check.warning(&events)).await);
     }

@@ -44,6 +44,7 @@ pub mod signals;
 mod summary;
 pub mod transaction;
 pub mod unconfigured;
+pub mod unlisted_names;
 mod write_test;
 
 use dynflare_command::exit::Exit;

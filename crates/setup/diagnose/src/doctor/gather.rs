@@ -13,6 +13,7 @@ use crate::findings::{Finding, clock, files, last_run, offline, other_clients, r
 use dynflare_command::notification_targets;
 use dynflare_config::{Diagnostic, Settings};
 use dynflare_daemon::discovery;
+use dynflare_edit::unlisted_names::UnlistedNames;
 use dynflare_engine::state_file::LoadedState;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
@@ -109,12 +110,19 @@ async fn check_with_accounts(
     findings.extend(last_run::judge_outdated(&events, &saved_state));
     findings.extend(record::judge(&events, cleaner));
 
-    let (other_addresses, resolution) = tokio::join!(
-        other_addresses::check(settings, saved_state, &events, &adapters, cleaner),
+    let (other_addresses, unlisted, resolution) = tokio::join!(
+        other_addresses::check(settings, saved_state.clone(), &events, &adapters, cleaner),
+        UnlistedNames::find(&events, settings, &saved_state, &adapters),
         resolution::check_resolution(settings, &events, network),
     );
     adapters.close().await;
     findings.extend(other_addresses);
+    if let Some(names) = unlisted {
+        let hint = names.hint(settings).with_detail(
+            "to end this note, write `dynflare:other` into the comment of each record",
+        );
+        findings.push(Finding::prominent_note(Record, names.message()).hint(hint));
+    }
     findings.extend(resolution);
 
     if let Some(warning) = warning {
