@@ -201,4 +201,23 @@ mod tests {
             assert!(!error.contains("s3cret"), "{error}");
         }
     }
+
+    #[test]
+    fn on_selects_the_events_unless_it_is_unknown_or_belongs_to_the_service() {
+        let table = |url| notification_tables(url).expect(url).remove(0);
+
+        let selected = table("ntfy://alerts?on=failing,Recovered&on=refused");
+        assert!(selected.toml.contains("\non = [\"failing\", \"recovered\", \"refused\"]\n"));
+        assert!(selected.remarks.is_empty(), "{selected:?}");
+
+        let mistyped = table("ntfy://alerts?on=changed,failng");
+        assert!(!mistyped.toml.contains("\non ="));
+        assert!(mistyped.remarks[0].contains("unknown event, so all are sent"), "{mistyped:?}");
+
+        for url in ["generic+https://example.org/a?on=failing", "https://hc-ping.com/a?on=failing"]
+        {
+            let passed = table(url).toml;
+            assert!(passed.contains("/a?on=failing") && !passed.contains("\non ="), "{passed}");
+        }
+    }
 }

@@ -13,6 +13,7 @@ mod url;
 use crate::draft::ImportDraft;
 use crate::target::DraftTarget;
 use crate::tree::NamedScalar;
+use dynflare_messages::event_kind::HistoryEventKind;
 pub(crate) use messengers::EXAMPLE_TOPIC_REMARK;
 use url::NotificationUrl;
 
@@ -34,15 +35,40 @@ pub(crate) fn add(draft: &mut ImportDraft, scalar: &NamedScalar) {
         return draft.report_ignored(scalar, reason);
     };
 
+    let events = take_events(&mut url);
     for remark in url.into_remarks() {
         draft.report_changed(scalar, remark);
     }
     for mut target in targets {
+        if !events.is_empty() {
+            target = target.with_list("on", events.iter().copied());
+        }
         for entry in &mut target.entries {
             entry.place = scalar.place;
         }
         draft.add_target(scalar.place, target);
     }
+}
+
+/// The events that `on` selects, unless the conversion has passed it to the service. After a
+/// mistake, the list is empty, which selects all: the user must not miss an alarm.
+fn take_events(url: &mut NotificationUrl) -> Vec<&'static str> {
+    let mut words = Vec::new();
+    while let Some(list) = url.take(&["on"]) {
+        words.extend(url::split_list(&list.to_lowercase()));
+    }
+
+    let known = HistoryEventKind::ALL.map(HistoryEventKind::as_str);
+    if words.iter().any(|word| !known.contains(&word.as_str())) {
+        url.remarks.push(format!(
+            "the parameter `on` of the `{}://` URL has an unknown event, so all are sent; valid \
+             events are {}",
+            url.shown_scheme(),
+            known.join(", ")
+        ));
+        return Vec::new();
+    }
+    known.into_iter().filter(|event| words.iter().any(|word| word == event)).collect()
 }
 
 /// Converts a URL by the rules of its service.
