@@ -8,7 +8,7 @@
 //! comments.
 
 use crate::known_keys::KNOWN_KEYS;
-use crate::secret_detection::secret_ranges;
+use crate::secret_detection::{is_secret_instead_of_path, secret_ranges};
 use std::iter;
 use std::ops::Range;
 
@@ -36,7 +36,10 @@ pub(super) fn is_secret_table(key: &str) -> bool {
 /// Whether the text only refers to a secret. `cmd:` is not included, because a command line may
 /// contain a secret itself.
 pub(super) fn is_reference(text: &str) -> bool {
-    ["file:", "env:", "credential:"].iter().any(|kind| text.starts_with(kind))
+    match text.strip_prefix("file:") {
+        Some(path) => !is_secret_instead_of_path(path.trim()),
+        None => text.starts_with("env:") || text.starts_with("credential:"),
+    }
 }
 
 /// The ranges of `text` that must be hidden, in order. No range includes a line break, so that line

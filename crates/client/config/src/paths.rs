@@ -7,6 +7,7 @@ use crate::layers::Layers;
 use crate::origin::ConfigLocation;
 use crate::pasted;
 use crate::relative_path::{beside_config, expand_home};
+use crate::secret_detection::is_secret_instead_of_path;
 use crate::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_core::saved_state::STATE_FILE_NAME;
 use dynflare_net::error::os_error_text;
@@ -123,6 +124,7 @@ impl PathVisitor<'_> {
             // The secrets of accounts and sources that are not used are never read.
             ConfigValue::Secret(secret) => {
                 if let Some(written) = secret.expose().trim().strip_prefix("file:")
+                    && !is_secret_instead_of_path(written.trim())
                     && let Some(path) = expand_home(written.trim(), self.environment)
                 {
                     self.note_file(key, beside_config(&path, location), location);

@@ -12,6 +12,7 @@ use crate::installation::{Installation, is_root};
 use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
 use crate::pasted;
 use crate::relative_path::{beside_config, expand_home, relative_path_notice};
+use crate::secret_detection::is_secret_instead_of_path;
 use crate::value::{ConfigValue, LocatedValue};
 use dynflare_core::encoding::{UNREADABLE, decode_text};
 use dynflare_messages::container;
@@ -388,17 +389,8 @@ impl SecretReference {
             }
         };
 
-        let file = File::open(path).map_err(|error| {
-            // If there is no such file, a name without a directory may be the secret itself, so it
-            // is not shown.
-            if self.kind != SecretReferenceFormat::Path || path.components().nth(1).is_some() {
-                return to_error(error);
-            }
-            self.error("there is no file with this name").with_hint(
-                "write the path of the file, or set the variable without `_FILE` to the value \
-                 itself",
-            )
-        })?;
+        let file = File::open(path)
+            .map_err(|error| self.hidden_path_error(path).unwrap_or_else(|| to_error(error)))?;
         if is_readable_by_all(&file) {
             let message =
                 format!("every user on this machine can read {} in `{path_text}`", self.noun);
@@ -422,6 +414,22 @@ impl SecretReference {
             return Err(error.with_hint(format!("save {} in this file", self.noun)));
         }
         Ok(without_final_line_break(&text))
+    }
+
+    /// The error for a missing file whose name may be the secret itself, and is therefore not shown.
+    fn hidden_path_error(&self, path: &Path) -> Option<Diagnostic> {
+        let is_of_variable = self.kind == SecretReferenceFormat::Path;
+        let is_bare_name = is_of_variable && path.components().nth(1).is_none();
+        if path.exists() || !(is_bare_name || is_secret_instead_of_path(self.target()?.1)) {
+            return None;
+        }
+
+        let hint = if is_of_variable {
+            "write the path of the file, or set the variable without `_FILE` to the value itself"
+        } else {
+            "write the path of a file after `file:`, or the value itself without `file:`"
+        };
+        Some(self.error("there is no file with this name").with_hint(hint))
     }
 
     fn is_in_service_config(&self) -> bool {

@@ -66,6 +66,17 @@ pub(super) fn secret_like_words(text: &str) -> impl Iterator<Item = Secret> {
     random_words(text).into_iter().map(|range| Secret::new(&text[range]))
 }
 
+/// Whether the text after `file:` looks more like the secret itself than like a path. This also
+/// finds the few tokens in a hundred that do not [look random](is_random).
+pub(super) fn is_secret_instead_of_path(text: &str) -> bool {
+    let count = |is_counted: fn(&u8) -> bool| text.bytes().filter(is_counted).count();
+    let has_mixed_case = count(u8::is_ascii_uppercase).min(count(u8::is_ascii_lowercase)) >= 6;
+    let is_mixed = text.len() >= 20 && (has_mixed_case || count(u8::is_ascii_digit) >= 10);
+
+    let starts_like_path = text.starts_with(['/', '~', '.']) || text.contains('\\');
+    !starts_like_path && (is_mixed || !random_words(text).is_empty())
+}
+
 /// User and password of a URL, and its query.
 fn url_secrets(text: &str) -> Vec<Range<usize>> {
     let Some(start) = text.find("://").map(|offset| offset + 3) else { return Vec::new() };
