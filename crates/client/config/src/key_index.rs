@@ -9,7 +9,12 @@ use crate::origin::ConfigLocation;
 use crate::table::ConfigTable;
 use dynflare_net::suggest;
 use dynflare_provider::registry::FieldVisibility;
+use itertools::Itertools;
 use std::collections::BTreeMap;
+
+/// The hint for an attempt to choose the address families with a key or an option.
+pub(super) const FAMILY_HINT: &str = "remove this; to publish only IPv4, then run `dynflare set \
+                                      NAME type=A`, or use `type=AAAA` for only IPv6";
 
 /// The names of keys, by the place where they are valid.
 pub(super) struct KeyIndex {
@@ -77,6 +82,7 @@ impl KeyIndex {
         Diagnostic::error(format!("unknown {kind} `{}`", display_name(name)), location)
             .with_hint(general_hint)
             .with_suggestion(name, valid_keys.iter().copied())
+            .with_optional_hint(longer_key_hint(name, valid_keys))
             .with_optional_hint(self.setting_or_option_hint(name))
     }
 
@@ -98,6 +104,9 @@ impl KeyIndex {
         if self.settings.contains(&name) {
             return Some(format!("move `{name}` to the top of the file, below `version`"));
         }
+        if matches!(name, "ipv4" | "ipv6") {
+            return Some(FAMILY_HINT.to_owned());
+        }
         if !self.record_options.contains(&name) || self.is_account_key(name) {
             return None;
         }
@@ -108,6 +117,13 @@ impl KeyIndex {
              `records`"
         ))
     }
+}
+
+/// The hint for the end of a valid key, such as `url` for `webhook_url`.
+fn longer_key_hint(name: &str, valid_keys: &[&str]) -> Option<String> {
+    let ending = format!("_{name}");
+    let key = valid_keys.iter().filter(|key| key.ends_with(&ending)).exactly_one().ok()?;
+    Some(format!("did you mean `{key}`?"))
 }
 
 /// A key for use in messages. If it is not a plain word, it may be a secret.

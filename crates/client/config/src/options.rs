@@ -2,6 +2,7 @@
 
 use crate::diagnostic::Diagnostic;
 use crate::general::parse_cleanup_policy;
+use crate::key_index::FAMILY_HINT;
 use crate::names;
 use crate::origin::ConfigLocation;
 use crate::value::{ConfigValue, LocatedValue, TableEntry, split_list};
@@ -249,7 +250,8 @@ impl RecordOptions {
             let names = || OPTIONS.iter().map(|option| option.key);
             return Err(Diagnostic::error(format!("unknown option `{key}`"), key_location)
                 .with_hint(format!("valid options are {}", suggest::quoted_list(names())))
-                .with_suggestion(key, names()));
+                .with_suggestion(key, names())
+                .with_optional_hint(family_hint(key, key_location)));
         };
         (option.set)(self, value).map_err(|error| {
             let is_about_key = error.location.as_ref() == Some(key_location);
@@ -437,4 +439,13 @@ const REFRESH_INTERVALS: RangeInclusive<Duration> =
 /// Parses the number of seconds after which values are written again.
 pub(super) fn parse_refresh_interval(value: &LocatedValue) -> Result<u64, Diagnostic> {
     value.duration(REFRESH_INTERVALS).map(|interval| interval.as_secs())
+}
+
+/// The hint for an option that is meant to choose the address families. `set` only changes files.
+fn family_hint(key: &str, location: &ConfigLocation) -> Option<&'static str> {
+    if !matches!(key, "ipv4" | "ipv6" | "type") {
+        return None;
+    }
+    let notation = "write the type into the record, as in `PROVIDER:auto:A:home.example.org`";
+    Some(if location.file().is_some() { FAMILY_HINT } else { notation })
 }

@@ -210,9 +210,9 @@ pub(super) fn parse_record_settings(
     errors.extend(extra_options.iter().filter_map(|entry| options.read_one(entry).err()));
     let options = Arc::new(options);
 
-    // `http` is also the ID of a provider.
+    // A scheme looks like an account, and `http` is even the ID of a provider.
     let notation =
-        if text.trim().starts_with("http://") { None } else { RecordNotation::parse(text) };
+        if text_before_query.contains("://") { None } else { RecordNotation::parse(text) };
     let Some(notation) = notation else {
         errors.insert(0, format_error(text_before_query, &value.location));
         return Err(errors);
@@ -392,12 +392,14 @@ pub fn full_name(record: &str) -> String {
 
 /// The error for a text that is neither a name nor has four fields.
 fn format_error(record: &str, location: &ConfigLocation) -> Diagnostic {
+    let host_hint = host_of_url(record).map(|host| format!("write only the name: `{host}`"));
     let (message, hint) = match (record.trim(), record.split(':').count()) {
         ("", _) => ("the record is empty".to_owned(), NAME_HINT),
         (_, 1) => ("this is not a complete name".to_owned(), NAME_HINT),
-        (text, _) if text.contains("://") => {
-            ("this is a web address, not a name".to_owned(), NAME_HINT)
-        }
+        (text, _) if text.contains("://") => (
+            "this is a web address, not a name".to_owned(),
+            host_hint.as_deref().unwrap_or(NAME_HINT),
+        ),
         (text, _) if has_port(text) => {
             ("a DNS record has no port".to_owned(), "remove the colon and the port")
         }
@@ -406,6 +408,15 @@ fn format_error(record: &str, location: &ConfigLocation) -> Diagnostic {
         }
     };
     Diagnostic::error(message, &location.part(0..record.len())).with_hint(hint)
+}
+
+/// The host of a web address without a path. That of an update URL would be the provider's.
+fn host_of_url(text: &str) -> Option<DomainName> {
+    let authority = text.trim().split_once("://")?.1.trim_end_matches('/');
+    if authority.contains(['/', '@']) {
+        return None;
+    }
+    names::parse_absolute(authority.split(':').next()?).ok()
 }
 
 /// Whether a text ends like `home.example.org:8123`, or with a path after that.

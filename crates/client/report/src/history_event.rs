@@ -203,7 +203,10 @@ impl HistoryEventDetails {
                 format!("skipped after failing for {}: there is no address for it", duration(since))
             }
             Self::Config { cause } => {
-                format!("the new configuration is invalid; the previous one stays active: {cause}")
+                format!(
+                    "the new configuration is invalid; the previous one stays active until a \
+                 restart: {cause}"
+                )
             }
             Self::ConfigRight => "the configuration is valid again and active".to_owned(),
         }

@@ -103,7 +103,8 @@ async fn change_until_accepted(
                 if !answers.needs_new_account && command.can_add_account(terminal) =>
             {
                 terminal.say(&format!(
-                    "{}\n\nIf the name is spelled correctly, it needs another account.",
+                    "{}\n\nCheck the spelling, and whether the name exists at the provider. Then \
+                     enter the credentials of the account that has it.",
                     error.text(ProblemLevel::Note)
                 ));
                 answers.needs_new_account = true;

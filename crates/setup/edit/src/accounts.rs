@@ -4,6 +4,7 @@ use crate::EditError;
 use crate::config_keys::names_account;
 use crate::draft::ConfigDraft;
 use crate::file_edit::FileEdit;
+use crate::lookup;
 use crate::prepared::PreparedEdit;
 use dynflare_command::output_file::unused_name;
 use dynflare_config::secret_from_variables;
@@ -68,6 +69,21 @@ pub(super) fn with_same_secret(draft: &ConfigDraft, account: &str, key: &str) ->
         .filter(|other| *other != account && secret(other) == Some(own))
         .map(str::to_owned)
         .collect()
+}
+
+/// Whether a saved account has the credentials that the user has entered.
+pub(super) fn has_credentials(draft: &ConfigDraft, account: &str, entered: &NewAccount) -> bool {
+    if draft.provider_of(account).is_none_or(|info| info.id != entered.info.id) {
+        return false;
+    }
+    let Ok((_, settings)) = lookup::open(draft, account) else { return false };
+    let Some(saved) = settings.accounts.get(account) else { return false };
+
+    let fields = saved.fields();
+    entered.values.iter().all(|(key, value)| {
+        fields.iter().any(|(field, saved, _)| field == key && saved.expose() == value)
+            || draft.account_setting(account, key) == Some(value)
+    })
 }
 
 /// Lets the names without an account keep theirs if there is a further one.

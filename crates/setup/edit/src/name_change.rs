@@ -45,9 +45,13 @@ impl AnswerChange {
             return None;
         }
 
-        (before.to_string() != after.to_string()).then(|| {
-            format!("visitors of {} get {before} so far, and will get {after}", self.name())
-        })
+        let name = self.name();
+        if before.values() != after.values() || before.is_proxied() != after.is_proxied() {
+            return Some(format!("visitors of {name} get {before} so far, and will get {after}"));
+        }
+
+        let falls_back = before.wildcard.is_none() && after.wildcard.is_some();
+        falls_back.then(|| format!("visitors of {name} will still get {after}"))
     }
 }
 

@@ -21,6 +21,10 @@ pub fn all() -> Vec<&'static ProviderInfo> {
 
 /// The provider with this ID or name.
 pub fn find(text: &str) -> Result<&'static ProviderInfo, String> {
+    if let Some(advice) = update_url_advice(text, "a provider") {
+        return Err(advice);
+    }
+
     let word = text.trim().to_lowercase();
     match registry::all()
         .into_iter()
@@ -42,6 +46,14 @@ pub fn find(text: &str) -> Result<&'static ProviderInfo, String> {
             }
         }),
     }
+}
+
+/// The advice if the user has pasted an update URL in place of something else. It does not repeat
+/// the URL, which contains a secret.
+pub fn update_url_advice(answer: &str, expected: &str) -> Option<String> {
+    let is_url = ["http://", "https://"].iter().any(|scheme| answer.trim().starts_with(scheme));
+    let guide = dynflare_provider::exec::INFO.docs;
+    is_url.then(|| format!("this is a URL, not {expected}; to use a whole update URL, see {guide}"))
 }
 
 /// The providers whose names contain this text, or the one that it may be a misspelling of.

@@ -16,6 +16,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::suggest::quoted_list;
+use dynflare_provider::registry::AdapterKind;
 use dynflare_report::address_notes::may_have_other_job;
 use dynflare_round_setup as round_setup;
 use itertools::Itertools as _;
@@ -302,6 +303,13 @@ pub(super) fn keep_shared_records(edit: &mut PreparedEdit) -> Result<(), EditErr
         ));
     }
     Ok(())
+}
+
+/// The provider of a removed record that the user can only delete by hand, if there is one.
+pub fn write_only_provider(edit: &PreparedEdit) -> Option<&'static str> {
+    let accounts = edit.removed.iter().map(|key| &key.account).dedup();
+    let mut providers = accounts.filter_map(|account| edit.draft.provider_of(account));
+    providers.find(|info| info.adapter == AdapterKind::Push).map(|info| info.name)
 }
 
 /// The accounts in the file that nothing uses.

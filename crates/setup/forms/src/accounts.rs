@@ -88,7 +88,7 @@ fn render_state(records: &[&RecordStatus], page: &FormPage) -> Markup {
     let (icon, state) = match (failure, is_working) {
         (Some(_), true) => (StatusIcon::Bad, "Fails for some names"),
         (Some(_), false) => (StatusIcon::Bad, "Fails"),
-        (None, true) => (StatusIcon::Good, "Worked in the last check"),
+        (None, true) => (StatusIcon::Good, "No problems"),
         (None, false) if records.is_empty() => (StatusIcon::Waiting, "Has no names"),
         (None, false) => (StatusIcon::Waiting, "Not used in the last check"),
     };

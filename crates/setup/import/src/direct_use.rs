@@ -194,6 +194,8 @@ impl<'f> OtherFile<'f> {
     fn errors(&self, imported: &ImportedConfig) -> Vec<Diagnostic> {
         let findings = imported.findings.iter().filter(|finding| finding.affects_records);
         let ordered = findings.sorted_by_key(|finding| finding.place);
+        // Some files repeat a setting for each name.
+        let ordered = ordered.unique_by(|finding| (&finding.setting, &finding.reason));
 
         let mut errors = ordered.map(|finding| self.finding_error(finding, imported)).collect_vec();
         if let Some(last) = errors.last_mut() {

@@ -84,6 +84,9 @@ pub fn run(
     }
 
     warn_about_unused_arguments(invocation, output);
+    if kind == DeploymentKind::Cron {
+        warn_about_missing_variables(environment, output);
+    }
     if let Some(command) = kind.install_command(&program) {
         output.error(&format!(
             "warning: the service cannot run {program}, because systemd hides home and temporary \
@@ -156,6 +159,18 @@ fn check_characters(origin: &str, path: &str) -> Result<(), Problem> {
             Err(Problem::error(format!("`{origin}`: the path must not contain {character:?}")))
         }
         None => Ok(()),
+    }
+}
+
+fn warn_about_missing_variables(environment: &Environment, output: &Output) {
+    let mut names = environment.setting_variables();
+    // The line has this file as `--config`.
+    names.retain(|name| *name != "DYNFLARE_CONFIG");
+
+    if !names.is_empty() {
+        let title = format!("cron does not get the variables of your shell: {}", names.join(", "));
+        let hint = "write their values into the configuration, or above the line in the crontab";
+        output.problem(&Problem::warning(title).with_hint(hint));
     }
 }
 

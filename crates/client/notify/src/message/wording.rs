@@ -85,7 +85,10 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
         }
         HistoryEventDetails::Config { cause } => (
             "dynflare's new configuration is invalid".to_owned(),
-            format!("the new configuration is invalid; the previous one stays active: {cause}"),
+            format!(
+                "the new configuration is invalid; the previous one stays active until a \
+                 restart: {cause}"
+            ),
         ),
         HistoryEventDetails::Task { summary, .. } => {
             ("dynflare's configuration changed".to_owned(), summary.clone())

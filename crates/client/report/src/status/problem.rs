@@ -80,7 +80,7 @@ impl DaemonStatus {
                 .as_deref()
                 .unwrap_or("correct the file; `dynflare check` shows all errors");
             let hint = Hint::from(hint)
-                .and("until this is corrected, the previous configuration stays active");
+                .and("the previous configuration stays active, but a restart would fail");
             problems.push(DaemonProblem::new(
                 "the new configuration is invalid",
                 reason,

@@ -105,7 +105,8 @@ pub(super) async fn run_server(
                 cleaner = new.cleaner();
             }
             Err(reason) => log(LogEvent::Notice(format!(
-                "the changed configuration is invalid; the previous one stays active: {reason}"
+                "the changed configuration is invalid; the previous one stays active until a \
+                 restart: {reason}"
             ))),
         }
         manager.ready();

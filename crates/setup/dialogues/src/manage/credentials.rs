@@ -385,6 +385,12 @@ async fn ask(
     if answer.expose().trim().is_empty() {
         return Ok(Some(String::new()));
     }
+    if let Some(advice) =
+        providers::update_url_advice(answer.expose(), &format!("the `{}`", field.key))
+    {
+        terminal.say(&advice);
+        return Ok(None);
+    }
     match resolve(field, &answer, terminal) {
         Ok(value) => Ok(Some(value)),
         Err(reason) => {

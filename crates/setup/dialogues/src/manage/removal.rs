@@ -89,7 +89,10 @@ async fn ask_about_records(
             Ok(if deletes { deleting } else { keeping })
         }
         Err(error) => {
-            terminal.say(&error.text(ProblemLevel::Note));
+            terminal.say(&match removal::write_only_provider(&keeping) {
+                Some(provider) => format!("At {provider}, records are deleted on its website."),
+                None => error.text(ProblemLevel::Note),
+            });
             require_yes("Remove it from the configuration, and keep the DNS records?").await?;
             Ok(keeping)
         }

@@ -28,7 +28,9 @@ pub(super) struct AccountSearch<'s> {
 impl<'s> AccountSearch<'s> {
     /// Adds all entries to the draft.
     pub(super) async fn run(mut self, edit: &mut PreparedEdit) -> Result<(), AddError> {
-        if !self.options.needs_new_account {
+        if self.options.needs_new_account {
+            self.try_same_credentials(edit).await?;
+        } else {
             self.try_saved_accounts(edit).await?;
         }
 
@@ -52,6 +54,19 @@ impl<'s> AccountSearch<'s> {
             provider,
             refusals,
         })))
+    }
+
+    /// The user may have created the refused name in the meantime, and entered the same token again.
+    async fn try_same_credentials(&mut self, edit: &mut PreparedEdit) -> Result<(), EditError> {
+        let Some(entered) = &self.options.account else { return Ok(()) };
+        for (account, info) in self.accounts {
+            if self.options.fits(account, &edit.draft)
+                && accounts::has_credentials(&edit.draft, account, entered)
+            {
+                self.try_account(edit, account, info, TrialKind::Guessed, |_| true).await?;
+            }
+        }
+        Ok(())
     }
 
     async fn try_saved_accounts(&mut self, edit: &mut PreparedEdit) -> Result<(), EditError> {

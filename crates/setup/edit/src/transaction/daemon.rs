@@ -4,7 +4,7 @@ use crate::EditError;
 use crate::prepared::TaskKind;
 use crate::transaction::Transaction;
 use dynflare_command::daemon_config::{DaemonConfig, ReloadMode};
-use dynflare_config::Installation;
+use dynflare_config::{Installation, InstallationKind};
 use dynflare_report::status::ConfigStatus;
 use std::path::Path;
 use std::time::Duration;
@@ -65,8 +65,18 @@ impl Transaction<'_> {
         }
 
         let mut notes = Vec::from_iter(self.other_page_note(&config));
+        notes.extend(self.closed_page_note(&config));
         notes.extend(confirm_change(&config, self.edit.kind)?);
         Ok(notes)
+    }
+
+    /// The note if the page was turned on, and nothing shows it.
+    fn closed_page_note(&self, config: &DaemonConfig) -> Option<String> {
+        let is_closed = self.edit.kind == TaskKind::PagePassword
+            && !self.settings.page_addresses().is_empty()
+            && matches!(config, DaemonConfig::NoDaemon)
+            && Installation::current().kind == InstallationKind::User;
+        is_closed.then(|| "the page needs the daemon; start it with `dynflare run`".to_owned())
     }
 
     /// The note if the page of the daemon is not where this command says.

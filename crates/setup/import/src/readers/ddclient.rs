@@ -219,17 +219,25 @@ fn read_hosts(
             report_unknown_zone(draft, account, settings, key);
         }
 
-        let record = ImportedRecord {
-            name: full_name(host, word),
-            zone: zone.clone(),
-            families,
-            options: record_options(draft, settings, word),
-        };
+        let (name, zone) =
+            split_alias(host).unwrap_or_else(|| (full_name(host, word), zone.clone()));
+        let record =
+            ImportedRecord { name, zone, families, options: record_options(draft, settings, word) };
         if has_wildcard && record.name.text.contains('.') {
             draft.add_record(account, record.wildcard());
         }
         draft.add_host(account, record);
     }
+}
+
+/// The name and the zone of `example.com&alias=home`, which is how Dynu's users write a name below
+/// their domain.
+fn split_alias(host: &NamedScalar) -> Option<(NamedScalar, ImportedZone)> {
+    let (zone, label) = host.text.split_once("&alias=")?;
+    Some((
+        host.with_text(&format!("{label}.{zone}")),
+        ImportedZone::OfAbsoluteName(zone.to_owned()),
+    ))
 }
 
 /// The name of a host. At some providers, ddclient uses only the first label of the name.
