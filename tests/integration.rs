@@ -2,6 +2,8 @@
 //! each would have to wait for its slowest test.
 
 mod address;
+#[cfg(target_os = "linux")]
+mod advice;
 mod cli;
 mod cloudflare;
 mod confirm;

@@ -2,10 +2,13 @@
 
 use crate::{crates, files};
 use clap::Command;
-use dynflare::cli::args::clap_command;
+use dynflare::cli::args::{clap_command, parse_for};
+use dynflare::cli::reader;
 use dynflare_config::{self as config, ConfigArguments, Environment, SecretsToRead};
+use dynflare_messages::shell::{CommandPrivileges, CommandReader};
 use dynflare_testkit::folder::Folder;
 use proc_macro2::{Group, TokenStream, TokenTree};
+use regex_lite::Regex;
 use std::collections::BTreeSet;
 
 /// The pages of the manual, the issue forms, the definitions of providers, and each string of the
@@ -116,6 +119,67 @@ fn every_command_and_option_that_is_named_exists() {
     }
     assert!(count > 300, "only {count} commands were found");
     assert!(unknown.is_empty(), "{unknown:#?}");
+}
+
+/// A reader with the default files, and one who has chosen others.
+fn readers(privileges: CommandPrivileges) -> [CommandReader; 2] {
+    let default = CommandReader { privileges, ..reader::for_command("update") };
+    let mut chosen = default.clone();
+    chosen.config.value = Some("/srv/ddns.toml".to_owned());
+    chosen.state_dir.value = Some("/srv/state".to_owned());
+    [default, chosen]
+}
+
+/// The commands in a message, with an example for each value. A command whose name or options are
+/// inserted is not complete.
+fn complete_commands(message: &str, values: &Regex) -> Vec<String> {
+    let mut commands = Vec::new();
+    for span in message.split('`').skip(1).step_by(2) {
+        let command = span.split_whitespace().collect::<Vec<_>>().join(" ");
+        let arguments = command.trim_start_matches("sudo ").strip_prefix("dynflare ");
+        if arguments.is_some_and(|words| words.starts_with(char::is_lowercase)) {
+            commands.push(
+                values.replace_all(&command.replace("PORT", "443"), "a.example.org").into_owned(),
+            );
+        }
+    }
+    commands
+}
+
+/// Why a command does not work for a reader.
+fn check_for_reader(command: &str, reader: &CommandReader) -> Result<(), String> {
+    let adapted = reader.adapt(&format!("`{command}`"));
+    if reader.adapt(&adapted) != adapted {
+        return Err(format!("{adapted} changes again"));
+    }
+
+    let words = adapted.trim_matches('`').trim_start_matches("sudo ").split(' ');
+    match parse_for(words.map(Into::into), true) {
+        Ok(parsed) if parsed.invocation.ignored_words.is_empty() => Ok(()),
+        Ok(_) => Err(format!("{adapted} has a word without an effect")),
+        Err(exit) => Err(format!("{adapted}: {}", exit.sentence())),
+    }
+}
+
+#[test]
+fn every_complete_command_in_a_message_parses_for_each_reader() {
+    use CommandPrivileges::{Root, Sudo, User};
+    let values = Regex::new(r"\{\w*\}|\bNAME\b").expect("a pattern");
+
+    let mut commands = BTreeSet::new();
+    for (path, text) in texts() {
+        if path.contains("src/") && !path.contains(".toml") {
+            commands.extend(complete_commands(&text, &values));
+        }
+    }
+    assert!(commands.len() > 50, "{commands:#?}");
+
+    let mut errors = BTreeSet::new();
+    for reader in [User, Sudo, Root].into_iter().flat_map(readers) {
+        errors
+            .extend(commands.iter().filter_map(|command| check_for_reader(command, &reader).err()));
+    }
+    assert!(errors.is_empty(), "{errors:#?}");
 }
 
 #[test]

@@ -76,6 +76,15 @@ fn names_a_wrong_record_an_old_answer_of_the_resolver_and_the_proxy() {
     result
         .reports(0, ["not tested: DNS record, From your network", "no fault was found"])
         .shows("proxy passes TCP port 8443");
+
+    let result = site.doctor("A:home", "hidden.example.org:8443");
+    result
+        .reports(0, ["not tested: Dynflare does not update hidden.example.org"; 2])
+        .hints("`dynflare add hidden.example.org");
+
+    site.publish("dead", &[WAN, "2001:db8:dead::1"]);
+    site.doctor("A:dead", "dead.example.org:8443")
+        .hints("`dynflare set dead.example.org type=A+AAAA");
 }
 
 #[test]
@@ -117,8 +126,11 @@ fn names_a_port_that_is_closed_from_outside_or_from_inside() {
     site.lab.unblock(LabHost::ROUTER);
     site.has_key = false;
     let result = site.doctor("home", "home.example.org:8000");
-    result.shows("visitors probably cannot connect").hints("over mobile data");
-    result.shows("your router probably does not forward TCP port 8000 to 192.168.77.50");
+    result
+        .shows("visitors may be unable to connect")
+        .hints("over mobile data")
+        .hints("only NAT loopback is missing");
+    result.shows("your router does not forward TCP port 8000 to 192.168.77.50, or has no NAT");
 
     site.has_key = true;
     site.forward_by_upnp(8000, HOME, 8000);
@@ -222,6 +234,13 @@ fn does_not_blame_the_connection_if_the_port_answers_at_the_public_address() {
     site.has_key = false;
     let result = site.doctor("A:home", "home.example.org:8000");
     result.reports(0, ["no fault was found", NO_IPV6]).shows(answers).hints("mobile data");
+
+    let _silent = site.lab.udp(LabHost::HOME, "0.0.0.0:51820");
+    site.add_nat_loopback(51820, HOME);
+    let result = site.doctor("A:home", "home.example.org:51820/udp");
+    result
+        .reports(0, ["not tested: Internet connection", NO_IPV6])
+        .hints("forward the port on both");
 
     // The user's server shows that only the inner router forwards the port.
     site.has_key = true;

@@ -32,6 +32,15 @@ const PAM_RULES: &str = "auth required pam_permit.so\n\
                          account required pam_permit.so\n\
                          session required pam_permit.so\n";
 
+/// The answers of the guide.
+const ANSWERS: [[&str; 2]; 5] = [
+    ["Use it? [Y/n]: ", ""],
+    ["(not shown): ", World::TOKEN],
+    ["[none]: ", ""],
+    ["[no page]: ", ""],
+    ["automatically with [", ""],
+];
+
 /// A new machine in a home without IPv6, whose domain is at Cloudflare. Its user may use `sudo`.
 struct NewHome {
     machine: SystemdMachine,
@@ -169,15 +178,8 @@ fn without_durations(line: &str) -> Vec<&str> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_guide_shows_the_real_output_and_init_fits_on_one_screen() {
     let Some(home) = NewHome::start() else { return };
-    let answers = [
-        ["Use it? [Y/n]: ", ""],
-        ["(not shown): ", World::TOKEN],
-        ["[none]: ", ""],
-        ["[no page]: ", ""],
-        ["automatically with [", ""],
-    ];
 
-    let init = home.talk("dynflare init home.example.org", &answers, 0);
+    let init = home.talk("dynflare init home.example.org", &ANSWERS, 0);
     let status = home.talk("sudo dynflare status", &[], 0);
     assert_eq!(succeed(&home.machine, "find /home/ada -type f"), "", "the token has moved");
 
@@ -205,4 +207,27 @@ fn add_name_with_long_ttl(home: &NewHome) {
     let records = home.cloudflare.records("example.org");
     let record = records.iter().find(|record| record.name == "nas.example.org");
     assert_eq!(record.map(|record| record.ttl), Some(60), "{shown}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn init_and_later_hints_work_if_sudo_does_not_search_the_folder_of_the_program() {
+    let Some(home) = NewHome::start() else { return };
+    succeed(&home.machine, "sed -i s,/usr/local/bin:,, /etc/sudoers");
+    home.cloudflare
+        .add_record("example.org", FakeRecord::new("A", "mail.example.org", ADDRESS).ttl(60));
+    let paste = |shown: &str| {
+        let command = shown.split('`').find(|part| part.starts_with("sudo ")).expect(shown);
+        home.talk(command, &[], 0)
+    };
+
+    let init = home.talk("dynflare init home.example.org", &ANSWERS, 0);
+    assert!(init.contains("mail.example.org also has your address"), "{init}");
+    assert!(home.talk("sudo dynflare status", &[], 1).contains("command not found"));
+    paste(&init);
+
+    let status = paste(&home.talk("dynflare status", &[], 0));
+    assert!(status.contains("  mail.example.org  A"), "{status}");
+
+    home.talk("sudo /usr/local/bin/dynflare service uninstall", &[], 0);
+    succeed(&home.machine, "test ! -e /usr/local/share/dynflare");
 }

@@ -441,7 +441,7 @@ pub async fn query_status(_: &Path) -> Result<DaemonStatus, String> {
 /// A daemon removes its socket when it is stopped.
 #[cfg(unix)]
 fn may_have_daemon(folder: &Path) -> bool {
-    folder.join(dynflare_daemon::status_server::control::SOCKET_NAME).exists()
+    folder.join(dynflare_daemon::status_server::control::NAME).exists()
 }
 
 /// Without a control socket, a daemon cannot be seen.

@@ -51,7 +51,9 @@ fn judge_connection(target: &ServiceTarget, port: &PortFacts) -> LinkOutcome {
             ))
         }
         // A UDP app can be silent although both routers forward its port.
-        Some((nat, _)) if nat.is_obstructed() && target.protocol == PortProtocol::Udp => {
+        Some((nat, Reachability::DoubleNat | Reachability::NoPublicAddress))
+            if target.protocol == PortProtocol::Udp =>
+        {
             LinkOutcome::not_tested(nat.description()).with_hint(nat.advice().unwrap_or_default())
         }
         Some((nat, _)) if nat.is_obstructed() => {

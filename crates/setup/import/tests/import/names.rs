@@ -176,3 +176,10 @@ fn names_each_file_if_there_are_several() {
     );
     assert!(configuration(&imported).contains("\ninterval = \"5m\" # a.conf:1: daemon\n"));
 }
+
+#[test]
+fn an_alias_at_dynu_is_a_name_in_the_zone() {
+    let imported =
+        one("use=web\nserver=api.dynu.com\nlogin=u\npassword=p\nexample.com&alias=home\n");
+    assert_eq!(records(&imported), ["dynu-dyndns:example.com:A:home 5"]);
+}

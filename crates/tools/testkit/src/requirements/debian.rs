@@ -80,6 +80,7 @@ pub const PROGRAMS: &[(&str, &str)] = &[
     ("/usr/bin/strip", "binutils"),
     ("/usr/bin/stun", "stun-client"),
     ("/usr/bin/sudo", "sudo"),
+    ("/usr/bin/zsh", "zsh"),
     ("/usr/bin/systemctl", "systemd"),
     ("/usr/bin/systemd-analyze", "systemd"),
     ("/usr/bin/systemd-nspawn", "systemd-container"),

@@ -1,0 +1,8 @@
+//! What Dynflare tells the user to do must work when the user does it.
+
+mod invalid_config;
+mod mistakes;
+mod pasted_commands;
+mod removed_names;
+mod unlisted_names;
+mod user;
