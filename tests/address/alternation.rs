@@ -43,13 +43,16 @@ async fn delays_a_second_return_and_reports_it_once() {
     for _ in 0..2 {
         let ran = update(&lab, BACKUP, "", &[]).await.exits(75);
         assert!(
-            ran.stderr.contains(cause) && ran.stderr.contains("`dynflare update --force`"),
+            ran.stderr.contains(cause) && ran.stderr.contains("`dynflare update --force --config "),
             "{ran:?}"
         );
     }
     assert_eq!(published(&lab), [HOME]);
     let status = update(&lab, BACKUP, "", &["status"]).await.stdout;
-    assert!(status.contains(cause) && status.contains("`dynflare update --force`"), "{status}");
+    assert!(
+        status.contains(cause) && status.contains("`dynflare update --force --config "),
+        "{status}"
+    );
     assert!(status.contains("\n  home.example.org  A  203.0.113.7  failing for "), "{status}");
     let history = update(&lab, BACKUP, "", &["history"]).await.stdout;
     assert_eq!(history.matches(cause).count(), 1, "{history}");

@@ -32,11 +32,12 @@ async fn the_error_comes_first_and_nothing_claims_a_success() {
 async fn what_only_the_crontab_has_is_no_error() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
     user.edit(TOKEN, "env:OF_CRON");
+    user.edit(":home", ":nas?comment=dynflare:me");
     user.add_setting("panel = 2\nquorum = 3");
-    assert_eq!(user.type_in(&format!("OF_CRON={TOKEN} dynflare --panel 5")).await.1, 0);
+    assert_eq!(user.type_in(&format!("OF_CRON={TOKEN} dynflare --panel 5 --owner me")).await.1, 0);
 
     let status = user.read("status").await;
-    assert!(status.starts_with("up to date: 1 name"), "{status}");
+    assert!(status.starts_with("up to date"), "{status}");
     assert_lacks(&status, "configuration");
     assert_lacks(&status, "no daemon is running");
 

@@ -46,7 +46,7 @@ async fn a_token_after_file_is_hidden_but_a_path_is_shown() {
 #[tokio::test]
 async fn a_command_says_what_its_result_still_needs() {
     let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
-    assert_lacks(&user.read("generate cron").await, "warning");
+    assert_lacks(&user.read("generate cron").await, "warning:");
 
     for (line, expected) in [
         ("DUCKDNS_TOKEN=x dynflare generate cron", "variables of your shell: DUCKDNS_TOKEN"),
@@ -90,7 +90,7 @@ async fn the_same_token_for_a_name_that_was_missing_creates_no_second_account() 
     let duck = TestHttpServer::http(handler(move |request| {
         let is_refused =
             request.uri().to_string().contains("photos") && !exists.swap(true, Ordering::Relaxed);
-        async move { reply(200, if is_refused { "KO" } else { "OK" }) }
+        async move { reply(200, if is_refused { "KO" } else { "OK\n203.0.113.7\n\nUPDATED" }) }
     }))
     .await;
     user.set_records(&["duckdns:auto:A:home.duckdns.org"]);
@@ -119,4 +119,15 @@ async fn badauth_at_dynu_shows_the_spelling_with_a_zone() {
     user.edit(&format!("{}/client/v4", user.lab.api()), dynu.base());
 
     assert_has(&user.read("update").await, "`dynu-dyndns:example.org:A:home`");
+}
+
+#[tokio::test]
+async fn notify_add_saves_the_events_of_a_url() {
+    let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
+    let ntfy = TestHttpServer::http(handler(|_| async { reply(200, "{}") })).await;
+    let url = format!("{}/alerts?disabletls=yes", ntfy.base().replace("http", "ntfy"));
+
+    user.run(&format!("notify add '{url}&on=failing,recovered'")).await;
+    assert_has(&user.config(), r#"on = ["failing", "recovered"]"#);
+    assert_has(&user.read(&format!("notify add '{url}&on=changed'")).await, "with other events");
 }

@@ -5,6 +5,7 @@ use crate::page::tasks::{PASSWORD, log_in, start_with_log};
 use crate::page::visitor::{PHONE, Visitor, activate, fill, inspect};
 use dynflare_testkit::browser::Browser;
 use serde_json::{Value, json};
+use std::time::Duration;
 use tokio::process::Child;
 
 const IPV4: &str = "cloudflare:example.org:A:nas";
@@ -21,7 +22,15 @@ async fn start_page(user: &User) -> (Child, Visitor) {
     let home = user.path("").display().to_string();
     let variables = [("HOME", home.as_str()), ("DYNFLARE_PAGE_PASSWORD", PASSWORD)];
     let (daemon, visitor, _) = start_with_log(vec!["run".to_owned()], &variables).await;
-    (daemon, visitor)
+
+    // The page shows no notes before the first check.
+    for _ in 0..600 {
+        if user.read("status").await.contains("last checked") {
+            return (daemon, visitor);
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    panic!("the daemon has not checked");
 }
 
 #[tokio::test]

@@ -281,7 +281,9 @@ async fn a_hint_for_another_command_repeats_what_decides_the_records() {
     let Some((shown, ..)) = talk("dumb", &home.words(&[name, "--owner", "a"]), &[]).await else {
         return;
     };
-    assert!(shown.contains(&format!("'{name}'` with the same `--owner`")), "{shown}");
+    let shown = shown.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(shown.contains(&format!("`dynflare add '{name}' --config ")), "{shown}");
+    assert!(shown.contains("` with the same `--owner`"), "{shown}");
 }
 
 #[tokio::test]

@@ -94,7 +94,8 @@ async fn names_the_file_of_a_rejected_token() {
     let file = lab.folder.file("cloudflare-token", unknown_token);
     let state = lab.folder.path().join("state").display().to_string();
     let hint = format!(
-        "run `dynflare login cloudflare` to enter new credentials; create a token with \
+        "run `dynflare login cloudflare --config {config}` to enter new credentials; \
+         create a token with \
          Zone.DNS:Edit for your domain (https://dash.cloudflare.com/profile/api-tokens); Dynflare \
          reads the token from `{}`",
         file.display()

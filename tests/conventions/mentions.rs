@@ -172,6 +172,8 @@ fn every_complete_command_in_a_message_parses_for_each_reader() {
             commands.extend(complete_commands(&text, &values));
         }
     }
+    // The heading of an imported file names its origin.
+    commands.remove("dynflare import");
     assert!(commands.len() > 50, "{commands:#?}");
 
     let mut errors = BTreeSet::new();

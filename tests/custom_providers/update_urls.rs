@@ -82,7 +82,9 @@ async fn an_unknown_name_at_dynu_does_not_stop_the_others() {
     let (results, _) = push("dynu-dyndns", &names, dynu).await;
     let [Err(error), Ok(PushOutcome::Updated)] = &results[..] else { panic!("{results:?}") };
     assert_eq!(error.scope, ReplyScope::Name);
-    assert_eq!(error.fault.what, "Dynu rejected the credentials or the name");
+    assert!(
+        error.fault.what.starts_with("Dynu rejected the credentials or the name; a name below")
+    );
 }
 
 #[tokio::test(start_paused = true)]

@@ -101,5 +101,5 @@ async fn a_suggestion_for_a_mistyped_setting_ends_with_its_question_mark() {
     daemon.shows("203.0.113.7").await;
 
     daemon.lab.folder.file("dynflare.toml", &config.replace("interval", "intervall"));
-    daemon.shows("did you mean `interval`? Until this is corrected, the previous").await;
+    daemon.shows("did you mean `interval`? The previous").await;
 }

@@ -133,7 +133,7 @@ async fn names_the_records_that_a_new_configuration_no_longer_contains() {
     daemon.says("created 203.0.113.7").await;
     daemon.lab.folder.file("dynflare.toml", &one);
     let is_reloaded = async {
-        while !daemon.asked(&["status"]).await.stdout.starts_with("up to date; 1 name has other ") {
+        while !daemon.asked(&["status"]).await.stdout.starts_with("up to date; 1 name is no") {
             sleep(Duration::from_millis(100)).await;
         }
     };

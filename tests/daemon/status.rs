@@ -184,10 +184,14 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
     let lines: Vec<&str> = shown.stdout.lines().collect();
     assert!(lines[0].starts_with("up to date: 1 name · last run "), "{lines:?}");
     assert!(lines[1].starts_with("  home.example.org  A  203.0.113.7  changed "), "{lines:?}");
-    assert_eq!(lines[2], none);
+    assert_eq!(lines[2], "without a daemon, the next check comes from cron or by hand");
     ask(&state, &["status", "--check"]).await.exits(1).says(&format!("not healthy: {none}\n"));
     let kicked = ask(&state, &["kick"]).await.exits(1).says("");
-    let hint = "start the daemon with `dynflare run`, or check once with `dynflare update`";
+    let option = format!("--state-dir {}", state.display());
+    let hint = format!(
+        "start the daemon with `dynflare run {option}`, or check once with `dynflare update \
+         {option}`"
+    );
     assert_eq!(
         kicked.stderr,
         format!("error: cannot start a check\n  cause: {none}\n  hint: {hint}\n")
@@ -227,6 +231,7 @@ async fn reports_that_there_is_no_saved_state_and_creates_none() {
     let none = format!("no daemon is running with the state directory {}", state.display());
     let shown = ask(&state, &["status"]).await.exits(0);
     assert_eq!(shown.stdout, format!("{none}; no earlier run is recorded\n"));
-    assert_eq!(shown.stderr, "hint: run `dynflare init` to create a configuration\n");
+    let init = format!("dynflare init --state-dir {}", state.display());
+    assert_eq!(shown.stderr, format!("hint: run `{init}` to create a configuration\n"));
     assert!(!state.exists(), "`status` creates no directory");
 }

@@ -48,7 +48,7 @@ fn names_a_wrong_record_an_old_answer_of_the_resolver_and_the_proxy() {
     result
         .reports(1, ["the name does not lead here: ", WORKS])
         .shows("11.22.33.1 for home.example.org instead of 11.22.33.44");
-    result.hints("run `dynflare update --force`");
+    result.hints("run `dynflare update --force --config ");
 
     site.publish("home", &[WAN, HOME6]);
     let result = site.doctor("home", "home.example.org:8000");
@@ -64,13 +64,13 @@ fn names_a_wrong_record_an_old_answer_of_the_resolver_and_the_proxy() {
     let result = site.doctor("home", "typo.example.org:8000");
     result
         .reports(1, ["the name does not lead here: ", NO_IPV6])
-        .hints("`dynflare add typo.example.org`");
+        .hints("`dynflare add typo.example.org --config ");
 
     site.publish("hidden", &["104.16.0.1", "2606:4700::1"]);
     let result = site.doctor("A:hidden", "hidden.example.org:8000");
     result
         .reports(1, ["visitors from the Internet cannot connect: Cloudflare"; 2])
-        .hints("`dynflare set hidden.example.org proxied=false`");
+        .hints("`dynflare set hidden.example.org proxied=false --config ");
     let _web = site.working_service("other", 8443, &[WAN]);
     let result = site.doctor("A:hidden", "hidden.example.org:8443");
     result
@@ -138,7 +138,7 @@ fn names_a_port_that_is_closed_from_outside_or_from_inside() {
     result
         .reports(1, ["visitors in your own network cannot connect", WORKS])
         .shows("(NAT loopback)");
-    result.hints("`dynflare add 'lan.home.example.org?source=interface:lan0'`");
+    result.hints("`dynflare add 'lan.home.example.org?source=interface:lan0' --config ");
 
     site.publish("lan.home", &[HOME]);
     let result = site.doctor("A:lan.home?source=interface:lan0", "lan.home.example.org:8000");

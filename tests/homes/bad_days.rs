@@ -243,10 +243,7 @@ fn reports(home: &Home) -> String {
 }
 
 fn transcript(home: &Home, arguments: &[&str]) -> String {
-    // Most users have their configuration at a default path.
-    let option = Regex::new(r"\s+--config\s+[^`]+").expect("a pattern");
-    let output = home.run_at_terminal(COLUMNS, arguments);
-    format!("$ dynflare {}\n{}", arguments.join(" "), option.replace_all(&output, ""))
+    format!("$ dynflare {}\n{}", arguments.join(" "), home.run_at_terminal(COLUMNS, arguments))
 }
 
 fn written_output(title: &str) -> &'static str {
@@ -256,6 +253,10 @@ fn written_output(title: &str) -> &'static str {
 
 #[track_caller]
 fn compare(title: &str, output: &str) {
+    // Most users have their configuration at a default path.
+    let option = Regex::new(" --config [^`]+").expect("a pattern");
+    let output = option.replace_all(output, "");
+
     let expected = written_output(title);
     assert!(without_times(output.trim()) == without_times(expected), "\n# {title}\n\n{output}");
 }

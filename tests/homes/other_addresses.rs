@@ -140,7 +140,12 @@ impl User {
         let status = self.write_and_remove(deleted);
         if self.home.provider.kind == WriteOnly {
             self.home.provider.delete_address(&self.home.lab, deleted);
-            self.expect_silent_doctor(deleted);
+            let doctor = self.home.run(&["doctor"]);
+            assert!(
+                doctor.code == 0 && doctor.text.contains("no longer has the"),
+                "{}",
+                doctor.text
+            );
         }
         self.follow(&advice(&status, deleted)[0]);
         self.home.provider.publish(&self.home.lab);
@@ -154,7 +159,7 @@ impl User {
         self.configure(&[&ipv4, &format!("{}?source={address}", self.record("AAAA"))]);
         self.configure(&[&ipv4]);
 
-        let status = self.expect_note(address);
+        let status = self.expect_counted_note(address, "; 1 record is no longer updated");
         assert!(status.text.contains("last written"), "{}", status.text);
         let doctor = self.home.run(&["doctor"]);
         assert!(doctor.code == 0 && doctor.text.contains(address), "{}", doctor.text);
@@ -228,18 +233,25 @@ impl User {
     /// All reports for people have the note, and nothing else reacts to it. Returns the status.
     #[track_caller]
     fn expect_note(&mut self, address: &str) -> CommandOutput {
+        self.expect_counted_note(address, COUNT)
+    }
+
+    /// The same with this end of the headline.
+    #[track_caller]
+    fn expect_counted_note(&mut self, address: &str, count: &str) -> CommandOutput {
+        let headline = format!("up to date{count}");
         let status = self.home.run(&["status"]);
         let is_row = |line: &str| line.starts_with(&format!("  {NAME}")) && line.contains(address);
-        assert!(status.text.starts_with(HEADLINE), "{}", status.text);
+        assert!(status.text.starts_with(&headline), "{}", status.text);
         assert!(status.text.lines().any(is_row), "{}", status.text);
 
         let plan = self.home.run(&["plan"]);
-        assert!(plan.code == 0 && plan.text.contains(COUNT), "{}", plan.text);
+        assert!(plan.code == 0 && plan.text.contains(count), "{}", plan.text);
         assert_eq!(advice(&plan, address), advice(&status, address));
 
         if self.home.operation == Daemon {
             let page = self.home.get("/").text;
-            assert!(page.contains(HEADLINE) && page.contains(address), "{page}");
+            assert!(page.contains(&headline) && page.contains(address), "{page}");
             assert_eq!(self.home.run(&["status", "--check"]).code, 0);
 
             let log = self.home.log();
@@ -247,7 +259,7 @@ impl User {
         } else {
             assert_eq!(self.home.expect_run(0, 0).text, "");
             let update = self.home.run_at_terminal(300, &["update"]);
-            assert!(update.contains(COUNT) && update.contains(address), "{update}");
+            assert!(update.contains(count) && update.contains(address), "{update}");
         }
         status
     }
@@ -256,7 +268,7 @@ impl User {
     fn expect_no_note(&self, address: &str) {
         // The daemon learns of a command's choice a moment after its end.
         self.home.wait_until("the note ends", || {
-            !self.home.run(&["status"]).text.contains("other addresses")
+            !self.home.run(&["status"]).text.contains("up to date; ")
         });
 
         let plan = self.home.run(&["plan"]);

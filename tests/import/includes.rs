@@ -40,7 +40,7 @@ fn a_file_that_is_elsewhere_is_asked_for_and_can_be_passed() {
 
         let output = run(folder.path(), &["import", "inadyn.conf"]);
         assert_eq!(output.status.code(), Some(1), "{output:?}");
-        assert!(text(&output.stderr).contains("to `dynflare import` as well"), "{output:?}");
+        assert!(text(&output.stderr).contains("to `import` as well"), "{output:?}");
 
         for [first, second] in [["inadyn.conf", "login"], ["login", "inadyn.conf"]] {
             let output = run(folder.path(), &["import", first, second, "--include-secrets"]);

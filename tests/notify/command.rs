@@ -89,10 +89,11 @@ async fn an_unknown_target_and_a_configuration_without_targets_are_errors() {
          webhook\n",
     );
     let ran = program(arguments(&folder, "", &[]), vec![]).await;
-    ran.exits(2).warns(
+    ran.exits(2).warns(&format!(
         "error: no notification targets are configured\n  hint: add one with `dynflare notify add \
-         ntfy://TOPIC`\n",
-    );
+         ntfy://TOPIC --config {}`\n",
+        folder.path().join("dynflare.toml").display()
+    ));
 }
 
 #[tokio::test]

@@ -294,7 +294,7 @@ async fn change_names(browser: &mut Browser, home: &Home, width: u64) {
 }
 
 async fn change_accounts(browser: &mut Browser, home: &Home, width: u64) {
-    activate(browser, "Accounts", "Worked in the last check").await;
+    activate(browser, "Accounts", "No problems").await;
     browser.evaluate("document.querySelector('summary').focus()").await;
     browser.press("Enter").await;
     for (token, expected) in [(NET_TOKEN, "Cannot read"), (NEW_TOKEN, "Replaced the credentials")] {

@@ -41,7 +41,9 @@ async fn commands_of_root_share_the_configuration_credentials_and_state_of_the_s
     }
 
     // Other users are told what to do.
-    for (command, part) in [("plan", "or with `sudo`"), ("status", "run `sudo dynflare status`")] {
+    for (command, part) in
+        [("plan", "or with `sudo`"), ("status", "run `sudo /opt/dynflare status`")]
+    {
         let (_, text) = run_as(&machine, "nobody", &[command]);
         assert!(text.contains(part), "{command}: {text}");
         assert!(!text.contains("no daemon is running"), "the service is running: {text}");

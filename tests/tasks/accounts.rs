@@ -96,7 +96,7 @@ async fn an_unused_key_for_one_name_is_not_reused_silently() {
     assert_says(&asked, "add it as `freedns:new.example.com`");
 
     let added = home.type_in("add new.myaddr.io --yes").await.exits(0);
-    assert_says(&added, "if that is another one, run `dynflare login myaddr`");
+    assert_says(&added, "if that is another one, run `dynflare login myaddr --config ");
 }
 
 #[tokio::test]

@@ -481,7 +481,7 @@ async fn remove_says_that_a_name_was_not_in_this_configuration() {
     let ran = program(words.map(str::to_owned).to_vec(), Vec::new()).await.exits(0);
     ran.says("forgot home.example.org\n").warns(&format!(
         "note: home.example.org was not in this configuration ({missing} does not exist); the DNS \
-         records stay, and another job may update it\n"
+         records stay; another job may update it\n"
     ));
     assert!(!home.path("typo.toml").exists());
 }

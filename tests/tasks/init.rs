@@ -584,7 +584,7 @@ async fn each_name_gets_its_own_true_result_of_an_accepted_ttl() {
     assert_eq!(ttls, [3600, 60, 60, 3600], "{shown}");
     for said in [
         "could not confirm the shorter TTL of a.example.org",
-        "hint: run `dynflare set a.example.org ttl=60`\n",
+        "`dynflare set a.example.org ttl=60 --config ",
         "the shorter TTL of b.example.org is set at the provider",
         "the shorter TTL of c.example.org is not set",
     ] {

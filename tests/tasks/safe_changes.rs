@@ -159,7 +159,7 @@ async fn a_task_without_an_effect_says_why() {
     home.type_in("set home.example.org paused=true").await.exits(0);
     assert_says(
         &home.type_in("add home.example.org").await.exits(0),
-        "`dynflare set home.example.org paused=false`",
+        "`dynflare set home.example.org paused=false --config ",
     );
     for words in [&["add", ""][..], &["remove", "", "--keep-records"], &["set", "", "ttl=60"]] {
         assert_says(&home.run(words).await.exits(2), "it is empty");
@@ -511,7 +511,7 @@ async fn a_name_moves_to_another_account_and_the_emptied_one_can_be_removed() {
 
     assert_eq!(home.addresses(HOME), [ADDRESS]);
     let ran = home.type_in("remove cloudflare:home.example.org --delete-records").await.exits(0);
-    assert_says(&ran, "run `dynflare remove cloudflare`");
+    assert_says(&ran, "run `dynflare remove cloudflare --config ");
     assert_eq!((home.record(HOME), knot.read(HOME, "A").len()), (None, 1));
 
     assert_says(&home.type_in("remove rfc2136").await.exits(2), "it is used for home.example.org");
@@ -637,7 +637,7 @@ async fn a_task_names_what_it_leaves_unfinished() {
     home.type_in("add other:nas.example.org source=both").await.exits(0);
     assert_says(
         &home.type_in("set nas.example.org source=10.0.0.1").await.exits(0),
-        "`dynflare set nas.example.org type=A`",
+        "`dynflare set nas.example.org type=A --config ",
     );
 
     let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");

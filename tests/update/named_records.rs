@@ -100,7 +100,7 @@ async fn only_a_name_that_is_not_configured_gets_the_reminder_to_add_it() {
     assert!(shown.contains("created") && !shown.contains("only once"), "{shown}");
 
     let (shown, _) = at_terminal(300, &["nas.example.org"], &variables).await.expect("a terminal");
-    assert!(shown.contains(&format!("dynflare add --config {file} nas.example.org")), "{shown}");
+    assert!(shown.contains(&format!("dynflare add nas.example.org --config {file}")), "{shown}");
 
     let with_list = [&variables[..], &[("RECORDS", "home.example.org")]].concat();
     let (shown, _) = at_terminal(300, &["nas.example.org"], &with_list).await.expect("a terminal");

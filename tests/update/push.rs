@@ -289,7 +289,7 @@ async fn retry_stopped_tries_a_suspended_account_once() {
     world.server.admit(CHANGED_BASIC);
     let ran = world.run(BOTH).await.exits(1);
     assert!(
-        ran.stderr.contains("run `dynflare update --retry-stopped`"),
+        ran.stderr.contains("run `dynflare update --retry-stopped --config "),
         "the message names the command that ends the suspension: {ran:?}"
     );
     assert_eq!(world.targets().len(), 1);

@@ -31,7 +31,7 @@ fn the_clap_definition_is_valid() {
 
 #[test]
 fn no_command_means_update() {
-    let ParsedArguments { command, invocation } =
+    let ParsedArguments { command, invocation, .. } =
         parsed("-r cloudflare:example.com:A:example-subdomain");
     assert_eq!(command, CliCommand::Update(update::Args::default()));
     assert_eq!(invocation.steps, StepMode::Apply);
@@ -188,7 +188,7 @@ fn accepts_the_spellings_of_the_original_program() {
 fn accepts_options_before_and_after_the_command() {
     for line in ["--panel 3 plan --json -v", "plan --json -v --panel 3", "-v --json --panel=3 plan"]
     {
-        let ParsedArguments { command, invocation } = parsed(line);
+        let ParsedArguments { command, invocation, .. } = parsed(line);
         assert_eq!(command, CliCommand::Plan);
         assert_eq!(invocation.output, OutputFormat::Json);
         assert_eq!(invocation.detail, DetailLevel::Verbose);

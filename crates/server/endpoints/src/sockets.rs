@@ -129,7 +129,7 @@ pub(crate) fn listen_error(address: SocketAddr, error: &io::Error) -> ServerStar
     let hint = match error.kind() {
         io::ErrorKind::PermissionDenied if address.port() < 1024 => Some(
             "ports below 1024 need root, CAP_NET_BIND_SERVICE, or a socket unit: create one with \
-             `dynflare serve init`",
+             `dynflare serve init NAME`",
         ),
         io::ErrorKind::AddrInUse => {
             Some("another program uses this address; if it is Dynflare itself, restart it")

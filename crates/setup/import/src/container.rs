@@ -354,7 +354,7 @@ fn report_other_containers(
 ) -> Result<(), ImportError> {
     let (unsupported, unrelated): (Vec<_>, Vec<_>) =
         others.into_iter().partition(Container::may_be_client);
-    let advice = "if it is a copy of a client that Dynflare knows, name that with `dynflare import \
+    let advice = "if it is a copy of a client that Dynflare knows, name that with `import \
                   --from CLIENT`; otherwise, enter its names with `dynflare init`";
 
     for container in &unsupported {

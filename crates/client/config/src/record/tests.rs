@@ -200,7 +200,7 @@ const BAD: &[(&str, &str, &str, &str)] = &[
         "https://home.example.org",
         "this is a web address, not a name",
         "https://home.example.org",
-        NAME_HINT,
+        "write only the name: `home.example.org`",
     ),
     ("c:home", "expected four fields separated by colons, found 2", "c:home", FORMAT_HINT),
     (

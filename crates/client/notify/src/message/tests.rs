@@ -138,8 +138,8 @@ fn a_configuration_error_says_that_the_old_one_stays_active() {
         title_and_text(&config),
         [
             "dynflare's new configuration is invalid",
-            "the new configuration is invalid; the previous one stays active: unknown setting \
-             `pannel`\n\
+            "the new configuration is invalid; the previous one stays active until a restart: \
+             unknown setting `pannel`\n\
              hint: run `dynflare check` to see the errors"
         ]
     );

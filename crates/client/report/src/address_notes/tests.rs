@@ -65,12 +65,12 @@ fn a_record_that_was_correct_from_the_start_is_not_called_written() {
     let mut state = SavedState::default();
     state.note_published(&key("home"), &["2001:db8::2".to_owned()], 1_800_000_000);
 
-    let message = notes(&state, &in_file(&[IPV4]))[0].message();
+    let message = group::NoteGroup::all(&notes(&state, &in_file(&[IPV4])))[0].message();
     assert!(message.ends_with("was last seen as 2001:db8::2"), "{message}");
 }
 
 #[test]
-fn the_headline_does_not_count_a_removed_text_as_an_address() {
+fn the_headline_counts_records_if_their_name_is_still_configured() {
     let mut state = written(&["home"]);
     let mut policy = key("mail");
     policy.key.rtype = RecordType::Txt;
@@ -78,7 +78,7 @@ fn the_headline_does_not_count_a_removed_text_as_an_address() {
 
     let notes = notes(&state, &in_file(&[IPV4]));
     assert_eq!(notes.len(), 2);
-    assert_eq!(text::with_count("fine", &notes), "fine; 1 name has other addresses");
+    assert_eq!(text::with_count("fine", &notes), "fine; 1 name and 1 record are no longer updated");
 }
 
 #[test]
@@ -167,5 +167,5 @@ fn a_short_report_explains_the_first_notes_and_counts_the_others() {
     assert_eq!(short.len(), 4);
     assert_eq!(short[3].title, "2 more records have notes; `-v` shows all");
     assert_eq!(text::problems(&notes, DetailLevel::Verbose).len(), 5);
-    assert_eq!(text::with_count("up to date", &notes), "up to date; 5 names have other addresses");
+    assert_eq!(text::with_count("up to date", &notes), "up to date; 5 names are no longer updated");
 }

@@ -61,7 +61,8 @@ fn every_kind_of_event_is_one_sentence() {
     };
     assert_eq!(
         program.sentence(),
-        "the new configuration is invalid; the previous one stays active: the token was rejected"
+        "the new configuration is invalid; the previous one stays active until a restart: \
+         the token was rejected"
     );
 }
 

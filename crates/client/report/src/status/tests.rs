@@ -416,14 +416,14 @@ fn an_invalid_configuration_is_an_error_although_the_records_are_up_to_date() {
                  setting `pannel`\n";
     assert!(shown.contains(error) && !shown.contains("healthy"), "{shown}");
     assert!(
-        shown.contains("  hint: correct the file; `dynflare check` shows all errors; until"),
+        shown.contains("  hint: correct the file; `dynflare check` shows all errors; the"),
         "{shown}"
     );
     // `dynflare check` cannot know which files only the service cannot read.
     status.config_hint = Some("run `sudo dynflare service install`".into());
     let shown = text(&status, DetailLevel::All);
     assert!(
-        shown.contains("`pannel`\n  hint: run `sudo dynflare service install`; until"),
+        shown.contains("`pannel`\n  hint: run `sudo dynflare service install`; the"),
         "{shown}"
     );
 }

@@ -23,11 +23,7 @@ fn merges_env_file_with_environment() {
         assert_eq!(problems(&imported), [""; 0]);
     }
     let alone = one(&compose);
-    assert!(
-        problems(&alone)
-            .iter()
-            .any(|reason| reason.contains("pass it to `dynflare import` as well"))
-    );
+    assert!(problems(&alone).iter().any(|reason| reason.contains("pass it to `import` as well")));
 }
 
 #[test]

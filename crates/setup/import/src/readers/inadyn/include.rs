@@ -91,8 +91,8 @@ fn open(
             Ok(file) => return Some(file),
             Err(error) if error.kind() == ErrorKind::NotFound && path.starts_with('~') => {
                 format!(
-                    "`{path}` depends on the user who runs inadyn; pass the file to `dynflare \
-                     import` as well"
+                    "`{path}` depends on the user who runs inadyn; pass the file to \
+                     `import` as well"
                 )
             }
             Err(error) => unreadable_reason(path, &error),
