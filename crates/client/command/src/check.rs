@@ -10,7 +10,6 @@ use crate::table::table;
 use dynflare_config::{
     Diagnostic, EffectiveSetting, Environment, RecordSettings, ServeSettings, Settings,
 };
-use dynflare_messages::shell::adapt_commands;
 use dynflare_report::human::DetailLevel;
 use dynflare_report::words::{join_and, pluralize};
 use itertools::Itertools;
@@ -131,7 +130,7 @@ pub fn print_settings(settings: &Settings, output: &Output) -> Exit {
             let sources = settings.pool.value.len();
             let row = |row: &EffectiveSetting| {
                 let value = if row.name == "pool" && sources > MAX_LISTED_SOURCES {
-                    adapt_commands(&format!("{sources} sources (`dynflare sources` lists them)"))
+                    format!("{sources} sources (the command `sources` lists them)")
                 } else {
                     row.value.clone()
                 };

@@ -226,6 +226,9 @@ pub async fn run(
     let mut is_invalid = false;
     match (config::config_path(environment, config_arguments), &last_run.job_file) {
         _ if has_hidden_daemon => {}
+        // The runs do not read this file.
+        (Some(file), Some(of_job))
+            if of_job.exists() && file.canonicalize().ok() != of_job.canonicalize().ok() => {}
         (Some(file), _) => {
             if let Some(problem) = config_problem::find(&file, &errors, last_run.at) {
                 is_invalid = problem.is_failure;
@@ -272,7 +275,7 @@ pub async fn run(
             let needs_no_daemon = last_run.has_ended
                 && !status.records.is_empty()
                 && !folders.have_installed_service()
-                && output.detail.is_brief();
+                && output.detail < DetailLevel::Verbose;
             let last_line = if needs_no_daemon { WITHOUT_DAEMON } else { &reason };
             output.blocks(&text::last_run_blocks(&status, now, output.detail, last_line));
 

@@ -325,7 +325,9 @@ impl RecordOptions {
                 RecordTemplateError::HostsUnused => location_of("host_id"),
                 RecordTemplateError::CommentLacksMark(_) => location_of("comment"),
             };
-            Diagnostic::error(error, location)
+            // The mark contains the `owner`.
+            let depends_on_run = matches!(error, RecordTemplateError::CommentLacksMark(_));
+            Diagnostic { depends_on_run, ..Diagnostic::error(error, location) }
         };
 
         let rtype = key.rtype;

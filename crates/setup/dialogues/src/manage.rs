@@ -103,8 +103,7 @@ async fn change_until_accepted(
                 if !answers.needs_new_account && command.can_add_account(terminal) =>
             {
                 terminal.say(&format!(
-                    "{}\n\nCheck the spelling, and whether the name exists at the provider. Then \
-                     enter the credentials of the account that has it.",
+                    "{}\n\nTo continue, enter credentials that may change this name.",
                     error.text(ProblemLevel::Note)
                 ));
                 answers.needs_new_account = true;

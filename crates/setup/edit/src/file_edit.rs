@@ -328,6 +328,9 @@ fn add_notification(draft: &mut ConfigDraft, name: &str, kind: &ChannelKind, tab
     if name != kind.name {
         draft.file.set(&["notify", name, "type"], kind.name);
     }
+    if let Some(events) = table.get(&["on"]).and_then(Item::as_value) {
+        draft.file.set(&["notify", name, "on"], events.clone());
+    }
 
     for field in kind.fields {
         let Some(item) = table.get(&[field.key]) else { continue };

@@ -41,6 +41,14 @@ pub fn add(
 
     let settings = extended.draft.settings(SecretsToRead::Notifications)?;
     if let Some(existing) = find_duplicate(&settings, &name) {
+        let has_other_events = extended.draft.file.get(&["notify", &name, "on"]).is_some()
+            && settings.notify[existing].event_kinds != settings.notify[&name].event_kinds;
+        if has_other_events {
+            let cause = format!("`{existing}` is the same target with other events");
+            let hint = "remove that target, and add this one again";
+            return Err(EditError::usage("cannot add the notification", &cause, Some(hint)));
+        }
+
         edit.note(format!("the notification target `{existing}` has these settings already"));
         return Ok(existing.clone());
     }

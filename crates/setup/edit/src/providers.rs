@@ -21,7 +21,7 @@ pub fn all() -> Vec<&'static ProviderInfo> {
 
 /// The provider with this ID or name.
 pub fn find(text: &str) -> Result<&'static ProviderInfo, String> {
-    if let Some(advice) = update_url_advice(text, "a provider") {
+    if let Some(advice) = update_url_advice(text, "the name of its provider") {
         return Err(advice);
     }
 
@@ -53,7 +53,9 @@ pub fn find(text: &str) -> Result<&'static ProviderInfo, String> {
 pub fn update_url_advice(answer: &str, expected: &str) -> Option<String> {
     let is_url = ["http://", "https://"].iter().any(|scheme| answer.trim().starts_with(scheme));
     let guide = dynflare_provider::exec::INFO.docs;
-    is_url.then(|| format!("this is a URL, not {expected}; to use a whole update URL, see {guide}"))
+    is_url.then(|| {
+        format!("this is a URL; enter only {expected}, or to use the whole URL, see {guide}")
+    })
 }
 
 /// The providers whose names contain this text, or the one that it may be a misspelling of.

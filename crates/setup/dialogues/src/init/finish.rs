@@ -101,9 +101,10 @@ pub(super) async fn write(
     };
     report_written(choices, &files, &written, &next_steps, output);
 
-    let name_notes: Vec<Problem> = choices.edit.notes.iter().cloned().map(Problem::note).collect();
-    let mut notes = Vec::from_iter(Box::pin(choices.edit.write_shortened_ttls()).await);
-    notes.extend(missing_settings_warning(draft, &written));
+    let mut name_notes: Vec<Problem> =
+        choices.edit.notes.iter().cloned().map(Problem::note).collect();
+    name_notes.extend(Box::pin(choices.edit.write_shortened_ttls()).await);
+    let mut notes = Vec::from_iter(missing_settings_warning(draft, &written));
     if settings.general.privacy.origin == Origin::Default {
         notes.push(Problem::note(PRIVACY_NOTE));
     }
@@ -273,7 +274,9 @@ fn manual_steps() -> String {
     let [plan, update, run] =
         ["dynflare plan", "dynflare update", "dynflare run"].map(|line| reader.command_line(line));
     format!(
-        "Next steps:\n  {plan}      show pending changes\n  {update}    apply them once\n  \
-         {run}       keep the records up to date"
+        "Next steps:\n\
+         To show pending changes:         {plan}\n\
+         To apply them once:              {update}\n\
+         To keep the records up to date:  {run}"
     )
 }

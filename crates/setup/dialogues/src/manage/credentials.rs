@@ -96,7 +96,7 @@ async fn prompt_for_provider(
             .into_iter()
             .map(|info| prompt::ListItem { id: info.id, name: info.searchable_name() });
         let no_match = format!(
-            "no match; to use another provider, see {}",
+            "no match; for another provider or an update URL, see\n{}",
             dynflare_provider::exec::INFO.docs
         );
         let preferred = suggested.unwrap_or(&dynflare_provider::cloudflare::INFO).id;
@@ -385,12 +385,7 @@ async fn ask(
     if answer.expose().trim().is_empty() {
         return Ok(Some(String::new()));
     }
-    if let Some(advice) =
-        providers::update_url_advice(answer.expose(), &format!("the `{}`", field.key))
-    {
-        terminal.say(&advice);
-        return Ok(None);
-    }
+
     match resolve(field, &answer, terminal) {
         Ok(value) => Ok(Some(value)),
         Err(reason) => {
@@ -482,6 +477,11 @@ fn resolve(
         Some(hint) => format!("{}; {hint}", error.message()),
         None => error.message().to_owned(),
     })?;
+    let expected = format!("the `{}` in it", field.key);
+    if let Some(advice) = providers::update_url_advice(secret.expose(), &expected) {
+        return Err(advice);
+    }
+
     for note in notes {
         terminal.say(&format!("note: {}", note.message()));
     }

@@ -195,7 +195,7 @@ impl<'i> ListSearch<'i> {
         let mut rows: Vec<String> =
             self.matches.iter().enumerate().skip(first).take(VISIBLE_ITEMS).map(row).collect();
         if rows.is_empty() {
-            rows.push(format!("  {no_match}"));
+            rows.extend(no_match.lines().map(|line| format!("  {line}")));
         }
 
         rows.resize(VISIBLE_ITEMS, String::new());
