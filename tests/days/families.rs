@@ -8,8 +8,9 @@
 //! | INWX | is deleted, and an A record gets 127.0.0.1 | yes |
 //!
 //! IPv6 comes and goes, and both addresses change. The user pauses, removes and resumes a family,
-//! and changes or deletes records at the provider. Providers refuse IPv6, two addresses or a name
-//! for a while. The program must keep these promises, within the limits that [`referee`] names:
+//! by hand or with a task, changes passwords, and changes or deletes records at the provider.
+//! Providers refuse IPv6, two addresses or a name for a while. The program must keep these
+//! promises, within the limits that [`referee`] names:
 //!
 //! 1. No request writes an address that is neither current nor already there. None restores a
 //!    deleted record that the program does not update.
@@ -17,6 +18,8 @@
 //! 3. No report calls a record up to date that has another address, or none.
 //! 4. No warning names a record that was deleted more than an hour ago.
 //! 5. A name gets at most three needless requests in an hour.
+//! 6. After a task, every other record is updated, kept or paused as before.
+//! 7. Repeated at once, with no update due, `add`, `set` and `login` change nothing.
 //!
 //! Doing nothing would keep all of them, so a record must also follow a new address unless its
 //! provider has refused a request.

@@ -49,6 +49,22 @@ impl Installation {
         fs::set_permissions(file, Permissions::from_mode(0o600)).expect("an own file");
     }
 
+    pub(super) fn config(&self) -> String {
+        self.read("dynflare.toml")
+    }
+
+    /// Returns the path of a new private file with this secret.
+    pub(super) fn write_secret(&self, secret: &str) -> String {
+        let file = self.folder.file("new-secret", secret);
+        fs::set_permissions(&file, Permissions::from_mode(0o600)).expect("an own file");
+        file.display().to_string()
+    }
+
+    /// The text of `memory.json`.
+    pub(super) fn saved_state(&self) -> String {
+        self.read_state("memory.json")
+    }
+
     /// Applies to the processes that start later.
     pub(super) fn make_state_read_only(&self) {
         self.is_state_read_only.set(true);

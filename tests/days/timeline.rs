@@ -18,6 +18,8 @@ pub(super) enum Promise {
     NoOutdatedWrite,
     NoLostRecord,
     NoOutdatedWarning,
+    TaskLeavesOtherRecords,
+    RepeatedTaskChangesNothing,
     /// The program neither crashes nor hangs, and its reports can be read.
     DayCanBeJudged,
 }

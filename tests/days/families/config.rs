@@ -1,6 +1,6 @@
 //! What the user has configured, and the files and commands for it.
 
-use crate::days::accounts::{Account, Name};
+use crate::days::accounts::{Account, Name, TOKEN};
 use crate::days::servers::Servers;
 use dynflare_core::address::Family;
 
@@ -17,6 +17,15 @@ pub(super) struct UsageChange {
     pub(super) name: Name,
     pub(super) family: Family,
     pub(super) usage: FamilyUsage,
+}
+
+/// The command with which the user makes such a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TaskCommand {
+    Set,
+    SetKeepingRecords,
+    Add,
+    Remove,
 }
 
 #[derive(Clone, Copy)]
@@ -66,12 +75,14 @@ pub(super) struct FamilyConfig {
     pub(super) confirm: bool,
     /// Whether each family has its own file and cron line. They share the state.
     pub(super) has_line_per_family: bool,
+    /// The account of each change of a password.
+    pub(super) password_changes: Vec<Account>,
 }
 
 impl FamilyConfig {
     pub(super) fn new(names: &[Name]) -> Self {
         let names = names.iter().copied().map(NameConfig::new).collect();
-        Self { names, confirm: true, has_line_per_family: false }
+        Self { names, confirm: true, has_line_per_family: false, password_changes: Vec::new() }
     }
 
     pub(super) fn find(&self, name: Name) -> NameConfig {
@@ -92,25 +103,49 @@ impl FamilyConfig {
         }
     }
 
-    /// The command that makes a change, if there is one.
-    pub(super) fn command(
+    /// The same for a change by a task. `add` gives a returning family its own entry.
+    pub(super) fn apply_task(&mut self, change: UsageChange, command: TaskCommand) {
+        self.apply(change);
+        if command == TaskCommand::Add {
+            let own = self.names.iter_mut().find(|own| own.name == change.name);
+            own.expect("a configured name").has_shared_entry = false;
+        }
+    }
+
+    /// The line that makes a change, if this command can.
+    pub(super) fn command_line(
         &self,
         UsageChange { name, family, usage }: UsageChange,
+        command: TaskCommand,
     ) -> Option<String> {
         use FamilyUsage::{Active, Paused, Removed};
+        use TaskCommand::{Add, Remove, Set, SetKeepingRecords};
 
         let own = self.find(name);
-        let record = format!("{name}:{}", record_type(family));
-        let arguments = match (own.usage(family), usage) {
-            (Active, Paused) if !own.has_shared_entry => format!("{record} paused=true"),
-            (Paused, Active) => format!("{record} paused=false"),
-            (Active, Removed) if own.has_shared_entry => {
-                format!("{name} type={}", record_type(family.other()))
+        let rtype = record_type(family);
+        let other = record_type(family.other());
+        let line = match (command, own.usage(family), usage) {
+            (Set, Active, Paused) if !own.has_shared_entry => {
+                format!("set {name}:{rtype} paused=true")
             }
-            (Removed, Active) => format!("{name} type=A+AAAA"),
+            (Set, Paused, Active) => format!("set {name}:{rtype} paused=false"),
+            (Set, Active, Removed) => format!("set {name} type={other}"),
+            (Set, Removed, Active) => format!("set {name} type=A+AAAA"),
+            (SetKeepingRecords, Active, Removed) => {
+                format!("set {name} type={other} --keep-records")
+            }
+            (Add, Removed, Active) => format!("add {name} --type {rtype}"),
+            (Add, Active, Removed) if own.has_shared_entry => format!("add {name} --type {other}"),
+            (Remove, Active | Paused, Removed) => format!("remove {name}:{rtype} --keep-records"),
             _ => return None,
         };
-        Some(format!("set {arguments} --yes"))
+        Some(format!("{line} --yes"))
+    }
+
+    /// The providers of these days accept every password.
+    pub(super) fn password(&self, account: Account) -> String {
+        let changes = self.password_changes.iter().filter(|own| **own == account).count();
+        format!("{TOKEN}{changes}")
     }
 
     /// The text of each file. All intervals and limits are the default ones.
@@ -136,7 +171,9 @@ trust = "vote""#,
             let is_used =
                 |account: &Account| self.names.iter().any(|own| own.name.account == *account);
             let accounts = Account::ALL.into_iter().filter(is_used);
-            tables.extend(accounts.map(|account| servers.account_table(account)));
+            tables.extend(accounts.map(|account| {
+                servers.account_table(account).replace(TOKEN, &self.password(account))
+            }));
             tables.join("\n\n") + "\n"
         };
 

@@ -1,9 +1,11 @@
 //! Runs the program through a day with both families, and shows the referee what it does.
 
-use super::config::{FamilyConfig, FamilyUsage, UsageChange};
+mod tasks;
+
+use super::config::{FamilyConfig, TaskCommand, UsageChange};
 use super::referee::FamilyReferee;
 use super::script::{FamilyEvent, ipv4, ipv6};
-use crate::days::accounts::Name;
+use crate::days::accounts::{Account, Name};
 use crate::days::clock::{SteppedProcess, Time, format_time};
 use crate::days::labs::set_ipv6;
 use crate::days::processes::{CHECK_TIME, DayProcesses, EVENT_TIME, STEP};
@@ -49,6 +51,8 @@ pub(super) struct FamilyDay<'a> {
     has_ipv6: bool,
     /// The records in the report of the last run from cron.
     last_results: Value,
+    /// The line of a task that has just succeeded and can be repeated, with its account.
+    last_task: Option<(String, Account)>,
 }
 
 impl<'a> FamilyDay<'a> {
@@ -88,6 +92,7 @@ impl<'a> FamilyDay<'a> {
             step: 0,
             has_ipv6: false,
             last_results: Value::Null,
+            last_task: None,
         };
         day.apply(FamilyEvent::NewAddress(ipv4(1)));
         day.apply(FamilyEvent::NewAddress(ipv6(1)));
@@ -97,6 +102,7 @@ impl<'a> FamilyDay<'a> {
     pub(super) fn apply(&mut self, event: FamilyEvent) {
         let DayProcesses { now, servers, observer: referee, .. } = &mut self.processes;
         let now = *now;
+        let last_task = self.last_task.take();
         match event {
             FamilyEvent::NewAddress(address) => {
                 servers.set_address(MACHINE, address);
@@ -114,7 +120,21 @@ impl<'a> FamilyDay<'a> {
             FamilyEvent::Edit(name, family, usage) => {
                 self.edit(UsageChange { name, family, usage });
             }
-            FamilyEvent::Set(name, family, usage) => self.set(UsageChange { name, family, usage }),
+            FamilyEvent::Set(name, family, usage) => {
+                self.change_with_task(UsageChange { name, family, usage }, TaskCommand::Set);
+            }
+            FamilyEvent::Task(change, command) => self.change_with_task(change, command),
+            FamilyEvent::Login(account) => self.log_in(account),
+            FamilyEvent::NewPassword(account) => {
+                referee.note_password(now, account, "in the file");
+                self.config.password_changes.push(account);
+                self.save_config();
+            }
+            FamilyEvent::Repeat => {
+                if let Some((line, account)) = last_task {
+                    self.repeat(&line, account);
+                }
+            }
             FamilyEvent::Retry => self.retry(),
             FamilyEvent::Deletion(name, family) => {
                 servers.providers.delete(name, family);
@@ -244,37 +264,15 @@ impl<'a> FamilyDay<'a> {
     fn edit(&mut self, change: UsageChange) {
         self.config.apply(change);
         self.processes.observer.note_usage(self.processes.now, change, "in the file");
+        self.save_config();
+    }
 
+    fn save_config(&mut self) {
         let files = files(&self.config, &self.processes.servers);
         for (installation, file) in self.installations.iter().zip(files) {
             installation.write_config(&file);
         }
         self.reload();
-    }
-
-    fn set(&mut self, change: UsageChange) {
-        let Some(command) = self.config.command(change) else { return self.edit(change) };
-        let UsageChange { name, family, usage } = change;
-
-        // The command can already send a request with the new configuration.
-        let referee = &mut self.processes.observer;
-        let earlier = referee.record(name, family);
-        referee.note_usage(self.processes.now, change, "with `set`");
-        referee.note_retry();
-        if usage == FamilyUsage::Removed {
-            referee.note_release(name, family);
-        }
-
-        let arguments: Vec<&str> = command.split(' ').collect();
-        if self.processes.wait_for_end(self.start(MAIN, &arguments)) == 0 {
-            self.config.apply(change);
-            return;
-        }
-
-        // It changes nothing if the name lacks an address, or if the provider refuses it.
-        let errors = self.installations[MAIN].errors();
-        assert!(errors.contains("update"), "{command}: {errors}");
-        self.processes.observer.undo_usage(self.processes.now, earlier);
     }
 
     fn retry(&mut self) {

@@ -122,6 +122,21 @@ impl FamilyReferee {
         self.requests_before_retry = self.requests.len();
     }
 
+    /// A new password must be tried, so the count of needless requests starts again.
+    pub(super) fn note_password(&mut self, now: Time, account: Account, origin: &str) {
+        self.timeline.note(now, Some(account), format!("the password changes {origin}"));
+        self.needless_requests.retain(|(name, _)| name.account != account);
+        self.note_retry();
+    }
+
+    /// Whether a record of the account lacks its current address.
+    pub(super) fn is_update_due(&self, account: Account) -> bool {
+        let mut records = self.records.iter().filter(|record| record.name.account == account);
+        records.any(|record| {
+            self.current_address(*record).is_some_and(|current| record.address != Some(current))
+        })
+    }
+
     /// After `set NAME type=…`, the record of the other type is no longer the program's.
     pub(super) fn note_release(&mut self, name: Name, family: Family) {
         self.record_mut(name, family).accepted = None;

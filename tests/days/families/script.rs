@@ -1,6 +1,6 @@
 //! What can happen in a day with both families, and what happens in the day of a seed.
 
-use super::config::{FamilyConfig, FamilyUsage, NameConfig, UsageChange};
+use super::config::{FamilyConfig, FamilyUsage, NameConfig, TaskCommand, UsageChange};
 use crate::days::accounts::{Account, Name};
 use crate::days::clock::{HOUR, Time};
 use crate::days::processes::STEP;
@@ -51,6 +51,14 @@ pub(super) enum FamilyEvent {
     Edit(Name, Family, FamilyUsage),
     /// The user runs `set`, or edits the file if no command makes this change.
     Set(Name, Family, FamilyUsage),
+    /// The same with any command.
+    Task(UsageChange, TaskCommand),
+    /// The user runs `login` with a new password.
+    Login(Account),
+    /// The user writes a new password into the file, and reloads the daemon.
+    NewPassword(Account),
+    /// The user repeats the task of the previous event, if it has succeeded.
+    Repeat,
     /// The user ends all waits after refusals.
     Retry,
     /// The user deletes a record at the provider.
@@ -165,10 +173,24 @@ impl ScriptWriter {
             let name = own.name;
             let changed_family = if self.random.chance(1, 8) { family.other() } else { family };
             match self.random.below(16) {
-                0..4 => events.push(self.usage_event(own, family)),
+                0..4 | 11 => {
+                    events.push(self.usage_event(own, family));
+                    self.repeat_sometimes(&mut events);
+                }
                 4..8 => events.push(FamilyEvent::Deletion(name, changed_family)),
                 8..10 => events.push(FamilyEvent::Replacement(name, foreign(changed_family))),
                 10 => events.push(self.refusal(name)),
+                _ => {}
+            }
+        }
+
+        for account in ACCOUNTS {
+            match self.random.below(12) {
+                0 => events.push(FamilyEvent::NewPassword(account)),
+                1 => {
+                    events.push(FamilyEvent::Login(account));
+                    self.repeat_sometimes(&mut events);
+                }
                 _ => {}
             }
         }
@@ -179,8 +201,15 @@ impl ScriptWriter {
         events
     }
 
+    fn repeat_sometimes(&mut self, events: &mut Vec<FamilyEvent>) {
+        if self.random.chance(1, 3) {
+            events.push(FamilyEvent::Repeat);
+        }
+    }
+
     fn usage_event(&mut self, own: NameConfig, family: Family) -> FamilyEvent {
         use FamilyUsage::{Active, Paused, Removed};
+        use TaskCommand::{Add, Remove, Set, SetKeepingRecords};
 
         let choices: &[FamilyUsage] = match own.usage(family) {
             Active => &[Paused, Removed],
@@ -188,13 +217,18 @@ impl ScriptWriter {
             Removed => &[Active],
         };
         let usage = pick(choices, &mut self.random);
-        self.config.apply(UsageChange { name: own.name, family, usage });
+        let change = UsageChange { name: own.name, family, usage };
 
-        if self.random.chance(1, 2) {
-            FamilyEvent::Edit(own.name, family, usage)
-        } else {
-            FamilyEvent::Set(own.name, family, usage)
+        let mut commands = vec![Set, SetKeepingRecords, Add, Remove];
+        commands.retain(|command| self.config.command_line(change, *command).is_some());
+        if commands.is_empty() || self.random.chance(1, 3) {
+            self.config.apply(change);
+            return FamilyEvent::Edit(own.name, family, usage);
         }
+
+        let command = pick(&commands, &mut self.random);
+        self.config.apply_task(change, command);
+        FamilyEvent::Task(change, command)
     }
 
     fn refusal(&mut self, name: Name) -> FamilyEvent {
