@@ -288,14 +288,17 @@ async fn sends_the_addresses_again_after_the_account_changed() {
     let saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;
     adapter.calls();
     let other = Scripted { settings: 1, ..adapter.clone() };
-    // The address at the old account says nothing about the new one.
+    // A follows while IPv6 is unknown, and AAAA keeps its saved address.
     let undecided = Play { v6: Says::Nothing, ..play(saved_state, NOW + 60) };
     let finished = undecided.pushes(&both(), other.clone()).await;
-    assert_eq!((outcomes(&finished), other.calls().len()), (vec!["not-agreed", "not-agreed"], 0));
+    assert_eq!(
+        (outcomes(&finished), other.calls()),
+        (vec!["changed", "not-agreed"], vec!["A=203.0.113.7+2001:db8::7".into()])
+    );
     let finished = round(&other, &both(), finished.saved_state, NOW + 120).await;
     assert_eq!(
         (outcomes(&finished), other.calls()),
-        (vec!["changed", "changed"], vec!["A=203.0.113.7+ AAAA=2001:db8::7+".into()])
+        (vec!["unchanged", "changed"], vec!["AAAA=2001:db8::7+203.0.113.7".into()])
     );
     let finished = round(&other, &both(), finished.saved_state, NOW + 180).await;
     assert_eq!((outcomes(&finished), other.calls().len()), (vec!["unchanged", "unchanged"], 0));

@@ -193,25 +193,28 @@ async fn set_only_warns_about_the_loopback_address_if_inwx_gets_no_other() {
 }
 
 #[tokio::test]
-async fn set_does_not_promise_to_repeat_an_address_after_a_new_password() {
+async fn set_still_repeats_a_kept_address_after_a_new_password() {
     let machine = with_both_families("inwx-dyndns").await;
     let password = machine.folder.file("password", "n3w-s3cr3t");
     machine.edit_config("env:SECRET", &format!("file:{}", password.display()));
 
     let ran = machine.run("set home.example.org type=AAAA --keep-records").await.exits(0);
-    assert_warns(&ran, "only gets an IPv6 address");
-    assert_warns(&ran, "despite `--keep-records`");
+    assert_warns(&ran, "updates repeat the address");
+    assert!(machine.take_queries().iter().all(|query| query.contains(IPV4)));
 }
 
 #[tokio::test]
-async fn login_says_that_inwx_no_longer_gets_a_kept_ipv4_address() {
+async fn login_sends_a_kept_ipv4_address_to_inwx_and_counts_nochg_as_a_test() {
     let machine = with_both_families("inwx-dyndns").await;
     machine.run("set home.example.org type=AAAA --keep-records").await.exits(0);
 
     let password = machine.folder.file("password", "n3w-s3cr3t");
     let login = format!("login inwx-dyndns --yes --token-file {}", password.display());
+    machine.take_queries();
+    machine.set_reply("nochg");
     let ran = machine.run(&login).await.exits(0);
-    assert!(ran.stdout.contains("the provider may delete an IPv4 address"), "{ran:?}");
+    assert!(machine.take_queries().concat().contains(IPV4));
+    assert!(!ran.stderr.contains("not tested"), "{ran:?}");
 }
 
 #[tokio::test]

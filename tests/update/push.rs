@@ -96,7 +96,7 @@ async fn sends_two_names_and_does_not_repeat_them() {
 }
 
 #[tokio::test]
-async fn says_that_an_update_with_a_new_password_leaves_out_a_paused_family() {
+async fn an_update_with_a_new_password_still_has_a_paused_family() {
     let world = World::new().await;
     let records = |option: &str| {
         let aaaa = format!("noip:example.org:AAAA:home?source=2001:db8::7{option}");
@@ -109,9 +109,11 @@ async fn says_that_an_update_with_a_new_password_leaves_out_a_paused_family() {
     world.run(&records("")).await.exits(0).warns("");
 
     world.says("203.0.113.8");
-    accept("203.0.113.8");
-    let ran = world.run_as(&records("&paused=true"), CHANGED, &[]).await.exits(0);
-    assert!(ran.stderr.contains("so the provider may delete an IPv6 address"), "{ran:?}");
+    accept("203.0.113.8,2001:db8::7");
+    world.server.take_requests();
+    world.run_as(&records("&paused=true"), CHANGED, &[]).await.exits(0).warns("");
+    let requests = format!("{:?}", world.server.take_requests());
+    assert!(requests.contains("db8"), "{requests}");
 }
 
 #[tokio::test]

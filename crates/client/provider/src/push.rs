@@ -23,7 +23,7 @@ pub trait PushAdapter: Send + Sync {
     fn limits(&self) -> PushLimits;
 
     /// A digest of everything that defines the account: provider, base URL, credentials, settings.
-    /// If it changes, earlier refusals and accepted values no longer apply. A different salt gives
+    /// If it changes, earlier refusals end, and each address is sent again. A different salt gives
     /// a different digest.
     fn settings_digest(&self, salt: u64) -> ShortDigest;
 

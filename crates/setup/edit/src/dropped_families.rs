@@ -8,7 +8,7 @@ use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
-use dynflare_provider::{Adapter, push};
+use dynflare_provider::Adapter;
 
 /// Forgets the addresses of these records, because another client may update them from now on. If
 /// the provider would certainly reset a kept record, no client can do that, and its address stays.
@@ -36,15 +36,13 @@ pub(super) fn stop_keeping(
     Ok(())
 }
 
-/// Whether updates can repeat the address of a record after the task. New credentials end that.
+/// Whether updates can repeat the address of a record after the task.
 pub(super) fn has_address_to_repeat(
     edit: &PreparedEdit,
     key: &AccountRrSetKey,
     state: &SavedState,
 ) -> bool {
-    let Some(Adapter::Push(adapter)) = write_only_adapter(key, &edit.draft) else { return false };
-    let accepted = push::accepted_values(&*adapter, key, state).unwrap_or_default();
-    !accepted.is_empty() && !edit.forgotten.contains(key)
+    state.published(key).is_some_and(|values| !values.is_empty()) && !edit.forgotten.contains(key)
 }
 
 /// The records that even the task's own update must not restore. After `add`, the user first gets

@@ -9,7 +9,7 @@ use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes};
-use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_engine::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_provider::Adapter;
 use dynflare_provider::permissions::ZonePermissions;
 use dynflare_report::credential_text::expiry_warning;
@@ -85,6 +85,12 @@ fn untested_names<'e>(
                 let fault = Fault::new(FaultClass::Denied, cause)
                     .with_hint("allow them to edit DNS records");
                 return Err(read_only_error(name, &fault, settings));
+            }
+            // The provider has answered an update with `nochg`.
+            RecordOutcome::Unchanged(_)
+                if event.is_write_only && event.knowledge_origin == KnowledgeOrigin::Provider =>
+            {
+                updated.insert(name);
             }
             // A pending name is tested by its first update.
             RecordOutcome::Changed(..) | RecordOutcome::Pending(..) => {

@@ -206,8 +206,7 @@ impl ConfigReader<'_> {
             {
                 let message =
                     format!("{} only gets an IPv6 address: {warning}", record.shown_name());
-                let hint = "ignore this if you have kept an A record that Dynflare has sent with \
-                            the current password";
+                let hint = "ignore this if you have kept an A record that Dynflare has sent";
                 self.add(
                     Diagnostic::note(message, &record.location).with_hint(hint).before_changes(),
                 );

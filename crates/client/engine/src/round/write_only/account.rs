@@ -76,7 +76,7 @@ impl<'a> WriteOnlyAccount<'a> {
             scope: self.adapter.limits().per_call,
             address,
             saved: state.published(key),
-            has_same_settings: !self.is_new(key, state),
+
             is_unclear: state.has_unclear_push(key),
         }
     }

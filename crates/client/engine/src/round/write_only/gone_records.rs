@@ -267,7 +267,7 @@ async fn look_up(
     }
 
     let witness_key = witness.account_rrset_key();
-    let accepted = account.accepted_values(&witness_key, &account.state())?.to_vec();
+    let accepted = account.state().published(&witness_key)?.to_vec();
     let witness_answers = witness.look_at_name(witness.key(), &accepted, deadline).await.ok()?;
     if !guards::follows_provider(&accepted, witness_values, &witness_answers) {
         return None;

@@ -39,10 +39,9 @@ pub(super) enum FamilyAddress {
 pub(super) struct OtherFamily<'a> {
     pub(super) scope: PushFamilyScope,
     pub(super) address: FamilyAddress,
-    /// The values that the provider has last accepted, with any settings.
+    /// The values that the provider has last accepted, also with an earlier password.
     pub(super) saved: Option<&'a [String]>,
-    /// Whether it has accepted them with the current settings.
-    pub(super) has_same_settings: bool,
+
     /// Whether the result of its last request is unclear.
     pub(super) is_unclear: bool,
 }
@@ -62,7 +61,7 @@ impl<'a> OtherFamily<'a> {
     /// The risk of a request. `is_first` is whether the record that gets it was never accepted.
     pub(super) fn risk(&self, is_first: bool) -> FamilyRisk {
         // After the first request for the name, its values are known unless a result was unclear.
-        let is_value_unknown = self.is_unclear || (is_first && self.accepted().is_none());
+        let is_value_unknown = self.is_unclear || (is_first && self.saved.is_none());
         if self.scope != PushFamilyScope::WholeName || !is_value_unknown {
             return FamilyRisk::None;
         }
@@ -81,29 +80,11 @@ impl<'a> OtherFamily<'a> {
     /// Every adapter gets them, because some can only remove both families at once. Only a
     /// whole-name request contains them.
     pub(super) fn values_to_keep(&self, just_sent: Option<&'a [String]>) -> &'a [String] {
-        let saved = match self.address {
-            // The safety check has compared the new address with these values.
-            FamilyAddress::Blocked => self.saved,
-            FamilyAddress::Planned | FamilyAddress::Undecided | FamilyAddress::Missing => {
-                self.accepted()
-            }
-        };
-        just_sent.or(saved).unwrap_or_default()
+        just_sent.or(self.saved).unwrap_or_default()
     }
 
     /// Whether a request contains the saved address.
     pub(super) fn is_in_request(&self) -> bool {
         self.scope == PushFamilyScope::WholeName && !self.values_to_keep(None).is_empty()
-    }
-
-    /// Whether a whole-name request leaves out a saved address.
-    pub(super) fn loses_saved_address(&self) -> bool {
-        let has_saved_address = self.saved.is_some_and(|values| !values.is_empty());
-        self.scope == PushFamilyScope::WholeName && has_saved_address && !self.is_in_request()
-    }
-
-    /// Values from other settings may belong to another account.
-    fn accepted(&self) -> Option<&'a [String]> {
-        if self.has_same_settings { self.saved } else { None }
     }
 }

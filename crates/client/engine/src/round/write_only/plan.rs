@@ -11,7 +11,7 @@ use crate::round::write_only::{failure_events, waits};
 use dynflare_core::address::Family;
 use dynflare_core::decision::{RecordDecision, UpdateDecision, decide_record};
 use dynflare_core::plan::{
-    ObservedRecords, PlanNote, PlannedChange, PushReason, RepeatCause, Steps, plan_forced_push,
+    ObservedRecords, PlanNote, PlannedChange, RepeatCause, Steps, plan_forced_push,
 };
 use dynflare_core::record::RrSet;
 use dynflare_core::waits::Wait;
@@ -23,7 +23,13 @@ pub(super) fn decide(
     in_dns: Option<&RrSet>,
 ) -> RecordDecision {
     let state = account.state();
-    let values = account.accepted_values(&basis.key, &state);
+
+    // New settings must be tried with each address, but they do not change what the name holds.
+    let values = if basis.target.desired.values.is_empty() {
+        state.published(&basis.key)
+    } else {
+        account.accepted_values(&basis.key, &state)
+    };
     decide_record(&basis.facts(ObservedRecords::Accepted { values, in_dns }, &state))
 }
 
@@ -106,13 +112,11 @@ fn waits_for_user(target: &PushTarget) -> bool {
 }
 
 /// Makes an update due again, unless it must wait for the other family of its name.
-fn check_other_family<'a>(pass: &mut PushPass<'a, '_>, mut push: PendingPush<'a>) {
+fn check_other_family<'a>(pass: &mut PushPass<'a, '_>, push: PendingPush<'a>) {
     let Some((family, other)) = other_family(&push.target.key) else { return pass.due.push(push) };
-    let is_first = push.step.reason == PushReason::First;
     let state = pass.account.state();
-    let facts = pass.family_facts(&other, &state);
-    let risk = facts.risk(is_first);
-    push.loses_other_family = risk == FamilyRisk::MayBeDeleted && facts.loses_saved_address();
+    let is_first = state.published(&push.target.key).is_none();
+    let risk = pass.family_facts(&other, &state).risk(is_first);
     drop(state);
 
     follow_risk(pass, push, family, risk);

@@ -3,7 +3,7 @@
 
 use super::FamilyAddress::{Blocked, Missing, Planned, Undecided};
 use super::{FamilyAddress, FamilyRisk, OtherFamily};
-use Saved::{Accepted, Empty, Nothing, OfOtherSettings};
+use Saved::{Accepted, Empty, Nothing};
 use dynflare_provider::push::PushFamilyScope::{self, BothFamilies, OneFamily, WholeName};
 use itertools::iproduct;
 
@@ -14,33 +14,31 @@ enum Saved {
     /// The record was deleted, or is gone.
     Empty,
     Accepted,
-    OfOtherSettings,
 }
 
 const SCOPES: [PushFamilyScope; 3] = [OneFamily, BothFamilies, WholeName];
 const KEEPING: [PushFamilyScope; 2] = [OneFamily, BothFamilies];
 const ADDRESSES: [FamilyAddress; 4] = [Planned, Blocked, Undecided, Missing];
-const ALL_SAVED: [Saved; 4] = [Nothing, Empty, Accepted, OfOtherSettings];
+const ALL_SAVED: [Saved; 3] = [Nothing, Empty, Accepted];
 const BOTH: [bool; 2] = [false, true];
 
 fn facts(
     (scope, address, saved, is_unclear): (PushFamilyScope, FamilyAddress, Saved, bool),
     values: &[String],
 ) -> OtherFamily<'_> {
-    let has_same_settings = matches!(saved, Empty | Accepted);
     let saved = match saved {
         Nothing => None,
         Empty => Some(&[][..]),
-        Accepted | OfOtherSettings => Some(values),
+        Accepted => Some(values),
     };
-    OtherFamily { scope, address, saved, has_same_settings, is_unclear }
+    OtherFamily { scope, address, saved, is_unclear }
 }
 
 #[test]
 fn a_request_only_waits_or_warns_if_the_value_at_a_whole_name_provider_is_unknown() {
     type Row<'r> =
         (&'r [PushFamilyScope], &'r [FamilyAddress], &'r [Saved], &'r [bool], &'r [bool]);
-    let with_values = [Empty, Accepted, OfOtherSettings];
+    let with_values = [Empty, Accepted];
 
     // The scope, the address, the state, whether it is unclear, and whether the request is first.
     let table: [(Row<'_>, FamilyRisk); 7] = [
@@ -73,27 +71,15 @@ fn a_request_only_waits_or_warns_if_the_value_at_a_whole_name_provider_is_unknow
 
 #[test]
 fn a_family_keeps_what_was_just_sent_or_else_its_saved_address() {
-    // The address, the state, and whether the family keeps its saved address.
-    let table: [(&[FamilyAddress], &[Saved], bool); 4] = [
-        (&ADDRESSES, &[Nothing, Empty], false),
-        (&ADDRESSES, &[Accepted], true),
-        (&[Blocked], &[OfOtherSettings], true),
-        (&ADDRESSES, &[OfOtherSettings], false),
-    ];
-
     let values = ["2001:db8::1".to_owned()];
     let sent = ["2001:db8::2".to_owned()];
-    for case @ (scope, address, saved, _) in iproduct!(SCOPES, ADDRESSES, ALL_SAVED, BOTH) {
-        let row = table.iter().find(|row| row.0.contains(&address) && row.1.contains(&saved));
-        let keeps = row.expect("a row applies").2;
+    for case @ (scope, _, saved, _) in iproduct!(SCOPES, ADDRESSES, ALL_SAVED, BOTH) {
+        let keeps = saved == Accepted;
 
         let other = facts(case, &values);
         let expected = if keeps { &values[..] } else { &[] };
         assert_eq!(other.values_to_keep(None), expected, "{other:?}");
         assert_eq!(other.is_in_request(), keeps && scope == WholeName, "{other:?}");
-
-        let is_lost = !keeps && saved == OfOtherSettings && scope == WholeName;
-        assert_eq!(other.loses_saved_address(), is_lost, "{other:?}");
 
         assert_eq!(other.values_to_keep(Some(&sent)), sent, "{other:?}");
         assert!(other.values_to_keep(Some(&[])).is_empty(), "{other:?}");
