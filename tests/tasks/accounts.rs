@@ -390,8 +390,36 @@ async fn another_client_can_take_over_a_kept_family() {
 }
 
 #[tokio::test]
-async fn add_says_that_another_type_replaces_the_one_of_a_name() {
-    let (home, _server) = home_with_noip().await;
-    let ran = home.type_in("add router.example.com --type AAAA source=fd00::7").await.exits(0);
-    assert_says(&ran, "router.example.com A is no longer updated, and the provider may delete it");
+async fn add_gives_the_other_type_its_own_entry_and_can_be_repeated() {
+    let (home, server) = home_with_noip().await;
+    for _ in 0..2 {
+        home.type_in("add router.example.com --type AAAA source=fd00::7").await.exits(0);
+
+        let file = home.read("dynflare.toml");
+        assert!(file.contains("\"noip:auto:A:router.example.com\""), "{file}");
+        assert_eq!(file.matches("noip:auto:AAAA:router.example.com?source=").count(), 1, "{file}");
+    }
+
+    server.take_requests();
+    let new = change_address(&home);
+    home.type_in("update").await.exits(0);
+    let requests = format!("{:?}", server.take_requests());
+    assert!(requests.contains(new) && requests.contains("fd00"), "{requests}");
+}
+
+#[tokio::test]
+async fn the_entry_for_the_other_type_gets_the_options_of_a_table() {
+    let inline = "records = [{ record = \"cloudflare:example.org:A:home\", ttl = 120 }]";
+    let table = "[[records]]\nrecord = \"cloudflare:example.org:A:home\"\nttl = 120 # short";
+    for records in [inline, table] {
+        let home = Home::new().await;
+        home.edit("records = [\n  \"home.example.org\", # my router\n]", "");
+        home.edit("[providers.cloudflare]", &format!("{records}\n[providers.cloudflare]"));
+
+        let ran = home.type_in("add home.example.org --type AAAA source=fd00::7").await.exits(0);
+        assert_says(&ran, "added home.example.org AAAA");
+        assert_eq!(home.addresses("home.example.org"), [ADDRESS]);
+        assert_eq!(home.read("dynflare.toml").matches("ttl = 120").count(), 2);
+        assert_eq!(home.read("dynflare.toml").matches("fd00::7").count(), 1);
+    }
 }

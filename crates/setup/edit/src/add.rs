@@ -105,9 +105,11 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Prepare
     let before = edit.draft.settings_without_secrets()?;
     let accounts = accounts::all(&edit.draft)?;
 
-    let SortedRequests { new, existing } = sort_requests(&mut edit, options, &accounts, &before)?;
+    let SortedRequests { new, existing, further_types } =
+        sort_requests(&mut edit, options, &accounts, &before)?;
     let has_automatic_types = new.iter().any(|entry| entry.types.is_none());
-    let new_names = new.iter().map(|entry| entry.name().to_string()).collect_vec();
+    let mut new_names = new.iter().map(|entry| entry.name().to_string()).collect_vec();
+    new_names.extend(further_types);
     let nat_check = has_automatic_types.then(|| NatCheck::start(&before));
 
     Box::pin(moves::read_previous_answers(&mut edit, &new)).await?;

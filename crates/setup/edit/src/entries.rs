@@ -127,6 +127,15 @@ impl ConfigEntry<'_> {
         }
     }
 
+    /// The change to these types. It removes the options that an A record cannot have.
+    pub(crate) fn change_to_types(&self, types: &[RecordType]) -> EntryEdit {
+        let mut change = EntryEdit::of_head(self.head_with_types(types));
+        if types == [RecordType::A] && self.record.option_keys().contains("host_id") {
+            change.options = [("host_id", ""), ("prefix_len", "")].into_iter().collect();
+        }
+        change
+    }
+
     /// The same change for each of its texts.
     pub(crate) fn edits(&self, edit: EntryEdit) -> impl Iterator<Item = (String, EntryEdit)> {
         entry_texts(self.record).zip(std::iter::repeat(edit))

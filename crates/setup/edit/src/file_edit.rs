@@ -35,6 +35,8 @@ pub(crate) enum FileEdit {
     AddEntry(EntryHead, EntryOptions),
     /// Changes the entries with these texts.
     ChangeEntries(BTreeMap<String, EntryEdit>),
+    /// Adds a changed copy of each of these entries.
+    CopyEntries(BTreeMap<String, EntryEdit>),
     /// Removes the entries with these texts.
     RemoveRecords(BTreeSet<String>),
     /// Writes this account in front of all names that have none.
@@ -84,7 +86,14 @@ impl FileEdit {
             Self::AddEntry(head, options) => {
                 draft.file.add_record(&with_options(&head.to_string(), &options.to_string()));
             }
-            Self::ChangeEntries(edits) => change_entries(&mut draft.file, edits),
+            Self::ChangeEntries(edits) => {
+                draft.file.change_records(|text| with_new_head(text, edits));
+                set_entry_options(&mut draft.file, edits);
+            }
+            Self::CopyEntries(edits) => {
+                draft.file.copy_records(|text| with_new_head(text, edits));
+                set_entry_options(&mut draft.file, edits);
+            }
             Self::RemoveRecords(texts) => draft.file.remove_records(|text| texts.contains(text)),
             Self::NameAccount(account) => name_account(&mut draft.file, account),
             Self::SetAccount { name, info, values, references } => {
@@ -121,7 +130,7 @@ impl FileEdit {
     fn check_for_browser(&self) -> Result<(), EditError> {
         match self {
             Self::AddEntry(head, options) => check_entry(Some(head), options),
-            Self::ChangeEntries(edits) => {
+            Self::ChangeEntries(edits) | Self::CopyEntries(edits) => {
                 edits.values().try_for_each(|edit| check_entry(edit.head.as_ref(), &edit.options))
             }
             // It becomes part of the records.
@@ -189,17 +198,19 @@ fn check_entry(head: Option<&EntryHead>, options: &EntryOptions) -> Result<(), E
     Ok(())
 }
 
-fn change_entries(file: &mut ConfigEditor, edits: &BTreeMap<String, EntryEdit>) {
-    let with_new_head = |text: &str| {
-        let head = edits.get(text)?.head.as_ref()?;
-        Some(format!("{head}{}", &text[split_options(text).0.len()..]))
-    };
-    file.change_records(with_new_head);
+fn with_new_head(text: &str, edits: &BTreeMap<String, EntryEdit>) -> Option<String> {
+    let head = edits.get(text)?.head.as_ref()?;
+    Some(format!("{head}{}", &text[split_options(text).0.len()..]))
+}
 
+/// Sets the options of entries that have their new heads already.
+fn set_entry_options(file: &mut ConfigEditor, edits: &BTreeMap<String, EntryEdit>) {
     let mut options = BTreeMap::new();
     for (text, edit) in edits.iter().filter(|(_, edit)| !edit.options.is_empty()) {
-        options
-            .insert(with_new_head(text).unwrap_or_else(|| text.clone()), edit.options.to_string());
+        options.insert(
+            with_new_head(text, edits).unwrap_or_else(|| text.clone()),
+            edit.options.to_string(),
+        );
     }
     file.set_record_options(|text| options.get(text).map(String::as_str));
 }

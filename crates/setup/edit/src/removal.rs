@@ -5,7 +5,6 @@ use crate::accounts::may_share_records;
 use crate::deletion::DeletionRequest;
 use crate::draft::ConfigDraft;
 use crate::entries::{ConfigEntries, ConfigEntry, entry_texts, list_names, require_names};
-use crate::entry_parts::EntryEdit;
 use crate::file_edit::FileEdit;
 use crate::lookup::{self, RecordPlace};
 use crate::prepared::PreparedEdit;
@@ -13,7 +12,7 @@ use crate::summary::TaskSummary;
 use dynflare_command::status;
 use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_net::suggest::quoted_list;
 use dynflare_provider::registry::AdapterKind;
@@ -247,9 +246,8 @@ pub(super) fn remove_entries(
             continue;
         }
 
-        let mut changed = EntryEdit::of_head(entry.head_with_types(&staying));
-        if staying == [RecordType::A] && entry.record.option_keys().contains("host_id") {
-            changed.options = [("host_id", ""), ("prefix_len", "")].into_iter().collect();
+        let changed = entry.change_to_types(&staying);
+        if !changed.options.is_empty() {
             edit.note(format!(
                 "removed `host_id` from {}, because only an AAAA record can have it",
                 entry.label

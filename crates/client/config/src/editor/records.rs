@@ -4,7 +4,7 @@ use crate::editor::{ConfigEditor, comments, replace_value, set_value, text_of};
 use crate::record::{option_pairs, removes_option, with_options};
 use dynflare_net::encoding::from_form;
 use itertools::Itertools;
-use toml_edit::{Array, ArrayOfTables, Item, Table, TableLike, Value};
+use toml_edit::{Array, ArrayOfTables, InlineTable, Item, Table, TableLike, Value};
 
 const RECORDS: &str = "records";
 const RECORD: &str = "record";
@@ -49,6 +49,38 @@ impl ConfigEditor {
         }
     }
 
+    /// Adds a copy of each record for which `text_of_copy` returns a text. A copy of a table has its
+    /// keys.
+    pub fn copy_records(&mut self, text_of_copy: impl Fn(&str) -> Option<String>) {
+        let mut copies = Vec::new();
+        self.visit_records(|text, table| {
+            let text = text_of_copy(text)?;
+            let mut keys = InlineTable::from_iter([(RECORD, text.as_str())]);
+            for (key, item) in table.iter().flat_map(|table| table.iter()) {
+                keys.entry(key).or_insert(item.as_value()?.clone());
+            }
+            keys.fmt();
+            copies.push((text, keys));
+            None
+        });
+
+        for (text, keys) in copies.into_iter().unique_by(|(text, _)| text.clone()) {
+            self.add_record(&text);
+            match self.record_list() {
+                Item::ArrayOfTables(tables) => {
+                    tables
+                        .get_mut(tables.len() - 1)
+                        .expect("invariant: it was just added")
+                        .extend(keys);
+                }
+                Item::Value(Value::Array(list)) if keys.len() > 1 => {
+                    list.replace(list.len() - 1, keys);
+                }
+                _ => {}
+            }
+        }
+    }
+
     /// Replaces the text of each record for which `change` returns another one.
     pub fn change_records(&mut self, change: impl Fn(&str) -> Option<String>) {
         self.visit_records(|text, _| change(text));
@@ -78,11 +110,11 @@ impl ConfigEditor {
 
     /// Calls `visit` with the text of each record, and with its table if it is one. A returned text
     /// replaces the old one.
-    fn visit_records(
-        &mut self,
-        visit: impl Fn(&str, Option<&mut dyn TableLike>) -> Option<String>,
-    ) {
-        let visit_table = |table: &mut dyn TableLike| {
+    fn visit_records<V>(&mut self, mut visit: V)
+    where
+        V: FnMut(&str, Option<&mut dyn TableLike>) -> Option<String>,
+    {
+        let visit_table = |table: &mut dyn TableLike, visit: &mut V| {
             let text = text_in(table)?.to_owned();
             let new = visit(&text, Some(table))?;
             replace_text(table.get_mut(RECORD)?.as_value_mut()?, new);
@@ -92,13 +124,13 @@ impl ConfigEditor {
         match self.record_list() {
             Item::ArrayOfTables(tables) => {
                 for table in tables.iter_mut() {
-                    visit_table(table);
+                    visit_table(table, &mut visit);
                 }
             }
             item => {
                 for value in item.as_array_mut().into_iter().flat_map(Array::iter_mut) {
                     if let Some(table) = value.as_inline_table_mut() {
-                        visit_table(table);
+                        visit_table(table, &mut visit);
                     } else if let Some(new) = value.as_str().and_then(|text| visit(text, None)) {
                         replace_text(value, new);
                     }

@@ -4,8 +4,9 @@ use crate::EditError;
 use crate::add::{AccountRefusal, AddOptions};
 use crate::entries::{ConfigEntries, ConfigEntry, list_names};
 use crate::entry_parts::EntryOptions;
+use crate::file_edit::FileEdit;
 use crate::options::{self, OptionRequest};
-use crate::prepared::PreparedEdit;
+use crate::prepared::{NamedRecord, PreparedEdit};
 use dynflare_config::record::{parse_typed, with_options};
 use dynflare_config::{RecordSelector, RecordSettings, Settings};
 use dynflare_core::name::DomainName;
@@ -38,6 +39,8 @@ pub(super) struct SortedRequests {
     pub(super) new: Vec<NewEntry>,
     /// The options and types for entries that exist.
     pub(super) existing: Vec<OptionRequest>,
+    /// The names that have got an entry for their other type, each with that type.
+    pub(super) further_types: Vec<String>,
 }
 
 /// Parses the user's records, and looks for each in the configuration. An entry that moves counts
@@ -53,6 +56,8 @@ pub(super) fn sort_requests(
     let mut new = Vec::new();
     let mut existing = Vec::new();
     let mut known_names = Vec::new();
+    let mut further_types = Vec::new();
+    let mut copies = BTreeMap::new();
     for text in &options.records {
         let entry =
             NewEntry::parse(text, options, accounts, settings).map_err(|error| match error {
@@ -84,12 +89,26 @@ pub(super) fn sort_requests(
                 && options.fits(account, &edit.draft)
         });
 
-        if found.is_empty() {
+        let Some(first) = found.first() else {
             new.push(entry);
-        } else {
-            known_names.extend(found.iter().map(|other| other.label.clone()));
-            existing.extend(entry.request_for(&found, is_complete));
+            continue;
+        };
+
+        match entry.separate_type(&found) {
+            Some(rtype) if found.iter().all(|other| other.types != [rtype]) => {
+                copies.extend(first.edits(first.change_to_types(&[rtype])));
+                edit.named.insert(first.key(rtype), NamedRecord::default());
+                further_types.push(format!("{} {rtype}", first.label));
+            }
+            _ => known_names.extend(found.iter().map(|other| other.label.clone())),
         }
+        existing.extend(entry.request_for(&found, is_complete));
+    }
+
+    if !copies.is_empty() {
+        edit.draft.check_can_change()?;
+        edit.apply(&FileEdit::CopyEntries(copies))?;
+        edit.draft.check_valid()?;
     }
 
     if !known_names.is_empty() {
@@ -100,7 +119,11 @@ pub(super) fn sort_requests(
     let identity = |entry: &NewEntry| {
         (entry.record.account.clone(), entry.record.key().clone(), entry.options.clone())
     };
-    Ok(SortedRequests { new: new.into_iter().unique_by(identity).collect(), existing })
+    Ok(SortedRequests {
+        new: new.into_iter().unique_by(identity).collect(),
+        existing,
+        further_types,
+    })
 }
 
 /// Whether a text has the fields for the zone and the types.
@@ -205,6 +228,15 @@ impl NewEntry {
             && self.provider.is_none_or(|provider| info.is_some_and(|info| info.id == provider.id))
     }
 
+    /// The only requested type, unless it narrows an `A+AAAA` entry. Such a type has its own entry.
+    /// In a joined one, its options would also apply to the other type, and repeating the command
+    /// would remove that.
+    fn separate_type(&self, entries: &[ConfigEntry<'_>]) -> Option<RecordType> {
+        let &[rtype] = self.types.as_deref()? else { return None };
+        let has_one_account = entries.iter().map(|entry| &entry.record.account).all_equal();
+        (has_one_account && entries.iter().all(|entry| entry.types.len() == 1)).then_some(rtype)
+    }
+
     /// The request that gives the options and types to the entries that the configuration has
     /// already.
     fn request_for(&self, entries: &[ConfigEntry<'_>], is_complete: bool) -> Option<OptionRequest> {
@@ -215,6 +247,11 @@ impl NewEntry {
             name: record.name().to_string(),
             types: entries.iter().flat_map(|entry| entry.types.clone()).collect(),
         };
+
+        if let Some(rtype) = self.separate_type(entries) {
+            let selector = RecordSelector { types: vec![rtype], ..selector };
+            return Some(OptionRequest { selector, options: self.options.clone(), types: None });
+        }
 
         // A complete record can only add a type, because the user has not asked to remove one.
         let types = self.types.clone().filter(|types| !is_complete || types.len() > 1);
