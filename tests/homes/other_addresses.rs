@@ -375,3 +375,25 @@ async fn the_skipped_family_of_a_removed_name_has_no_row() {
     let status = home.run(&["status"]).text;
     assert!(status.contains("old.example.org  ") && !status.contains("skipped"), "{status}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn add_warns_before_it_replaces_a_private_address_at_a_write_only_provider() {
+    let Some(home) = Home::new(OnlyIpv4, ProviderKind::NoIp, Cron) else { return };
+    home.set_records(&[]);
+    let record = format!("noip:auto:A:{NAME}");
+
+    for (address, warns) in [
+        ("192.168.77.50", true),
+        ("100.101.102.103", true),
+        ("127.0.0.1", false),
+        ("198.18.0.5", false),
+    ] {
+        home.provider.add_address(&home.lab, address);
+        let CommandOutput { text, code, .. } = home.run(&["add", &record, "--dry-run"]);
+        home.provider.delete_address(&home.lab, address);
+
+        assert_eq!(code, 0, "{text}");
+        assert_eq!(text.contains(&format!("no longer leads to {address}")), warns, "{text}");
+        assert_eq!(text.contains("?source=interface:lan0"), address == "192.168.77.50", "{text}");
+    }
+}

@@ -29,6 +29,13 @@ use std::net::IpAddr;
 
 mod sample;
 
+/// The name of this machine's interface that has the address.
+pub fn interface_with(address: IpAddr) -> Option<String> {
+    let snapshot = network_snapshot().ok()?;
+    let (link, _) = snapshot.find_address(address)?;
+    Some(link.name.clone())
+}
+
 /// The interfaces, addresses and default routes at one time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NetworkSnapshot {

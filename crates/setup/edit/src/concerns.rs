@@ -8,17 +8,20 @@ use crate::name_answer::{ADDRESS_TYPES, ANSWERING_TYPES, NameAnswer};
 use crate::name_change::AnswerChange;
 use crate::prepared::PreparedEdit;
 use dynflare_config::RecordSettings;
+use dynflare_core::address::Family;
 use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey, contains_content};
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
+use dynflare_net::interfaces::interface_with;
 use dynflare_provider::alias_hint;
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::update_url;
 use dynflare_report::address_notes::text::describe_other_family;
 use dynflare_report::words::join_some;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 /// One effect on one name.
 pub struct NameConcern {
@@ -96,7 +99,7 @@ pub(super) fn find(
 
     let mut concerns = Vec::new();
     for change in changes {
-        concerns.extend(facts.redirection(change));
+        concerns.extend(facts.redirection(change).or_else(|| facts.private_redirection(change)));
         concerns.extend(facts.remaining_alias(change));
         concerns.extend(facts.revealed_address(change));
         concerns.extend(facts.other_family(change));
@@ -176,6 +179,27 @@ impl Facts<'_> {
         });
         let message = format!("once it is updated, {} no longer leads to {lost}", change.name());
         Some(NameConcern { kind: ConcernKind::Redirects, message, hint: None })
+    }
+
+    /// The same for a name that leads into a home network or a VPN.
+    fn private_redirection(&self, change: &AnswerChange) -> Option<NameConcern> {
+        let is_managed = |address: IpAddr| {
+            let key = change.place.with_type(Family::of(address).into()).key;
+            self.state.managed_values(&key).contains(&address.to_string())
+        };
+        let mut lost = change.lost_local_addresses.clone();
+        lost.retain(|address| !is_placeholder(*address) && !is_managed(*address));
+
+        let name = change.name();
+        if lost.is_empty() || self.edit.moved.contains_key(name) {
+            return None;
+        }
+
+        let hint = lost.iter().copied().find_map(interface_with).map(|interface| {
+            format!("to keep this machine's address, write `'{name}?source=interface:{interface}'`")
+        });
+        let message = format!("once it is updated, {name} no longer leads to {}", join_some(&lost));
+        Some(NameConcern { kind: ConcernKind::Redirects, message, hint })
     }
 
     /// A write-only provider may accept an address for an alias, and never publish it.
@@ -282,4 +306,11 @@ impl Facts<'_> {
             can_delete.then(|| DeletableRecords { place: other, values: set.values.clone() });
         Some(NameConcern { kind: ConcernKind::OtherFamily(deletable), message, hint })
     }
+}
+
+/// Whether an address leads to no device. Providers, filters and transparent proxies invent these.
+fn is_placeholder(address: IpAddr) -> bool {
+    let is_of_proxy =
+        matches!(address, IpAddr::V4(ipv4) if matches!(ipv4.octets(), [198, 18 | 19, ..]));
+    address.is_loopback() || address.is_unspecified() || is_of_proxy
 }

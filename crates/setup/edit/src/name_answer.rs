@@ -89,6 +89,8 @@ pub(super) fn values_of(records: &[Record]) -> ExistingValues {
 #[derive(Clone, Default)]
 pub(super) struct KnownRecords {
     pub(super) sets: BTreeMap<AccountRrSetKey, ExistingValues>,
+    /// The answers of DNS that the local network may have made. They only lead to a question.
+    pub(super) local_answers: BTreeMap<AccountRrSetKey, ExistingValues>,
 }
 
 impl KnownRecords {
@@ -108,7 +110,10 @@ impl KnownRecords {
         places.extend(write_only.map(|place| place.with_type(RecordType::Cname)));
         let places = places.into_iter().unique_by(identity).collect_vec();
 
-        self.sets.extend(read_from_dns(&places, settings).await);
+        for (key, answer) in ask_name_servers(&places, settings).await {
+            let known = if is_trusted(&answer) { &mut self.sets } else { &mut self.local_answers };
+            known.insert(key, answer);
+        }
         self.read(places, draft).await
     }
 
@@ -222,15 +227,27 @@ pub async fn read_from_dns(
     places: &[RecordPlace],
     settings: &Settings,
 ) -> BTreeMap<AccountRrSetKey, ExistingValues> {
+    let mut answers = ask_name_servers(places, settings).await;
+    answers.retain(|_, answer| is_trusted(answer));
+    answers
+}
+
+/// The local network may have made an answer with only local addresses.
+fn is_trusted(answer: &ExistingValues) -> bool {
+    !has_only_local_addresses(&answer.values)
+}
+
+async fn ask_name_servers(
+    places: &[RecordPlace],
+    settings: &Settings,
+) -> BTreeMap<AccountRrSetKey, ExistingValues> {
     let confirmer = lookup::confirmer(settings);
     let deadline = Instant::now() + DNS_TIMEOUT;
     let mut lookups = Vec::new();
     for RecordPlace { key, adapter, .. } in places.iter().filter(|place| place.is_compared_with_dns)
     {
         if matches!(adapter, Some(Adapter::Push(adapter)) if adapter.is_in_dns(&key.key.name)) {
-            lookups.push(async {
-                Some((key.clone(), look_up(&confirmer, &key.key, deadline).await?))
-            });
+            lookups.push(async { Some((key.clone(), ask(&confirmer, &key.key, deadline).await?)) });
         }
     }
 
@@ -244,6 +261,10 @@ pub(super) async fn look_up(
     key: &RrSetKey,
     deadline: Instant,
 ) -> Option<ExistingValues> {
+    ask(confirmer, key, deadline).await.filter(is_trusted)
+}
+
+async fn ask(confirmer: &Confirmer, key: &RrSetKey, deadline: Instant) -> Option<ExistingValues> {
     if Instant::now() >= deadline {
         return None;
     }
@@ -252,7 +273,5 @@ pub(super) async fn look_up(
     let question = DnsQuestion { zone: Some(&start), key, expected: &[], deadline };
     let values = confirmer.look_up(question).await.ok()?.pop()?.values;
 
-    // The local network may have made such an answer.
-    (!has_only_local_addresses(&values))
-        .then(|| ExistingValues { values, ..ExistingValues::default() })
+    Some(ExistingValues { values, ..ExistingValues::default() })
 }

@@ -11,6 +11,7 @@ use dynflare_core::record::{AccountRrSetKey, contains_content};
 use dynflare_engine::event::{RecordEvent, RecordOutcome};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 /// One name in one account. An answer is `None` if neither the provider nor DNS can tell.
 pub(super) struct AnswerChange {
@@ -18,6 +19,8 @@ pub(super) struct AnswerChange {
     pub(super) place: RecordPlace,
     pub(super) before: Option<NameAnswer>,
     pub(super) after: Option<NameAnswer>,
+    /// The local addresses that DNS returns now, and that the task replaces. The answers lack them.
+    pub(super) lost_local_addresses: Vec<IpAddr>,
 }
 
 impl AnswerChange {
@@ -94,15 +97,35 @@ pub(super) async fn find(
     before.read_wildcards(&without_records, &edit.draft).await.map_err(error)?;
 
     let after = with_steps(before.clone(), events, deletions);
+    let local = KnownRecords { sets: before.local_answers.clone(), ..KnownRecords::default() };
+    let local_after = with_steps(local.clone(), events, deletions);
+
     let mut changes = Vec::new();
     for place in places {
         let previous_answer = match edit.moved.get(&place.key.key.name) {
             Some(in_previous_account) => in_previous_account.clone(),
             None => before.answer(&place),
         };
-        changes.push(AnswerChange { before: previous_answer, after: after.answer(&place), place });
+        changes.push(AnswerChange {
+            before: previous_answer,
+            after: after.answer(&place),
+            lost_local_addresses: lost_addresses(&place, &local, &local_after),
+            place,
+        });
     }
     Ok(changes)
+}
+
+fn lost_addresses(place: &RecordPlace, before: &KnownRecords, after: &KnownRecords) -> Vec<IpAddr> {
+    let addresses = |records: &KnownRecords| -> Vec<IpAddr> {
+        let keys = ANSWERING_TYPES.map(|rtype| place.with_type(rtype).key);
+        let values =
+            keys.iter().filter_map(|key| records.sets.get(key)).flat_map(|set| &set.values);
+        values.filter_map(|value| value.parse().ok()).collect()
+    };
+
+    let staying = addresses(after);
+    addresses(before).into_iter().filter(|address| !staying.contains(address)).collect()
 }
 
 fn can_change_answer(edit: &PreparedEdit, key: &AccountRrSetKey) -> bool {

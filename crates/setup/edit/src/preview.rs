@@ -28,7 +28,7 @@ pub(super) fn describe(
     };
 
     let mut shown = Vec::new();
-    for AnswerChange { place, before, after } in answers {
+    for AnswerChange { place, before, after, .. } in answers {
         let (Some(before), Some(after)) = (before, after) else { continue };
         if before.to_string() != after.to_string() {
             add(&place.key, format!("{before} -> {after}"));

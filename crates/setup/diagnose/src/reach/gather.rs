@@ -11,7 +11,7 @@ use dynflare_core::record::RrSetKey;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, ResolverAnswer};
 use dynflare_engine::round::ExpectedAddresses;
 use dynflare_messages::explanation::fault_cause;
-use dynflare_net::interfaces::network_snapshot;
+use dynflare_net::interfaces::interface_with;
 use dynflare_net::local_address;
 use dynflare_net::port_probe::{PortProtocol, PortState, probe};
 use dynflare_net::suggest::nearest;
@@ -193,7 +193,7 @@ impl Survey<'_> {
             answers_at_address,
             inside,
             inside_state,
-            interface: find_interface(device.ip()),
+            interface: interface_with(device.ip()),
         })
     }
 
@@ -267,13 +267,6 @@ impl Survey<'_> {
 /// NAT is assumed for IPv4. For IPv6, it must have been detected.
 fn may_be_translated(address: IpAddr, nat: Option<&NatReport>) -> bool {
     address.is_ipv4() || nat.is_some_and(|nat| nat.reachability == Reachability::Translated)
-}
-
-/// The name of this machine's interface that has the address.
-fn find_interface(address: IpAddr) -> Option<String> {
-    let snapshot = network_snapshot().ok()?;
-    let (link, _) = snapshot.find_address(address)?;
-    Some(link.name.clone())
 }
 
 /// The configured name that the user may have meant instead of this one.
