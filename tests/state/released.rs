@@ -160,3 +160,27 @@ async fn the_states_of_versions_0_3_and_0_4_lose_no_pause_and_gain_none() {
         assert_eq!(held_names().await, FINAL);
     }
 }
+
+/// Version 0.6.0 has paused one AAAA record, kept one with `set` and one with `remove`, and lost one
+/// from the file. No server has the port of the providers, so a request would fail.
+#[tokio::test]
+async fn a_state_with_paused_kept_and_removed_records_opens_whole_and_causes_no_request() {
+    let text = include_str!("released/families-0.6.json");
+    let folder = Folder::new();
+    let config = folder.file("dynflare.toml", include_str!("released/families.toml"));
+    folder.file("memory.json", text);
+
+    let mut read = serde_json::to_value(StateFile::open(folder.path()).saved_state).expect("JSON");
+    read["version"] = json(text)["version"].clone();
+    assert_eq!(read, json(text));
+
+    let written = read["places"][0]["written"].as_i64().expect("a time");
+    move_times(folder.path(), jiff::Timestamp::now().as_second() - written - 60);
+    let [config, state] = [&config, folder.path()].map(|path| path.display().to_string());
+    let words = ["update", "--json", "--config", &config, "--state-dir", &state];
+    let report =
+        json(&program(words.map(str::to_owned).to_vec(), Vec::new()).await.exits(0).stdout);
+
+    let records = report["records"].as_array().expect("records");
+    assert_eq!(records.iter().filter(|record| record["outcome"] == "unchanged").count(), 4);
+}

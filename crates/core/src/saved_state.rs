@@ -197,6 +197,12 @@ pub struct SavedState {
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
     kept: BTreeMap<AccountRrSetKey, KeptRecord>,
+    /// What a task has taken out of `places`, although the provider keeps it. Only reports read it.
+    #[cfg_attr(
+        feature = "serde",
+        serde(with = "rows", default, skip_serializing_if = "is_default")
+    )]
+    dropped: BTreeMap<AccountRrSetKey, SavedRrSetState>,
     #[cfg_attr(
         feature = "serde",
         serde(with = "rows", default, skip_serializing_if = "is_default")
@@ -331,6 +337,8 @@ impl SavedState {
     /// Notes the managed values after a confirmed write. To note which of them Dynflare created,
     /// use [`Self::note_known`].
     pub fn note_published(&mut self, key: &AccountRrSetKey, values: &[String], now: u64) {
+        self.dropped.remove(key);
+
         let entry = self.entry_mut(key);
         entry.published = values.to_vec();
         entry.published.sort();
@@ -515,6 +523,7 @@ impl SavedState {
             && self.unmanaged == other.unmanaged
             && self.other_addresses == other.other_addresses
             && self.kept == other.kept
+            && self.dropped == other.dropped
             && self.jobs == other.jobs
             && self.troubles.has_same_notifications(&other.troubles)
     }
@@ -536,6 +545,7 @@ impl SavedState {
             (places, stops, troubles, services);
         (self.details, self.unmanaged, self.refusals) = (details, unmanaged, refusals);
         self.kept = shared.kept;
+        self.dropped = shared.dropped;
     }
 
     /// All entries in order, for saving.

@@ -177,6 +177,11 @@ impl<'a> FamilyDay<'a> {
         }
     }
 
+    /// Lets a daemon react, long before its next regular check.
+    pub(super) fn wait_a_moment(&mut self) {
+        self.processes.wait(CHECK_TIME);
+    }
+
     fn check_at(&mut self, step: Time) {
         self.step = step;
         assert!(self.processes.now < self.step, "the step is too long");

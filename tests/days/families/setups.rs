@@ -1,7 +1,7 @@
 //! Set-ups in which the other family of a name must stay as it is, or must not get in the way.
 
 use super::config::FamilyConfig;
-use super::config::FamilyUsage::{Paused, Removed};
+use super::config::FamilyUsage::{Active, Paused, Removed};
 use super::day::FamilyDay;
 use super::script::FamilyEvent::{Dns, Edit, Fault, Ipv6Loss, NewAddress, Replacement, Set};
 use super::script::{foreign, ipv4, ipv6};
@@ -206,4 +206,34 @@ fn refuse(day: &mut FamilyDay, names: &[Name], refused: RefusedAddresses) {
     for name in names {
         day.apply(Fault(*name, FaultKind::BadAddress(refused, "nohost"), 24 * HOUR));
     }
+}
+
+#[test]
+fn a_family_that_stays_at_duck_dns_after_set_has_a_note_until_it_is_kept_or_returns() {
+    run_scripted_day(&Operation::ALL, &FamilyConfig::new(&[DUCK_DNS]), |day| {
+        let noted = |day: &mut FamilyDay| day.status()["other_addresses"][0]["values"][0].clone();
+        day.pass(STEP);
+
+        for ending in [
+            "remove home.duckdns.org:AAAA --keep-records",
+            "set home.duckdns.org type=A --keep-records",
+        ] {
+            day.apply(Set(DUCK_DNS, V6, Removed));
+            day.wait_a_moment();
+            assert_eq!(noted(day), ipv6(1).to_string());
+            day.pass(STEP);
+            assert_eq!(noted(day), ipv6(1).to_string());
+
+            assert_eq!(day.run_command(&ending.split(' ').collect::<Vec<_>>()), 0);
+            day.pass(STEP);
+            assert!(noted(day).is_null(), "{ending}");
+            day.apply(Set(DUCK_DNS, V6, Active));
+            day.pass(STEP);
+        }
+
+        day.apply(Set(DUCK_DNS, V6, Removed));
+        day.apply(Set(DUCK_DNS, V6, Active));
+        day.pass(STEP);
+        assert!(noted(day).is_null());
+    });
 }

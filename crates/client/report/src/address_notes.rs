@@ -230,7 +230,8 @@ impl<'a> ConfiguredKeys<'a> {
 
     /// The records that Dynflare has written, and that are neither configured nor kept.
     fn removed_records(&self) -> impl Iterator<Item = (&'a AccountRrSetKey, &'a SavedRrSetState)> {
-        let unlisted = self.state.entries().filter(|(key, entry)| {
+        let entries = self.state.entries().chain(self.state.dropped_records());
+        let unlisted = entries.filter(|(key, entry)| {
             let was_written = entry.written.is_some() && !entry.published.is_empty();
             was_written && !self.has_arguments() && !self.listed.contains(&key.key)
         });
@@ -292,7 +293,9 @@ impl<'a> ConfiguredKeys<'a> {
     }
 
     fn deletion_method(&self, key: &AccountRrSetKey, entry: &SavedRrSetState) -> DeletionMethod {
-        if entry.sent.is_some() {
+        if self.state.is_dropped(key) {
+            DeletionMethod::ByHand
+        } else if entry.sent.is_some() {
             self.write_only_deletion(key)
         } else if self.accounts.contains(key.account.as_str()) {
             DeletionMethod::Command

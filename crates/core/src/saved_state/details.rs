@@ -117,6 +117,9 @@ impl SavedState {
             None => self.forget_kept(key),
         }
 
+        self.dropped.remove(key);
+        self.dropped.extend(other.dropped.get(key).map(|entry| (key.clone(), entry.clone())));
+
         self.jobs.remove(key);
         self.jobs.extend(other.job(key).map(|job| (key.clone(), job.clone())));
     }
@@ -127,6 +130,7 @@ impl SavedState {
         apply_changes(&mut self.waits, &before.waits, &after.waits);
         apply_changes(&mut self.other_addresses, &before.other_addresses, &after.other_addresses);
         apply_changes(&mut self.kept, &before.kept, &after.kept);
+        apply_changes(&mut self.dropped, &before.dropped, &after.dropped);
         apply_changes(&mut self.jobs, &before.jobs, &after.jobs);
         self.merge_dns(before, after);
 

@@ -1,8 +1,8 @@
 //! What is stored about the addresses of a name that Dynflare does not update. Reports describe
-//! them, and no decision depends on them.
+//! them. No check depends on them, but a task can send a kept record again, or stop repeating it.
 
 use crate::record::AccountRrSetKey;
-use crate::saved_state::SavedState;
+use crate::saved_state::{SavedRrSetState, SavedState};
 #[cfg(feature = "serde")]
 use crate::serialization::is_default;
 use alloc::string::String;
@@ -96,17 +96,44 @@ impl SavedState {
         if let Some(kept) = self.kept.get_mut(key) {
             kept.is_from_set = false;
         }
+        self.dropped.remove(key);
     }
 
     /// Notes that the user keeps a record. Its values stay managed, so it can follow the address
     /// again.
     pub fn note_kept(&mut self, key: &AccountRrSetKey, kept: KeptRecord) {
         self.kept.insert(key.clone(), kept);
+        self.dropped.remove(key);
     }
 
     /// Forgets that choice.
     pub fn forget_kept(&mut self, key: &AccountRrSetKey) {
         self.kept.remove(key);
+    }
+
+    /// The records whose addresses a task has forgotten, and that their provider still has.
+    pub fn dropped_records(&self) -> impl Iterator<Item = (&AccountRrSetKey, &SavedRrSetState)> {
+        self.dropped.iter()
+    }
+
+    /// Whether a record is one of them.
+    pub fn is_dropped(&self, key: &AccountRrSetKey) -> bool {
+        self.dropped.contains_key(key)
+    }
+
+    /// Notes such a record with the values that it had in an `earlier` state, if it had any.
+    pub fn note_dropped(&mut self, key: &AccountRrSetKey, earlier: &Self, own_job: RecordJob) {
+        let Some(entry) = earlier.places.get(key).filter(|entry| !entry.published.is_empty())
+        else {
+            return;
+        };
+
+        let SavedRrSetState { published, written, sent, .. } = entry.clone();
+        self.dropped.insert(
+            key.clone(),
+            SavedRrSetState { published, written, sent, ..SavedRrSetState::default() },
+        );
+        self.note_job(key, earlier.job(key).cloned().unwrap_or(own_job));
     }
 
     /// The job of a record. `None` if only an earlier version has checked it.

@@ -143,6 +143,8 @@ fn earlier_records(settings: &Settings) -> HashMap<String, Vec<AccountRrSetKey>>
         }
     }
 
+    keys.extend(state.dropped_records().map(|(key, _)| key.clone()));
+
     keys.into_iter().into_group_map_by(|key| key.key.name.to_string())
 }
 

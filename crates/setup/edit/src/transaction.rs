@@ -418,9 +418,7 @@ impl<'t> Transaction<'t> {
             self.result.note(note);
         }
 
-        for key in &self.edit.forgotten {
-            self.state.lock().reset_record(key, &SavedState::default());
-        }
+        self.forget_addresses();
         self.note_kept(&self.edit.kept_families);
 
         self.write_history();

@@ -1,10 +1,10 @@
 //! Saves which records the user gives up knowingly, so that reports have no note about them.
 
-use crate::EditError;
 use crate::transaction::Transaction;
+use crate::{EditError, dropped_families};
 use dynflare_command::kick::send_kick;
 use dynflare_core::record::AccountRrSetKey;
-use dynflare_core::saved_state::KeptRecord;
+use dynflare_core::saved_state::{KeptRecord, RecordJob, SavedState};
 use dynflare_engine::state_file::StateFileWarning;
 use dynflare_net::error::os_error_text;
 use dynflare_report::address_notes::saving::kept_record;
@@ -34,6 +34,25 @@ impl Transaction<'_> {
         }
     }
 
+    /// Takes the families that the user gives up out of later requests. One that stays at its provider
+    /// gets a note, until the user keeps it.
+    pub(super) fn forget_addresses(&self) {
+        let draft = &self.edit.draft;
+        let job =
+            RecordJob { file: kept_record(draft.file_with_records()).file, is_argument: false };
+
+        for key in &self.edit.forgotten {
+            let needs_note = !self.edit.kept_families.contains(key)
+                && !dropped_families::may_be_deleted(key, draft);
+
+            let mut state = self.state.lock();
+            state.reset_record(key, &SavedState::default());
+            if needs_note {
+                state.note_dropped(key, &self.state_before, job.clone());
+            }
+        }
+    }
+
     pub(super) fn note_kept(&self, keys: &BTreeSet<AccountRrSetKey>) {
         let kept = kept_record(self.edit.draft.file_with_records());
         for key in keys {
@@ -44,14 +63,14 @@ impl Transaction<'_> {
         }
     }
 
-    /// Lets a daemon read the state, if it has no new configuration to load. Its note would
-    /// otherwise stay until the next check.
+    /// Lets a daemon read what it has not seen with a new configuration. Its notes would otherwise
+    /// only change with the next check.
     pub(super) async fn show_choice_to_daemon(&self) {
         let has_choice = self.edit.removes_records() || !self.edit.kept_families.is_empty();
-        if has_choice
-            && !self.edit.draft.has_changes()
-            && let Some(folder) = &self.settings.state_dir.value
-        {
+        let has_new_note = self.edit.removed.iter().any(|key| self.state.lock().is_dropped(key));
+        let has_news = has_new_note || (has_choice && !self.edit.draft.has_changes());
+
+        if has_news && let Some(folder) = &self.settings.state_dir.value {
             // Often, no daemon is running.
             send_kick(folder).await.ok();
         }
