@@ -8,7 +8,7 @@
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::saved_state::{SavedState, SettingsFingerprint};
 use dynflare_core::suspension::SuspensionPeriod;
 pub use dynflare_core::waits::RefusalKind;
@@ -32,10 +32,9 @@ pub trait PushAdapter: Send + Sync {
         true
     }
 
-    /// Whether the provider is known to delete or replace a family that a request leaves out.
-    /// [`PushFamilyScope::WholeName`] only says that it may.
-    fn resets_omitted_family(&self) -> bool {
-        false
+    /// What happens to a family that a request leaves out.
+    fn omitted_family(&self) -> OmittedFamily {
+        OmittedFamily::new(self.limits().per_call, false)
     }
 
     /// How long the name servers may need for an update, if that is unusually long.
@@ -101,6 +100,33 @@ pub enum PushFamilyScope {
     BothFamilies,
     /// It replaces both families and deletes the one that is not sent.
     WholeName,
+}
+
+/// What a provider does with the family that a request leaves out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OmittedFamily {
+    /// It stays as it is.
+    Kept,
+    /// It may be deleted.
+    MayBeDeleted,
+    /// An AAAA record is deleted, and an A record gets an address that the provider chooses.
+    Reset,
+}
+
+impl OmittedFamily {
+    /// `is_reset` is whether the provider is known to do that.
+    pub(crate) fn new(scope: PushFamilyScope, is_reset: bool) -> Self {
+        match scope {
+            PushFamilyScope::OneFamily | PushFamilyScope::BothFamilies => Self::Kept,
+            PushFamilyScope::WholeName if is_reset => Self::Reset,
+            PushFamilyScope::WholeName => Self::MayBeDeleted,
+        }
+    }
+
+    /// Whether a record of this type gets a wrong address, even if it was deleted.
+    pub fn gives_wrong_address(self, rtype: RecordType) -> bool {
+        self == Self::Reset && rtype == RecordType::A
+    }
 }
 
 /// One update: the new values of a name and type.

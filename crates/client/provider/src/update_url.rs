@@ -49,7 +49,7 @@ pub(super) use info::{all as infos, find as info, with_own_zones, with_variables
 pub use reply_rule::ReplyMeaning;
 pub use stored_definition::{CredentialReach, UpdateUrlField};
 
-use crate::push::PushFamilyScope;
+use crate::push::{OmittedFamily, PushFamilyScope};
 use crate::{Adapter, ProviderAccount};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -114,16 +114,22 @@ pub fn subdomain_fault(id: &str, name: &DomainName) -> Option<Fault> {
     builtin(id)?.subdomain_fault(name)
 }
 
-/// What goes wrong if a name at this provider only gets an IPv6 address, and how to avoid that.
-pub fn ipv6_only_warning(id: &str) -> Option<&'static str> {
-    builtin(id)?.stored.ipv6_only_warning.as_deref()
+/// The worst that an account at this provider can do to a family that a request leaves out. Only
+/// its adapter knows the account's own settings.
+pub fn omitted_family(id: &str) -> OmittedFamily {
+    let Some(known) = builtin(id) else {
+        return if id == OWN.id { OmittedFamily::MayBeDeleted } else { OmittedFamily::Kept };
+    };
+
+    let is_chosen_by_account = known.has_field(definition::GRANULARITY);
+    let scope = if is_chosen_by_account { PushFamilyScope::WholeName } else { known.per_call };
+    OmittedFamily::new(scope, known.stored.resets_omitted_family)
 }
 
-/// Whether an account at this provider can have requests that replace both families of a name.
-pub fn may_replace_whole_names(id: &str) -> bool {
-    builtin(id).map_or(id == OWN.id, |known| {
-        known.per_call == PushFamilyScope::WholeName || known.has_field(definition::GRANULARITY)
-    })
+/// What [`OmittedFamily::Reset`] means for a name that only gets an IPv6 address.
+pub fn ipv6_only_warning(id: &str) -> &'static str {
+    let own_words = builtin(id).and_then(|known| known.stored.ipv6_only_warning.as_deref());
+    own_words.unwrap_or("the provider then gives its A record a wrong address")
 }
 
 /// Opens an account. Nothing is sent until the first update. `None` if the provider does not belong

@@ -20,9 +20,10 @@ use crate::words;
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::name::DomainName;
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey, contains_content};
+use dynflare_core::record::{AccountRrSetKey, RrSetKey, contains_content};
 use dynflare_core::saved_state::{SavedRrSetState, SavedState, SeenAddresses};
 use dynflare_messages::record::RecordIdentity;
+use dynflare_provider::push::OmittedFamily;
 use dynflare_provider::update_url;
 use itertools::Itertools as _;
 pub use jobs::may_have_other_job;
@@ -312,15 +313,16 @@ impl<'a> ConfiguredKeys<'a> {
         };
 
         let provider = self.settings.provider_ids.get(&key.account);
-        if provider.is_some_and(|id| !update_url::may_replace_whole_names(id)) {
+        let omitted =
+            provider.map_or(OmittedFamily::MayBeDeleted, |id| update_url::omitted_family(id));
+        if omitted == OmittedFamily::Kept {
             return DeletionMethod::ByHand;
         }
 
-        let needs_ipv4 = provider.is_some_and(|id| update_url::ipv6_only_warning(id).is_some());
         let is_hidden =
             matches!(self.state.dns_state(&other).finding(), Some(DnsFinding::Unknown { .. }));
 
-        if needs_ipv4 && key.key.rtype == RecordType::A {
+        if omitted.gives_wrong_address(key.key.rtype) {
             DeletionMethod::Impossible
         } else if is_hidden || !staying.is_compared_with_dns {
             DeletionMethod::ByHandUnnoticed

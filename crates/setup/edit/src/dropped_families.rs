@@ -8,13 +8,14 @@ use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_core::saved_state::SavedState;
-use dynflare_provider::Adapter;
+use dynflare_provider::push::OmittedFamily;
 
 /// Forgets the addresses of these records, because another client may update them from now on. If
 /// the provider would certainly reset a kept record, no client can do that, and its address stays.
 pub(super) fn stop_sending(edit: &mut PreparedEdit, keys: Vec<AccountRrSetKey>, kind: RemovalKind) {
     for key in keys {
-        let must_be_repeated = kind == RemovalKind::KeepRecords && is_reset(&key, &edit.draft);
+        let must_be_repeated = kind == RemovalKind::KeepRecords
+            && omitted_family(&key, &edit.draft) == OmittedFamily::Reset;
         if !must_be_repeated {
             edit.forgotten.insert(key);
         }
@@ -28,7 +29,9 @@ pub(super) fn stop_keeping(
     keys: Vec<AccountRrSetKey>,
 ) -> Result<(), EditError> {
     for key in keys.into_iter().filter(|key| key.key.rtype == RecordType::Aaaa) {
-        if edit.saved_state()?.is_kept_by_set(&key) && is_reset(&key, &edit.draft) {
+        if edit.saved_state()?.is_kept_by_set(&key)
+            && omitted_family(&key, &edit.draft) == OmittedFamily::Reset
+        {
             describe(edit, &key, RemovalKind::DeleteRecords)?;
             edit.forgotten.insert(key);
         }
@@ -50,7 +53,10 @@ pub(super) fn has_address_to_repeat(
 /// sent, because the task may fail.
 pub(super) fn unwanted(edit: &PreparedEdit) -> impl Iterator<Item = &AccountRrSetKey> {
     let dropped = edit.forgotten.difference(&edit.kept_families);
-    dropped.filter(|key| edit.kind != TaskKind::Add && !gets_wrong_address(key, &edit.draft))
+    dropped.filter(|key| {
+        edit.kind != TaskKind::Add
+            && !omitted_family(key, &edit.draft).gives_wrong_address(key.key.rtype)
+    })
 }
 
 /// Says what happens to a record that the task does not delete. `wanted` is the user's choice.
@@ -96,23 +102,14 @@ fn effect_of_keeping(edit: &PreparedEdit, key: &AccountRrSetKey) -> Result<Strin
 
 /// Whether the provider may delete the record if an update of its name leaves it out.
 pub(super) fn may_be_deleted(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
-    lookup::replaces_whole_names(write_only_adapter(key, draft).as_ref())
+    omitted_family(key, draft) != OmittedFamily::Kept
 }
 
-/// Whether such an update certainly deletes or replaces it.
-fn is_reset(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
-    let adapter = write_only_adapter(key, draft);
-    matches!(adapter, Some(Adapter::Push(adapter)) if adapter.resets_omitted_family())
-}
-
-/// Whether such an update gives it an address that the provider chooses.
-fn gets_wrong_address(key: &AccountRrSetKey, draft: &ConfigDraft) -> bool {
-    key.key.rtype == RecordType::A && is_reset(key, draft)
-}
-
-fn write_only_adapter(key: &AccountRrSetKey, draft: &ConfigDraft) -> Option<Adapter> {
+fn omitted_family(key: &AccountRrSetKey, draft: &ConfigDraft) -> OmittedFamily {
     if !draft.is_write_only(&key.account) {
-        return None;
+        return OmittedFamily::Kept;
     }
-    lookup::open(draft, &key.account).ok()?.0
+
+    let adapter = lookup::open(draft, &key.account).ok().and_then(|(adapter, _)| adapter);
+    lookup::omitted_family(adapter.as_ref())
 }

@@ -9,7 +9,7 @@ use dynflare_core::record::{
     AccountRrSetKey, Record, RecordAttributes, RecordType, RrSet, RrSetKey,
 };
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, ZoneResponse};
-use dynflare_provider::push::PushFamilyScope;
+use dynflare_provider::push::OmittedFamily;
 use dynflare_provider::registry::{self, ProviderInfo};
 use dynflare_provider::zone_guess::guess_zone;
 use dynflare_provider::{Adapter, CredentialPermissions, ProviderZone, RecordFilter, name_servers};
@@ -113,12 +113,12 @@ pub fn open(
     Ok((adapter, settings))
 }
 
-/// Whether the provider may delete a family that an update of the name leaves out.
-pub fn replaces_whole_names(adapter: Option<&Adapter>) -> bool {
-    matches!(
-        adapter,
-        Some(Adapter::Push(adapter)) if adapter.limits().per_call == PushFamilyScope::WholeName
-    )
+/// What the provider does with a family that an update of the name leaves out.
+pub fn omitted_family(adapter: Option<&Adapter>) -> OmittedFamily {
+    match adapter {
+        Some(Adapter::Push(adapter)) => adapter.omitted_family(),
+        Some(Adapter::Records(_) | Adapter::RrSets(_)) | None => OmittedFamily::Kept,
+    }
 }
 
 /// The zones of an account, sorted. `None` if the provider cannot list them.

@@ -3,7 +3,7 @@
 //! At a write-only provider, a request repeats the saved address of a family that has no current
 //! one. A check only sees that such a record is gone while DNS has the name's other record.
 
-use crate::lookup::replaces_whole_names;
+use crate::lookup::omitted_family;
 use crate::name_answer::{ADDRESS_TYPES, values_of};
 use crate::name_change::{AnswerChange, events_by_key};
 use dynflare_core::record::{AccountRrSetKey, RrSet};
@@ -11,6 +11,7 @@ use dynflare_core::saved_state::SavedState;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::round::is_gone_without_witness;
 use dynflare_provider::Adapter;
+use dynflare_provider::push::OmittedFamily;
 
 /// Returns the records of such names that get no address now, and whose saved one DNS no longer
 /// has. If the provider deletes what a request leaves out, the planned answers lose them, too.
@@ -33,7 +34,7 @@ pub(super) fn leave_out_gone(
                 continue;
             }
 
-            if replaces_whole_names(change.place.adapter.as_ref())
+            if omitted_family(change.place.adapter.as_ref()) != OmittedFamily::Kept
                 && let Some(after) = &mut change.after
             {
                 after.sets.insert(key.key.rtype, values_of(&[]));

@@ -7,6 +7,7 @@ use crate::reader::ConfigReader;
 use crate::record::RecordSettings;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_provider::push::OmittedFamily;
 use dynflare_provider::registry::{AttributeKind, ProviderInfo};
 use dynflare_provider::update_url::{self, CredentialReach};
 use itertools::Itertools;
@@ -201,9 +202,10 @@ impl ConfigReader<'_> {
                 };
                 self.add(Diagnostic::note(fault.what, &record.location).with_optional_hint(hint));
             }
-            if let Some(warning) = update_url::ipv6_only_warning(info.id)
+            if update_url::omitted_family(info.id) == OmittedFamily::Reset
                 && !with_ipv4.contains(&(&record.account, name))
             {
+                let warning = update_url::ipv6_only_warning(info.id);
                 let message =
                     format!("{} only gets an IPv6 address: {warning}", record.shown_name());
                 let hint = "ignore this if you have kept an A record that Dynflare has sent";

@@ -4,8 +4,8 @@
 use crate::ProviderAccount;
 use crate::budgets::{CredentialRequestBudget, short_rate_limit_wait};
 use crate::push::{
-    PushAdapter, PushLimits, PushOutcome, PushUpdate, PushUpdateError, RedirectedUpdate,
-    RefusalKind, ReplyScope, ShortDigest,
+    OmittedFamily, PushAdapter, PushLimits, PushOutcome, PushUpdate, PushUpdateError,
+    RedirectedUpdate, RefusalKind, ReplyScope, ShortDigest,
 };
 use crate::update_url::account::{
     UpdateUrlAccountError, choose_variant, granularity, known_server, secret_masker, server,
@@ -285,8 +285,8 @@ impl PushAdapter for UpdateUrlAdapter {
         self.account.provider.has_dns_records() && !GROUP_NAMES.contains(&name.as_str())
     }
 
-    fn resets_omitted_family(&self) -> bool {
-        self.definition.stored.resets_omitted_family
+    fn omitted_family(&self) -> OmittedFamily {
+        OmittedFamily::new(self.limits().per_call, self.definition.stored.resets_omitted_family)
     }
 
     fn publication_time(&self) -> Option<Duration> {

@@ -40,7 +40,7 @@ pub(crate) struct StoredDefinition {
     pub(super) note: Option<String>,
     /// See [`ProviderInfo::usual_mistakes`](crate::registry::ProviderInfo::usual_mistakes).
     pub(super) usual_mistakes: Option<String>,
-    /// What goes wrong if a name only gets an IPv6 address, and how to avoid that.
+    /// The words for what `resets_omitted_family` does to a name that only gets an IPv6 address.
     pub(super) ipv6_only_warning: Option<String>,
     pub(super) publication_time: Option<String>,
     /// What one set of credentials can update.
@@ -70,7 +70,7 @@ pub(crate) struct StoredDefinition {
     /// The XML element with the reason of a refusal. Messages quote it instead of the whole reply.
     pub(super) reason_element: Option<String>,
     pub(super) per_call: Option<PushFamilyScope>,
-    /// See [`PushAdapter::resets_omitted_family`](crate::push::PushAdapter::resets_omitted_family).
+    /// See [`OmittedFamily::Reset`](crate::push::OmittedFamily::Reset).
     #[serde(default)]
     pub(super) resets_omitted_family: bool,
     /// The value of `{host}` for the zone apex, if it is not `@`.

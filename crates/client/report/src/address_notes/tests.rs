@@ -5,6 +5,7 @@ use crate::history::History;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::human::DetailLevel;
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
+use dynflare_core::record::RecordType;
 use std::path::Path;
 
 const FILE: &str = "dynflare.toml";

@@ -16,9 +16,9 @@ use crate::round::write_only::other_family::{FamilyAddress, FamilyRisk};
 use crate::round::write_only::pass::PushPass;
 use crate::round::write_only::plan;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSet, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
 use dynflare_core::saved_state::SavedState;
-use dynflare_provider::push::{PushAdapter, PushFamilyScope};
+use dynflare_provider::push::{OmittedFamily, PushAdapter};
 use guards::{LookFacts, SentValues};
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
@@ -116,7 +116,7 @@ pub(super) async fn end_warnings<'a>(
     let mut gone = account.context.wait_for_dns(find_gone(account, &saved)).await;
 
     // The next request may delete another address, and only says so if it still has the saved one.
-    if account.adapter.limits().per_call == PushFamilyScope::WholeName {
+    if account.adapter.omitted_family() != OmittedFamily::Kept {
         gone.retain(|_, replacement| *replacement == Replacement::Nothing);
     }
     for key in gone.keys() {
@@ -197,7 +197,7 @@ async fn find_gone(
 /// A provider that resets an omitted family gives an A record a wrong address, and creates a
 /// deleted one again. The saved address of such a record is therefore never forgotten.
 fn can_be_omitted(adapter: &dyn PushAdapter, key: &AccountRrSetKey) -> bool {
-    key.key.rtype != RecordType::A || !adapter.resets_omitted_family()
+    !adapter.omitted_family().gives_wrong_address(key.key.rtype)
 }
 
 /// Whether this answer shows that a record is gone, if its whole name was removed and so has no

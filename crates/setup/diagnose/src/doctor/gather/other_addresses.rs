@@ -9,6 +9,7 @@ use dynflare_edit::name_answer::read_from_dns;
 use dynflare_edit::{lookup, unconfigured};
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
+use dynflare_provider::push::OmittedFamily;
 use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::address_notes::text::describe_other_family;
 use dynflare_report::address_notes::{
@@ -94,7 +95,7 @@ async fn check_skipped_families(
 /// The end of the advice to keep a family, if the provider deletes one that a request leaves out.
 fn deletion_remark(account: &str, settings: &Settings, adapters: &OpenAdapters) -> &'static str {
     let adapter = adapters.get(settings, account, None, &dynflare_round_setup::network(settings));
-    let replaces_name = lookup::replaces_whole_names(adapter.as_ref());
+    let replaces_name = lookup::omitted_family(adapter.as_ref()) != OmittedFamily::Kept;
     if replaces_name { "; even then, this provider may delete it with the next update" } else { "" }
 }
 
