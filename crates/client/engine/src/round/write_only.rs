@@ -138,7 +138,7 @@ async fn run_pass<'a>(account: WriteOnlyAccount<'a>, input: &PassInput<'a>) -> R
     let mut pass = PushPass::new(account, input);
     plan::plan_updates(&mut pass);
     hold_back::hold_back(&mut pass);
-    gone_records::forget_before_requests(&mut pass).await;
+    plan::leave_out_gone_addresses(&mut pass).await;
     if !pass.due.is_empty() {
         send_and_save(&mut pass).await;
     }

@@ -73,7 +73,8 @@ impl<'a> WriteOnlyAccount<'a> {
         state: &'s SavedState,
     ) -> OtherFamily<'s> {
         OtherFamily {
-            scope: self.adapter.limits().per_call,
+            rtype: key.key.rtype,
+            omitted: self.adapter.omitted_family(),
             address,
             saved: state.published(key),
 

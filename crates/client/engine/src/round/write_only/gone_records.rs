@@ -12,9 +12,8 @@ use crate::round::dns::check::{UnchangedRecord, UnchangedRecords};
 use crate::round::dns::look::{TIME_LIMIT, run_lookups};
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
-use crate::round::write_only::other_family::{FamilyAddress, FamilyRisk};
+use crate::round::write_only::other_family::DnsReplacement;
 use crate::round::write_only::pass::PushPass;
-use crate::round::write_only::plan;
 use dynflare_core::dns_finding::{DnsAnswers, DnsFinding};
 use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
 use dynflare_core::saved_state::SavedState;
@@ -36,15 +35,10 @@ struct SavedRecord<'a> {
     witness_values: Vec<String>,
 }
 
-/// What DNS has instead of the saved address.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Replacement {
-    Nothing,
-    OtherAddress,
-}
-
-/// Keeps gone addresses out of the due requests for whole names.
-pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
+/// The gone records whose saved addresses the due requests would contain.
+pub(super) async fn find_in_requests(
+    pass: &PushPass<'_, '_>,
+) -> BTreeMap<AccountRrSetKey, DnsReplacement> {
     let account = pass.account;
     let due: BTreeSet<&RrSetKey> = pass.due.iter().map(|push| &push.step.key).collect();
     let mut saved = Vec::new();
@@ -60,8 +54,7 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
         }
 
         let other = pass.family_facts(&key, &state);
-        let can_wait = other.address == FamilyAddress::Undecided;
-        if other.is_in_request() && (can_be_omitted(account.adapter, &key) || can_wait) {
+        if other.needs_look() {
             saved.push(SavedRecord {
                 key,
                 values: other.values_to_keep(None).to_vec(),
@@ -73,29 +66,7 @@ pub(super) async fn forget_before_requests(pass: &mut PushPass<'_, '_>) {
     }
 
     // An interrupt does not end this wait, because the request goes out in any case.
-    let gone = find_gone(account, &saved).await;
-    for mut push in std::mem::take(&mut pass.due) {
-        let other = other_family(&push.target.key).filter(|(_, key)| gone.contains_key(key));
-        let Some((family, key)) = other else {
-            pass.due.push(push);
-            continue;
-        };
-
-        let risk = match (gone[&key], can_be_omitted(account.adapter, &key)) {
-            (Replacement::Nothing, true) => {
-                account.context.note(|state| state.note_record_gone(&key));
-                FamilyRisk::None
-            }
-            (Replacement::OtherAddress, true) => {
-                push.loses_other_family = true;
-                push.changed_family = Some(key);
-                FamilyRisk::MayBeDeleted
-            }
-            (Replacement::Nothing, false) => FamilyRisk::None,
-            (Replacement::OtherAddress, false) => FamilyRisk::AwaitsDetection,
-        };
-        plan::follow_risk(pass, push, family, risk);
-    }
+    find_gone(account, &saved).await
 }
 
 /// Ends the warnings about leftover records that are gone.
@@ -117,7 +88,7 @@ pub(super) async fn end_warnings<'a>(
 
     // The next request may delete another address, and only says so if it still has the saved one.
     if account.adapter.omitted_family() != OmittedFamily::Kept {
-        gone.retain(|_, replacement| *replacement == Replacement::Nothing);
+        gone.retain(|_, replacement| *replacement == DnsReplacement::Nothing);
     }
     for key in gone.keys() {
         account.context.note(|state| state.note_record_gone(key));
@@ -171,7 +142,7 @@ fn left_over<'a>(
 async fn find_gone(
     account: WriteOnlyAccount<'_>,
     records: &[SavedRecord<'_>],
-) -> BTreeMap<AccountRrSetKey, Replacement> {
+) -> BTreeMap<AccountRrSetKey, DnsReplacement> {
     let deadline = Instant::now() + TIME_LIMIT;
     let mut lookups = Vec::new();
     for record in records {
@@ -256,7 +227,7 @@ async fn look_up(
     account: WriteOnlyAccount<'_>,
     record: &SavedRecord<'_>,
     deadline: Instant,
-) -> Option<Replacement> {
+) -> Option<DnsReplacement> {
     let SavedRecord { key, values, known_answers, witness, witness_values, .. } = record;
     let answers = match known_answers {
         Some(answers) => answers.clone().ok()?,
@@ -274,5 +245,5 @@ async fn look_up(
     }
 
     let is_empty = answers.iter().all(|answer| answer.values.is_empty());
-    Some(if is_empty { Replacement::Nothing } else { Replacement::OtherAddress })
+    Some(if is_empty { DnsReplacement::Nothing } else { DnsReplacement::OtherAddress })
 }

@@ -5,7 +5,7 @@
 //! as possible. Failed records take turns, because one of them may always fail.
 
 use crate::round::shared::write_permit::send_write;
-use crate::round::write_only::account::{WriteOnlyAccount, other_family};
+use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::pass::{PendingPush, PushPass, PushResult};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::{RecordType, RrSetKey};
@@ -88,10 +88,8 @@ fn to_update(
     sent: &BTreeMap<&RrSetKey, &[String]>,
 ) -> PushUpdate {
     let state = pass.account.state();
-    let included = other_family(&push.target.key).filter(|_| push.changed_family.is_none());
-    let other_values = included.map(|(_, other)| {
-        pass.family_facts(&other, &state).values_to_keep(sent.get(&other.key).copied())
-    });
+    let other = pass.other_family_of(push, &state);
+    let other_values = other.map(|(key, facts)| facts.values_to_keep(sent.get(&key.key).copied()));
 
     PushUpdate {
         zone: push.target.record.zone.clone(),

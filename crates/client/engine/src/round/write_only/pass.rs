@@ -3,7 +3,7 @@
 use crate::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
 use crate::round::desired::target::RecordTarget;
 use crate::round::record::{RecordEvents, RoundRecord};
-use crate::round::write_only::account::WriteOnlyAccount;
+use crate::round::write_only::account::{WriteOnlyAccount, other_family};
 use crate::round::write_only::other_family::{FamilyAddress, OtherFamily};
 use dynflare_core::plan::{PlanEffect, PlanNote, PushStep};
 use dynflare_core::record::{AccountRrSetKey, RrSet, RrSetKey};
@@ -69,6 +69,20 @@ impl<'a, 'i> PushPass<'a, 'i> {
         self.account.family_facts(key, address, state)
     }
 
+    /// The key and the facts of the other family of a due update.
+    pub(super) fn other_family_of<'s>(
+        &self,
+        push: &PendingPush<'_>,
+        state: &'s SavedState,
+    ) -> Option<(AccountRrSetKey, OtherFamily<'s>)> {
+        let (_, key) = other_family(&push.target.key)?;
+        let mut facts = self.family_facts(&key, state);
+        if push.changed_family.is_some() {
+            facts.address = FamilyAddress::Replaced;
+        }
+        Some((key, facts))
+    }
+
     /// Finishes the due updates without sending them.
     pub(super) fn finish_all(&mut self, event: impl Fn(PendingPush) -> RecordEvent) {
         self.events.extend(self.due.drain(..).map(|push| (push.target.record, event(push))));
@@ -108,8 +122,7 @@ pub(super) struct PendingPush<'a> {
     pub(super) step: PushStep,
     pub(super) effect: PlanEffect,
     pub(super) notes: Vec<PlanNote>,
-    /// Whether the request leaves out a known address of the other family.
-    pub(super) loses_other_family: bool,
+
     /// The record of the other family, if someone else has changed it. The request leaves it out.
     /// Its saved address stays until a success, so that a retry gets the same note.
     pub(super) changed_family: Option<AccountRrSetKey>,

@@ -5,9 +5,9 @@ use crate::event::RecordOutcome;
 use crate::round::desired::target::RecordTarget;
 use crate::round::shared::decision::{DecisionBasis, event_without_write, update_or_fault};
 use crate::round::write_only::account::{WriteOnlyAccount, other_family};
-use crate::round::write_only::other_family::{FamilyAddress, FamilyRisk};
+use crate::round::write_only::other_family::{FamilyAddress, FamilyRisk, GoneAddressAction};
 use crate::round::write_only::pass::{PendingPush, PushPass, PushTarget, from_saved_state};
-use crate::round::write_only::{failure_events, waits};
+use crate::round::write_only::{failure_events, gone_records, waits};
 use dynflare_core::address::Family;
 use dynflare_core::decision::{RecordDecision, UpdateDecision, decide_record};
 use dynflare_core::plan::{
@@ -86,7 +86,7 @@ fn queue_or_finish<'a>(
             step,
             effect,
             notes,
-            loses_other_family: false,
+
             changed_family: None,
             previous: None,
             last_failure,
@@ -122,8 +122,36 @@ fn check_other_family<'a>(pass: &mut PushPass<'a, '_>, push: PendingPush<'a>) {
     follow_risk(pass, push, family, risk);
 }
 
+/// Keeps gone addresses out of the due requests for whole names.
+pub(super) async fn leave_out_gone_addresses(pass: &mut PushPass<'_, '_>) {
+    let gone = gone_records::find_in_requests(pass).await;
+
+    for mut push in std::mem::take(&mut pass.due) {
+        let other = other_family(&push.target.key).filter(|(_, key)| gone.contains_key(key));
+        let Some((family, key)) = other else {
+            pass.due.push(push);
+            continue;
+        };
+
+        let action = pass.family_facts(&key, &pass.account.state()).after_look(gone[&key]);
+        let risk = match action {
+            GoneAddressAction::Forget => {
+                pass.account.context.note(|state| state.note_record_gone(&key));
+                FamilyRisk::None
+            }
+            GoneAddressAction::LeaveOut => {
+                push.changed_family = Some(key);
+                FamilyRisk::MayBeDeleted
+            }
+            GoneAddressAction::Repeat => FamilyRisk::None,
+            GoneAddressAction::AwaitDetection => FamilyRisk::AwaitsDetection,
+        };
+        follow_risk(pass, push, family, risk);
+    }
+}
+
 /// Makes an update due, or finishes it, according to its risk for the other `family`.
-pub(super) fn follow_risk<'a>(
+fn follow_risk<'a>(
     pass: &mut PushPass<'a, '_>,
     mut push: PendingPush<'a>,
     family: Family,

@@ -88,7 +88,7 @@ fn note_forced_repeat(
 
 /// Notes what an accepted update has changed, and returns its event.
 pub(super) fn accepted_event(push: PendingPush, outcome: PushOutcome) -> RecordEvent {
-    let PendingPush { target, step, effect, notes, loses_other_family, previous, .. } = push;
+    let PendingPush { target, step, effect, notes, changed_family, previous, .. } = push;
     let record = target.record;
     let is_changed = outcome == PushOutcome::Updated || step.is_refresh();
 
@@ -105,7 +105,7 @@ pub(super) fn accepted_event(push: PendingPush, outcome: PushOutcome) -> RecordE
     } else {
         RecordOutcome::Unchanged(step.values)
     };
-    RecordEvent { notes, loses_other_family, ..record.event(outcome) }
+    RecordEvent { notes, loses_other_family: changed_family.is_some(), ..record.event(outcome) }
 }
 
 /// Notes whether a failed update may have had an effect, and returns its event.
