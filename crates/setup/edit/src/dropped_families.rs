@@ -1,39 +1,55 @@
-//! Decides whether updates at a write-only provider still send a family that a name has lost, and
-//! tells the user. They send it as long as the saved state has its address.
+//! The families that a task leaves out at a write-only provider: collects the facts for
+//! [`forgetting`], and tells the user what happens to their records.
+
+mod forgetting;
 
 use crate::EditError;
 use crate::draft::ConfigDraft;
 use crate::lookup;
 use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
-use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_provider::push::OmittedFamily;
+pub(super) use forgetting::ForgettingTime;
+use forgetting::{DroppedFamily, DroppingCommand, EarlierUsage, forgetting_time};
+use std::collections::BTreeSet;
 
-/// Forgets the addresses of these records, because another client may update them from now on. If
-/// the provider would certainly reset a kept record, no client can do that, and its address stays.
-pub(super) fn stop_sending(edit: &mut PreparedEdit, keys: Vec<AccountRrSetKey>, kind: RemovalKind) {
-    for key in keys {
-        let must_be_repeated = kind == RemovalKind::KeepRecords
-            && omitted_family(&key, &edit.draft) == OmittedFamily::Reset;
-        if !must_be_repeated {
-            edit.forgotten.insert(key);
-        }
-    }
-}
-
-/// Forgets those of these addresses that only stay because of an earlier `set --keep-records`. An
-/// IPv4 address stays, because the provider would replace it with a wrong one.
-pub(super) fn stop_keeping(
+/// Plans when the addresses of the records that are `left_out` are forgotten. The file has had
+/// those that are `configured`.
+pub(super) fn plan(
     edit: &mut PreparedEdit,
-    keys: Vec<AccountRrSetKey>,
+    left_out: &BTreeSet<AccountRrSetKey>,
+    configured: &BTreeSet<AccountRrSetKey>,
+    kind: RemovalKind,
 ) -> Result<(), EditError> {
-    for key in keys.into_iter().filter(|key| key.key.rtype == RecordType::Aaaa) {
-        if edit.saved_state()?.is_kept_by_set(&key)
-            && omitted_family(&key, &edit.draft) == OmittedFamily::Reset
+    let write_only: Vec<_> =
+        left_out.iter().filter(|key| edit.draft.is_write_only(&key.account)).collect();
+    if write_only.is_empty() {
+        return Ok(());
+    }
+
+    let state = edit.saved_state()?;
+    let command = match (edit.kind, kind) {
+        (TaskKind::Add, _) => DroppingCommand::Add,
+        (_, RemovalKind::KeepRecords) => DroppingCommand::SetKeepingRecords,
+        (_, RemovalKind::DeleteRecords) => DroppingCommand::Set,
+    };
+
+    for key in write_only {
+        let usage = if configured.contains(key) {
+            EarlierUsage::Configured
+        } else if state.is_kept_by_set(key) {
+            EarlierUsage::KeptBySet
+        } else {
+            EarlierUsage::NotConfigured
+        };
+        let omitted = omitted_family(key, &edit.draft);
+
+        if let Some(time) =
+            forgetting_time(DroppedFamily { rtype: key.key.rtype, usage, command, omitted })
         {
-            describe(edit, &key, RemovalKind::DeleteRecords)?;
-            edit.forgotten.insert(key);
+            edit.forgotten.insert(key.clone(), time);
         }
     }
     Ok(())
@@ -45,18 +61,14 @@ pub(super) fn has_address_to_repeat(
     key: &AccountRrSetKey,
     state: &SavedState,
 ) -> bool {
-    state.published(key).is_some_and(|values| !values.is_empty()) && !edit.forgotten.contains(key)
+    state.published(key).is_some_and(|values| !values.is_empty())
+        && !edit.forgotten.contains_key(key)
 }
 
-/// The records that even the task's own update must not restore. After `add`, the user first gets
-/// the chance to read that a family is dropped. A record that would get a wrong address is still
-/// sent, because the task may fail.
+/// The records that even the task's own update must not restore.
 pub(super) fn unwanted(edit: &PreparedEdit) -> impl Iterator<Item = &AccountRrSetKey> {
-    let dropped = edit.forgotten.difference(&edit.kept_families);
-    dropped.filter(|key| {
-        edit.kind != TaskKind::Add
-            && !omitted_family(key, &edit.draft).gives_wrong_address(key.key.rtype)
-    })
+    let early = edit.forgotten.iter().filter(|(_, time)| **time == ForgettingTime::BeforeUpdate);
+    early.map(|(key, _)| key)
 }
 
 /// Says what happens to a record that the task does not delete. `wanted` is the user's choice.

@@ -7,6 +7,7 @@ mod round;
 use crate::EditError;
 use crate::deletion::DeletionRequest;
 use crate::draft::ConfigDraft;
+use crate::dropped_families::ForgettingTime;
 use crate::entry_parts::EntryOptions;
 use crate::file_edit::FileEdit;
 use crate::long_ttl::LongTtl;
@@ -58,7 +59,7 @@ pub struct PreparedEdit {
     pub(super) removed: BTreeSet<AccountRrSetKey>,
     /// The records that the user gives up at a write-only provider. An update of the other family
     /// must not send them again.
-    pub(super) forgotten: BTreeSet<AccountRrSetKey>,
+    pub(super) forgotten: BTreeMap<AccountRrSetKey, ForgettingTime>,
     /// The records of a family that the user leaves out and keeps, whether they exist or not.
     pub(super) kept_families: BTreeSet<AccountRrSetKey>,
     /// The names that move, with what their previous account answers if that is known.

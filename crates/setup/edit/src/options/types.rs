@@ -8,11 +8,11 @@ use crate::file_edit::FileEdit;
 use crate::name_answer::ADDRESS_TYPES;
 use crate::options::receivers::require_one_account;
 use crate::options::{OptionRequest, TYPE};
-use crate::prepared::{NamedRecord, PreparedEdit, TaskKind};
+use crate::prepared::{NamedRecord, PreparedEdit};
 use crate::removal::{self, RemovalKind};
 use dynflare_core::record::RecordType;
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The address entries of a name in one account.
 fn address_entries<'s>(
@@ -68,7 +68,7 @@ pub(super) fn remove_types(
     let settings = edit.draft.settings_without_secrets()?;
     let entries = ConfigEntries::new(&settings);
 
-    let mut left_out = Vec::new();
+    let mut left_out = BTreeSet::new();
     let mut dropped = Vec::new();
     for request in requests {
         let Some(types) = &request.types else { continue };
@@ -83,24 +83,22 @@ pub(super) fn remove_types(
         }
     }
 
+    let records = dropped.iter().flat_map(|entry| &entry.selected);
+    let configured: BTreeSet<_> = records.map(|record| record.account_rrset_key()).collect();
+    let can_delete = configured.iter().all(|key| !edit.draft.is_write_only(&key.account));
+    let possible_kind = if can_delete { kind } else { RemovalKind::KeepRecords };
+
+    removal::remove_entries(edit, &dropped, possible_kind)?;
+    dropped_families::plan(edit, &left_out, &configured, kind)?;
+
+    for key in &left_out {
+        let stays = possible_kind == RemovalKind::KeepRecords && configured.contains(key);
+        if stays || edit.forgotten.contains_key(key) {
+            dropped_families::describe(edit, key, kind)?;
+        }
+    }
     if kind == RemovalKind::KeepRecords {
         edit.kept_families.extend(left_out);
-    } else if dropped.is_empty() && edit.kind != TaskKind::Add {
-        dropped_families::stop_keeping(edit, left_out)?;
-    }
-
-    let is_write_only = |entry: &&ConfigEntry<'_>| edit.draft.is_write_only(&entry.record.account);
-    let write_only = dropped.iter().filter(is_write_only).flat_map(|entry| &entry.selected);
-    let undeletable: Vec<_> = write_only.map(|record| record.account_rrset_key()).collect();
-
-    let possible_kind = if undeletable.is_empty() { kind } else { RemovalKind::KeepRecords };
-    removal::remove_entries(edit, &dropped, possible_kind)?;
-    dropped_families::stop_sending(edit, undeletable, kind);
-
-    if possible_kind == RemovalKind::KeepRecords {
-        for entry in &dropped {
-            dropped_families::describe(edit, &entry.selected[0].account_rrset_key(), kind)?;
-        }
     }
     removal::keep_shared_records(edit)
 }

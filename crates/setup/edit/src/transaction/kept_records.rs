@@ -41,7 +41,7 @@ impl Transaction<'_> {
         let job =
             RecordJob { file: kept_record(draft.file_with_records()).file, is_argument: false };
 
-        for key in &self.edit.forgotten {
+        for key in self.edit.forgotten.keys() {
             let needs_note = !self.edit.kept_families.contains(key)
                 && !dropped_families::may_be_deleted(key, draft);
 
