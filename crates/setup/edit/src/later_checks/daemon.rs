@@ -1,7 +1,8 @@
 //! Compares a change with the options and the addresses of a running daemon.
 
-use crate::later_checks::{
-    PlannedRecord, gets_values, local_addresses, planned_records, writes_comment,
+use crate::later_checks::facts::local_addresses;
+use crate::later_checks::planned_record::{
+    PlannedRecord, gets_values, planned_records, writes_comment,
 };
 use crate::plan::DnsEffect;
 use crate::prepared::PreparedEdit;
