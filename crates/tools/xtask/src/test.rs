@@ -13,6 +13,7 @@ mod failures;
 #[path = "../../testkit/src/length.rs"]
 #[expect(unreachable_pub, dead_code, reason = "the testkit exports the same file")]
 mod length;
+mod lints;
 mod output;
 mod slowest;
 
@@ -26,29 +27,6 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
-/// The arguments of cargo that check the format.
-const FORMAT: &[&str] = &["fmt", "--all", "--check"];
-
-/// The name of each step with lints, and the arguments of cargo that select its code.
-const LINTS: [(&str, &[&str]); 2] = [
-    ("lints", &["--workspace", "--all-targets"]),
-    // With the workspace and a test, the dependencies have the same features as in the step before,
-    // and are not checked again.
-    (
-        "lints without features",
-        &[
-            "--workspace",
-            "--exclude=devtools",
-            "--no-default-features",
-            "--bin=dynflare",
-            "--test=skipped",
-        ],
-    ),
-];
-
-/// Makes `cargo build` run the lints.
-const LINT_WRAPPER: &str = "crates/tools/xtask/src/test/lint-only.sh";
-
 /// The arguments of `cargo-deny`. The graphs of duplicate dependencies would fill thousands of
 /// lines.
 const DENY: &[&str] =
@@ -56,11 +34,6 @@ const DENY: &[&str] =
 
 /// Runs a command that installs packages, and keeps their services stopped and disabled.
 const WITHOUT_SERVICES: &str = include_str!("test/without-services.sh");
-
-/// Gives the lints the dependencies that were compiled for the tests.
-const SHARE_DEPENDENCIES: &str = "mkdir -p lints/debug/deps
-    cp -a debug/build debug/.fingerprint lints/debug
-    ln debug/deps/*.so debug/deps/*.rlib debug/deps/*.rmeta lints/debug/deps";
 
 /// The packages that can replace a part of the C compiler.
 const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
@@ -169,20 +142,12 @@ pub(crate) fn run() -> Result<(), String> {
 /// their own folder, because some tests run cargo, which would wait for their lock.
 fn run_checks_in_background() -> Vec<(&'static str, String)> {
     let folder = target_folder().join("lints");
-    if !folder.exists() {
-        // If this fails, cargo compiles what is missing.
-        let mut share = Command::new("sh");
-        share.args(["-ec", SHARE_DEPENDENCIES]).current_dir(target_folder()).status().ok();
-    }
-
-    let mut steps = vec![("format", FORMAT.to_vec())];
-    steps.extend(LINTS.map(|(name, code)| (name, [&["build"], code].concat())));
 
     let mut failures = Vec::new();
-    for (name, arguments) in steps {
+    for &(name, arguments) in lints::enforced_steps() {
         let mut cargo = build_command("nice");
         cargo.args(["-n", "19", "cargo", "--quiet"]).args(arguments);
-        cargo.env("RUSTC_WORKSPACE_WRAPPER", root().join(LINT_WRAPPER));
+
         if let Err(output) = show_output(cargo.env("CARGO_TARGET_DIR", &folder)) {
             failures.push((name, output));
         }
@@ -204,21 +169,7 @@ fn build_command(program: &str) -> Command {
     let mut command = without_package_variables(Command::new(program));
     command.current_dir(root()).env("MALLOC_CONF", "thp:always,metadata_thp:always");
 
-    // Preparing for later changes makes a first build slower. Switching to it would build
-    // everything again.
-    if !has_incremental_build() {
-        command.env("CARGO_INCREMENTAL", "0");
-    }
     command
-}
-
-/// Whether a developer has built the project with cargo's defaults.
-fn has_incremental_build() -> bool {
-    let mut crates = std::fs::read_dir(target_folder().join("debug/incremental"))
-        .into_iter()
-        .flatten()
-        .flatten();
-    crates.any(|entry| entry.file_name().to_string_lossy().starts_with("dynflare"))
 }
 
 /// The folder that contains `debug/xtask`.
@@ -231,9 +182,8 @@ fn target_folder() -> PathBuf {
 /// Runs the checks and tests that need only Rust; the error names what failed.
 pub(crate) fn run_quick() -> Result<(), String> {
     let mut report = Report::default();
-    report.run("format", FORMAT);
-    for (name, code) in LINTS {
-        report.run(name, &[&["clippy"], code, &["--", "-Dwarnings"]].concat());
+    for (name, arguments) in lints::enforced_steps() {
+        report.run(name, arguments);
     }
     report.run_tests("quick", LONG_TESTS);
 
@@ -338,6 +288,10 @@ impl Report {
         for (name, time) in &self.times {
             println!("{:5} s  {name}", time.as_secs());
         }
+
+        if lints::enforced_steps().is_empty() {
+            println!("lints and format were not enforced, because CI uses Rust {}", lints::CI_RUST);
+        }
     }
 
     /// Prints the reasons of all failures; the error names the failed steps.
@@ -397,26 +351,4 @@ fn succeeds(program: &str, arguments: &[&str]) -> bool {
 )]
 fn in_ci() -> bool {
     std::env::var_os("CI").is_some_and(|value| value == "true")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{Command, LINT_WRAPPER, root, show_output};
-
-    #[test]
-    #[cfg(unix)]
-    fn a_warning_of_clippy_fails_the_lints() {
-        let lint = |code: &str| {
-            let script = r#"cd "$(mktemp -d)"; trap 'rm -r "$PWD"' EXIT; echo "$1" > one.rs
-                CARGO_CRATE_NAME=one "$0" rustc --crate-type=lib --emit=link one.rs \
-                    --out-dir . -C extra-filename=-1"#;
-            let mut shell = Command::new("sh");
-            shell.args(["-ec", script]).arg(root().join(LINT_WRAPPER)).arg(code);
-            show_output(&mut shell)
-        };
-
-        assert_eq!(lint("pub fn one() -> u8 { 1 }"), Ok(()));
-        let output = lint("pub fn one() -> u8 { return 1; }").expect_err("a warning");
-        assert!(output.contains("clippy::needless_return"), "{output}");
-    }
 }
