@@ -5,6 +5,8 @@ mod core_interface;
 mod examples;
 mod guides;
 mod imports;
+#[cfg(target_os = "linux")]
+mod isolation;
 mod mentions;
 mod packages;
 mod requirements;

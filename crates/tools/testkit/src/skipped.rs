@@ -77,15 +77,14 @@ pub(crate) fn note_optional(reason: &str) {
 
     // One write per line, so that lines of several processes do not mix.
     let line = format!("{}\t{test}\n", reason.replace(['\t', '\n'], " "));
-    let file = list().and_then(|path| OpenOptions::new().create(true).append(true).open(path).ok());
-    if let Some(mut file) = file {
+    if let Ok(mut file) = OpenOptions::new().create(true).append(true).open(list()) {
         let _ = file.write_all(line.as_bytes());
     }
 }
 
 /// Prints the tests that this run of `cargo test` has skipped so far, grouped by reason.
 pub fn print_report() {
-    let Some(path) = list() else { return };
+    let path = list();
     let text = fs::read_to_string(&path).unwrap_or_default();
     // The next call reports only what is skipped after this one.
     let _ = fs::remove_file(path);
@@ -94,7 +93,8 @@ pub fn print_report() {
 }
 
 /// The file that all test programs started by the same cargo process share.
-fn list() -> Option<PathBuf> {
+#[expect(clippy::disallowed_methods, reason = "the runner of the tests sets this variable")]
+fn list() -> PathBuf {
     #[cfg(unix)]
     let run = {
         // Process IDs repeat, above all in containers. Field 22 is the start time
@@ -105,7 +105,9 @@ fn list() -> Option<PathBuf> {
     };
     #[cfg(not(unix))]
     let run = "tests";
-    Some(std::env::current_exe().ok()?.with_file_name(format!("skipped-{run}")))
+
+    let folder = std::env::var_os("TEST_RUN_FOLDER").map_or_else(std::env::temp_dir, PathBuf::from);
+    folder.join(format!("dynflare-skipped-{run}"))
 }
 
 fn report(list: &str) -> String {
