@@ -3,6 +3,7 @@
 
 use crate::support::lab::{Lab, OPERATED, Ran};
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::EchoAnswer;
 use dynflare_testkit::http_server::{TestHttpServer, handler};
 use hyper::body::Bytes;
@@ -60,9 +61,11 @@ async fn a_failing_source_is_asked_last_causes_one_warning_and_can_recover() {
     lab.sources[BAD].set_answer(EchoAnswer::Reply(500, Vec::new()));
     let asked = || lab.sources[BAD].request_count();
     let mut warnings = Vec::new();
+    let deadline = LoopDeadline::start();
     // A run does not always ask the failing source, so runs are repeated until it has been asked
     // three times.
     while asked() < 3 {
+        deadline.check();
         let ran = round(&lab, &["-v"]).await;
         warnings
             .extend(ran.stderr.lines().filter(|line| line.contains("in a row")).map(str::to_owned));
@@ -81,7 +84,9 @@ async fn a_failing_source_is_asked_last_causes_one_warning_and_can_recover() {
     // The breaker was open for 5 minutes, and 10 have passed. The source gets one trial request,
     // fails again, and is paused for longer without another warning.
     assert_eq!(breaker_state(&lab, OPERATED[BAD], &[]).await["breaker"], "on trial");
+    let deadline = LoopDeadline::start();
     while asked() < 4 {
+        deadline.check();
         assert!(!round(&lab, &["-v"]).await.stderr.contains("in a row"));
         wait(&lab, 301);
     }
@@ -111,7 +116,9 @@ async fn a_failing_source_is_asked_last_causes_one_warning_and_can_recover() {
     // The pause is over and the source answers again, so the breaker closes.
     lab.say(BAD, "203.0.113.7");
     wait(&lab, 3_600);
+    let deadline = LoopDeadline::start();
     while asked() < 5 {
+        deadline.check();
         round(&lab, &[]).await;
         wait(&lab, 3_600);
     }
@@ -144,7 +151,9 @@ async fn does_not_ask_a_source_again_before_its_retry_after_has_passed() {
     let pool =
         ["-s", "akamai", "-s", "amazon", "-s", "hetzner", "-s", "ipify", "-s", spec.as_str()];
     let asked = || asked.load(Ordering::SeqCst);
+    let deadline = LoopDeadline::start();
     while asked() == 0 {
+        deadline.check();
         round(&lab, &pool).await;
         wait(&lab, 300);
     }
@@ -163,7 +172,9 @@ async fn does_not_ask_a_source_again_before_its_retry_after_has_passed() {
     }
     wait(&lab, 1_500);
     assert_eq!(breaker_state(&lab, id, &pool).await["breaker"], "on trial");
+    let deadline = LoopDeadline::start();
     while asked() == 1 {
+        deadline.check();
         round(&lab, &pool).await;
         wait(&lab, 300);
     }

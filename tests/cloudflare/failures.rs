@@ -9,6 +9,7 @@ use dynflare_provider::{RecordAdapter, RecordFilter};
 use dynflare_testkit::cloudflare::{
     FakeCloudflare, FakePermissions, FakeRecord, FakeZone, RequestFilter, ScriptedFailure,
 };
+use dynflare_testkit::deadline::LoopDeadline;
 use std::time::Duration;
 
 async fn read(setting: &Setting, trouble: ScriptedFailure) -> Fault {
@@ -43,7 +44,9 @@ async fn a_created_record_without_a_response_is_unconfirmed() {
 /// Pauses the clock once the fake has received the request, so that a timeout passes without real
 /// waiting.
 async fn skip_time<T>(fake: &FakeCloudflare, mut work: impl Future<Output = T> + Unpin) -> T {
+    let deadline = LoopDeadline::start();
     while fake.writes().is_empty() {
+        deadline.check();
         tokio::select! {
             biased;
             done = &mut work => return done,

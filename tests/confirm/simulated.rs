@@ -7,6 +7,7 @@ use dynflare::report::status::{Confirmation, ConfirmationState};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_net::{Network, NetworkSettings};
+use dynflare_testkit::deadline::LoopDeadline;
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -664,7 +665,9 @@ async fn only_some_of_many_changes_are_confirmed_at_the_same_time() {
         request.key.name = name(&format!("h{number}.{ZONE}"));
         tasks.spawn(async move { confirmer.confirm(request, |_| {}).await });
     }
+    let deadline = LoopDeadline::start();
     while count() < 16 {
+        deadline.check();
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     tokio::time::sleep(Duration::from_millis(100)).await;

@@ -12,10 +12,11 @@
 use crate::support::lab::{Lab, TOKEN};
 use dynflare_core::random::Random;
 use dynflare_testkit::cloudflare::{FakeRecord, FakeResponse, FakeZone};
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::http_server::{TestHttpServer, handler};
 use dynflare_testkit::length::length;
 use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer, ZONE};
-use rustix::process::{Pid, Signal, kill_process};
+use dynflare_testkit::signal::{Signal, send_signal};
 use std::fs;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -76,9 +77,7 @@ struct Victim {
 impl Victim {
     /// Makes the daemon start a round.
     fn kick(&mut self) {
-        let id = self.child.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
-        kill_process(id.expect("the process is running"), Signal::USR1)
-            .expect("the process belongs to the test");
+        send_signal(self.child.id(), Signal::USR1);
         self.before = Instant::now();
     }
 }
@@ -232,7 +231,9 @@ impl World {
     /// several turns.
     async fn quiet(&self) {
         let mut turns = 0;
+        let deadline = LoopDeadline::start();
         while turns < 4 {
+            deadline.check();
             sleep(Duration::from_millis(2)).await;
             turns = if self.under_way.load(Ordering::SeqCst) > 0 { 0 } else { turns + 1 };
         }

@@ -5,6 +5,7 @@ use crate::serve::configuration::fill_output;
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, TOKEN, program};
 use dynflare_testkit::cloudflare::{FakeZone, RequestFilter, ScriptedFailure};
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::EchoAnswer;
 use std::fs;
 use std::time::Duration;
@@ -213,7 +214,9 @@ const MASKED: &str = "Invalid access token ***";
 /// Returns all output up to the line that contains `wanted`.
 async fn up_to(daemon: &mut Daemon, wanted: &str) -> String {
     let mut output = String::new();
+    let deadline = LoopDeadline::start();
     while !output.contains(wanted) {
+        deadline.check();
         output.extend([daemon.says("").await.as_str(), "\n"]);
     }
     output
@@ -236,7 +239,9 @@ async fn a_daemon_never_logs_shows_or_saves_the_token() {
         let start = Start { config: &config, arguments, ..Start::default() };
         let mut daemon = Daemon::start_in(lab, &start);
         let (mut output, mut shown) = (String::new(), String::new());
+        let deadline = LoopDeadline::start();
         while !daemon.asked(&["status"]).await.stdout.contains(MASKED) {
+            deadline.check();
             sleep(Duration::from_millis(20)).await;
         }
         for words in

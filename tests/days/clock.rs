@@ -2,7 +2,7 @@
 //! nothing to do, so a busy machine causes no timeouts, and a wait takes no real time.
 
 use dynflare_testkit::requirements::installed;
-use rustix::process::{Pid, Signal, kill_process};
+use dynflare_testkit::signal::{Signal, send_signal};
 use std::fs;
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::os::fd::OwnedFd;
@@ -122,12 +122,12 @@ impl SteppedProcess {
 
     /// Asks it to end, as a service manager does.
     pub(super) fn terminate(&self) {
-        kill_process(Pid::from_child(&self.child), Signal::TERM).expect("the process exists");
+        send_signal(self.child.id(), Signal::TERM);
     }
 
     /// Asks it to read its configuration again.
     pub(super) fn reload(&self) {
-        kill_process(Pid::from_child(&self.child), Signal::HUP).expect("the process exists");
+        send_signal(self.child.id(), Signal::HUP);
     }
 
     pub(super) fn exit_status(mut self) -> ExitStatus {

@@ -8,6 +8,7 @@ use super::clock::{MINUTE, SECOND, SteppedProcess, Time, format_time};
 use super::program::Installation;
 use super::providers::Providers;
 use super::servers::{ServerEvent, Servers};
+use dynflare_testkit::deadline::LoopDeadline;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -89,7 +90,9 @@ impl<O: ServerObserver> DayProcesses<O> {
             servers
                 .serve(*now, |event, providers| observer.note_server_event(event, *now, providers))
         };
+        let deadline = LoopDeadline::start();
         loop {
+            deadline.check();
             let mut next_timer = Time::MAX;
             let mut has_worked = false;
             let mut work = |process: &mut SteppedProcess| {

@@ -139,7 +139,7 @@ async fn says_that_a_provider_cannot_create_names() {
 
 #[tokio::test]
 async fn deletes_the_record_after_an_interruption() {
-    use rustix::process::{Pid, Signal, kill_process};
+    use dynflare_testkit::signal::{Signal, send_signal};
     use std::sync::{Arc, OnceLock};
 
     let (lab, process) = (lab().await, Arc::new(OnceLock::new()));
@@ -147,7 +147,7 @@ async fn deletes_the_record_after_an_interruption() {
     // The signal arrives while the record is being created.
     let server = TestHttpServer::http(handler(move |request| {
         if let Some(pid) = target.get().filter(|_| request.method() != "GET") {
-            kill_process(*pid, Signal::INT).expect("the program runs");
+            send_signal(*pid, Signal::INT);
         }
         api(request)
     }))
@@ -157,7 +157,7 @@ async fn deletes_the_record_after_an_interruption() {
     command.arg("--config").arg(config).args(WRITE).env_clear().env("CLOUDFLARE_API_TOKEN", TOKEN);
     let child =
         command.stdout(std::process::Stdio::piped()).spawn().expect("the program can be started");
-    let pid = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("a process ID");
+    let pid = child.id();
     process.set(pid).expect("it is set once");
     let output = child.wait_with_output().await.expect("the program ends");
     let stdout = String::from_utf8(output.stdout).expect("UTF-8");

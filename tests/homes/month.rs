@@ -30,6 +30,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_net::BoxFuture;
 use dynflare_provider::RequestBudgets;
 use dynflare_round_setup::RoundSetup;
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::length::length;
 use home::{Home, now};
@@ -187,7 +188,9 @@ async fn month_with_daemon(seed: u64) {
             } else {
                 sleep(MINUTE).await;
                 // The referee needs to know what a check has seen.
+                let deadline = LoopDeadline::start();
                 while status.borrow().in_round {
+                    deadline.check();
                     sleep(Duration::from_secs(1)).await;
                 }
             }

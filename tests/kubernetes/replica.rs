@@ -3,7 +3,7 @@
 use crate::support::lab::Lab;
 use dynflare_testkit::api_server::TestCluster;
 use dynflare_testkit::folder::Folder;
-use rustix::process::{Pid, Signal, kill_process};
+use dynflare_testkit::signal::{Signal, send_signal};
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
@@ -113,9 +113,7 @@ impl Replica {
     }
 
     pub(crate) fn signal(&self, signal: Signal) {
-        let id = self.child.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
-        kill_process(id.expect("the process is running"), signal)
-            .expect("the process belongs to the test");
+        send_signal(self.child.id(), signal);
     }
 
     /// Waits for the end after a signal.

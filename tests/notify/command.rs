@@ -4,6 +4,7 @@
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::{Lab, program};
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{ResponseFuture, TestHttpServer, handler, reply};
 use rustix::process::Signal;
@@ -198,7 +199,9 @@ async fn counting(
 }
 
 async fn until(told: &AtomicUsize, count: usize) {
+    let deadline = LoopDeadline::start();
     while told.load(Ordering::SeqCst) < count {
+        deadline.check();
         sleep(Duration::from_millis(5)).await;
     }
 }

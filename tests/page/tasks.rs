@@ -6,7 +6,7 @@ use crate::support::lab::program;
 use crate::tasks::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntfy};
 use dynflare_testkit::browser::Browser;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
-use rustix::process::{Pid, Signal, kill_process};
+use dynflare_testkit::signal::{Signal, send_signal};
 use serde_json::json;
 use std::process::Stdio;
 use std::sync::atomic::Ordering;
@@ -333,9 +333,7 @@ async fn a_daemon_that_stops_undoes_an_unfinished_change() {
 
     let stop = async {
         wait_until("the record is created", || home.record("nas.example.org").is_some()).await;
-        let id =
-            daemon.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("it is running");
-        kill_process(id, Signal::TERM).expect("it belongs to the test");
+        send_signal(daemon.id(), Signal::TERM);
         daemon.wait().await.expect("it ends")
     };
     let (result, _) = tokio::join!(visitor.submit(&page, "/add", "names=nas.example.org"), stop);

@@ -19,6 +19,7 @@ use dynflare_core::scheduler::{
 use dynflare_engine::event::RecordOutcome;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::fault_cause;
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::http_server::reply;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -252,7 +253,9 @@ impl Daemon {
 
     /// Waits for the next round, and returns whether it has succeeded.
     async fn run_next_round(&mut self) -> bool {
+        let deadline = LoopDeadline::start();
         while self.scheduler.current_round_cause().is_none() {
+            deadline.check();
             let due = self.scheduler.next_wake_up().expect("a round is planned");
             sleep_until(self.start + Duration::from_millis(due.millis())).await;
             self.scheduler.handle_event(time_since(self.start), DaemonEvent::Tick);

@@ -1,6 +1,8 @@
 //! `dynflare serve` with a configuration: its messages, its responses, and configuration reloads.
 
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::signal::{Signal, send_signal, try_signal};
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -78,10 +80,10 @@ impl Serving {
     /// Returns the next line that contains these words. Ends the server after a minute without it.
     pub(crate) fn says(&mut self, words: &str) -> String {
         let (_found, waiting) = mpsc::channel::<()>();
-        let pid = self.child.id().to_string();
+        let pid = self.child.id();
         std::thread::spawn(move || {
             if waiting.recv_timeout(MESSAGE_TIMEOUT) == Err(mpsc::RecvTimeoutError::Timeout) {
-                let _status = Command::new("kill").args(["-KILL", &pid]).status();
+                try_signal(pid, Signal::KILL);
             }
         });
         loop {
@@ -96,9 +98,8 @@ impl Serving {
         }
     }
 
-    pub(crate) fn signal(&self, name: &str) {
-        let pid = self.child.id().to_string();
-        assert!(Command::new("kill").args([name, &pid]).status().expect("kill runs").success());
+    pub(crate) fn signal(&self, signal: Signal) {
+        send_signal(self.child.id(), signal);
     }
 }
 
@@ -197,7 +198,7 @@ fn applies_a_changed_configuration_without_closing_connections() {
     serving.says("the changed configuration is active");
     let answer = ask(&mut connection, "/", "Forwarded: for=203.0.113.9\r\n");
     assert!(answer.contains("203.0.113.9"), "{answer}");
-    serving.signal("-HUP");
+    serving.signal(Signal::HUP);
     serving.says("the configuration was reloaded");
     assert!(ask(&mut connection, "/", "").contains("127.0.0.1"));
 }
@@ -214,8 +215,10 @@ fn answers_requests_and_reloads_while_nothing_reads_its_log() {
         &folder,
         &format!("{PLAIN}client_from = \"forwarded\"\ntrusted_proxies = [\"127.0.0.0/8\"]\n"),
     );
-    serving.signal("-HUP");
+    serving.signal(Signal::HUP);
+    let deadline = LoopDeadline::start();
     while !ask(&mut connection, "/", "Forwarded: for=203.0.113.9\r\n").contains("203.0.113.9") {
+        deadline.check();
         std::thread::sleep(Duration::from_millis(20));
     }
     serving.says("the configuration was reloaded");
@@ -228,7 +231,7 @@ fn ends_with_exit_code_0_on_sigterm() {
     // A persistent connection does not delay the shutdown.
     let mut kept = TcpStream::connect(serving.at("web")).expect("the server listens");
     ask(&mut kept, "/", "");
-    serving.signal("-TERM");
+    serving.signal(Signal::TERM);
     assert_eq!(serving.child.wait().expect("the process ends").code(), Some(0));
 }
 

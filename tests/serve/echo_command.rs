@@ -2,6 +2,7 @@
 //! as its client.
 
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::signal::{Signal, send_signal};
 use dynflare_testkit::tls::{CertificateAuthority, CertificateValidity};
 use std::fs;
 use std::io::{BufRead, BufReader};
@@ -184,7 +185,6 @@ fn reports_invalid_arguments_before_it_listens() {
 #[test]
 fn ends_with_exit_code_0_on_sigterm() {
     let mut server = serve(&[]);
-    let pid = server.child.id().to_string();
-    assert!(Command::new("kill").args(["-TERM", &pid]).status().expect("kill runs").success());
+    send_signal(server.child.id(), Signal::TERM);
     assert_eq!(server.child.wait().expect("the process ends").code(), Some(0));
 }

@@ -6,6 +6,7 @@ use dynflare_testkit::folder::Folder;
 use dynflare_testkit::nameserver::{clients_installed, dig};
 use dynflare_testkit::port;
 use dynflare_testkit::requirements::ipv6_loopback;
+use dynflare_testkit::signal::Signal;
 use std::fs;
 use std::net::SocketAddr;
 
@@ -149,7 +150,7 @@ fn a_zone_file_of_a_newer_version_is_reported_as_a_permanent_error_and_not_chang
     let folder = Folder::new();
     let text = config("\"127.0.0.1:0\"", "");
     let mut serving = Serving::start(&folder, &text, &["web", "names"]);
-    serving.signal("-TERM");
+    serving.signal(Signal::TERM);
     assert!(serving.child.wait().expect("the process ends").success());
     let zones = folder.path().join("state/serve/zones.db");
     let mut octets = fs::read(&zones).expect("the file was written");

@@ -2,9 +2,11 @@
 //! that cannot be applied changes nothing.
 
 use super::configuration::{Serving, get, write_config};
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::port;
 use dynflare_testkit::requirements::ipv6_loopback;
+use dynflare_testkit::signal::Signal;
 use std::net::{SocketAddr, TcpListener, TcpStream, UdpSocket};
 use std::slice::from_ref;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -76,7 +78,7 @@ fn config(listen: &[String], dns: &[String], zones: &[&str], more: &str) -> Stri
 /// detected.
 fn turn_to(serving: &mut Serving, folder: &Folder, text: &str) {
     write_config(folder, text);
-    serving.signal("-HUP");
+    serving.signal(Signal::HUP);
     serving.says("the configuration was reloaded");
 }
 
@@ -104,7 +106,9 @@ fn answers_every_query_while_zones_keys_secondaries_and_addresses_change() {
     let answers = std::thread::scope(|scope| {
         let asking = scope.spawn(|| {
             let (socket, mut number) = (client(to), 0_u16);
+            let deadline = LoopDeadline::start();
             while !over.load(Ordering::Relaxed) {
+                deadline.check();
                 number = number.wrapping_add(1);
                 assert_eq!(asked(&socket, (number, "example.org")), (0, 1), "question {number}");
             }
@@ -163,11 +167,13 @@ fn a_changed_name_needs_a_new_certificate_and_the_status_pages_are_updated() {
     );
     turn_to(&mut serving, &folder, &named("one.example.org", ""));
     write_config(&folder, &named("two.example.org", &whoami(&last)));
+    let deadline = LoopDeadline::start();
     while TcpStream::connect(&last).is_err() {
+        deadline.check();
         std::thread::sleep(Duration::from_millis(20));
     }
     // If the message never appears, the end of the program ends the wait.
-    serving.signal("-TERM");
+    serving.signal(Signal::TERM);
     serving.says("no certificate for two.example.org yet");
 }
 
@@ -229,6 +235,6 @@ fn a_reload_repeats_a_failed_order_of_the_certificate() {
     assert!((0..20).any(|_| count_attempts() > 0));
     while count_attempts() > 0 {}
 
-    serving.signal("-HUP");
+    serving.signal(Signal::HUP);
     assert!((0..10).any(|_| count_attempts() > 0));
 }

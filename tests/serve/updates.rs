@@ -4,6 +4,7 @@
 use super::configuration::{Serving, ask, dynflare_in, get, write_config};
 use crate::update::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakeZone};
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::length::length;
@@ -11,8 +12,8 @@ use dynflare_testkit::nameserver::{
     KEYS, NameServerKind, PrimaryZone, TestNameServer, clients_installed, dig, nsupdate, read,
 };
 use dynflare_testkit::port;
+use dynflare_testkit::signal::Signal;
 use std::net::{SocketAddr, TcpStream};
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -264,7 +265,7 @@ async fn ends_its_session_at_the_provider_when_it_stops() {
     let answer = get(&serving.at("web"), &update("box.example.org", "203.0.113.7"), &head);
     assert_eq!(word(&answer), "good 203.0.113.7");
     assert_eq!(pihole.take_sessions(), (1, 1));
-    serving.signal("-TERM");
+    serving.signal(Signal::TERM);
     assert_eq!(serving.child.wait().expect("the process ends").code(), Some(0));
     assert_eq!(pihole.take_sessions(), (0, 0));
 }
@@ -356,15 +357,16 @@ fn acknowledged_updates_survive_sigkill_under_load() {
                 std::thread::spawn(move || load((&web, &head), (round, client), &stop, &done))
             })
             .collect();
+        let deadline = LoopDeadline::start();
         // Waits until all four clients are logged in, which takes a slow password hash each, and
         // some changes were made.
         while done.load(Ordering::SeqCst) < 400 {
+            deadline.check();
             assert!(clients.iter().any(|client| !client.is_finished()), "all clients ended early");
             std::thread::sleep(Duration::from_millis(5));
         }
         serial = soa(names);
-        let pid = serving.child.id().to_string();
-        assert!(Command::new("kill").args(["-KILL", &pid]).status().expect("kill runs").success());
+        serving.signal(Signal::KILL);
         let _ended = serving.child.wait();
         stop.store(true, Ordering::SeqCst);
         for client in clients {

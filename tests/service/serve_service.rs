@@ -2,6 +2,7 @@
 //! survives reload, restart and a crash.
 
 use crate::service::vps::{ADDRESSES, SERVICE, VPS, Vps, after};
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::lab::{DnsHierarchy, Lab, LabHost, LabTopology};
 use dynflare_testkit::machine::SystemdMachine;
 use dynflare_testkit::requirements::installed;
@@ -44,7 +45,9 @@ fn nobody_is_turned_away(lab: &Lab, vps: &Vps, what: impl FnOnce()) {
     let (asked, named) = std::thread::scope(|scope| {
         let web = scope.spawn(|| {
             let mut asked = 0;
+            let deadline = LoopDeadline::start();
             while !over.load(Ordering::Relaxed) || asked == 0 {
+                deadline.check();
                 let output = curl(lab, roots, &["https://dyn.example.org/ip"]);
                 assert!(
                     output.status.success(),

@@ -4,7 +4,9 @@ use crate::source::{TRUE, alone, detect, filters, network, opinion, panel, resul
 use dynflare_core::address::Family;
 use dynflare_core::quorum::{Opinion, QuorumOutcome, QuorumTimeouts};
 use dynflare_source::{DetectionContext, Source};
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::folder::Folder;
+use dynflare_testkit::signal::is_running;
 use std::time::Duration;
 
 fn command(argv: &[&str]) -> Source {
@@ -105,10 +107,11 @@ async fn kills_a_program_after_the_timeout() {
     let detection = detect(&[hang], &rules).await;
     assert!(result_of(&detection).is_err());
     let pid = std::fs::read_to_string(&pid).expect("the program began");
-    let alive =
-        || std::process::Command::new("kill").args(["-0", pid.trim()]).output().expect("kill runs");
+
+    let deadline = LoopDeadline::start();
     // A killed process takes a moment to end.
-    while alive().status.success() {
+    while is_running(pid.trim().parse().expect("a process ID")) {
+        deadline.check();
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }

@@ -3,7 +3,8 @@
 
 use crate::support::lab::{Lab, TOKEN, program};
 use dynflare_testkit::cloudflare::{FakeZone, RequestFilter, ScriptedFailure};
-use rustix::process::{Pid, Signal, kill_process};
+use dynflare_testkit::deadline::LoopDeadline;
+use dynflare_testkit::signal::{Signal, send_signal};
 use std::fs;
 use std::io::Write;
 use std::process::Stdio;
@@ -65,8 +66,7 @@ async fn signals_do_not_end_a_daemon_that_reads_its_configuration() {
         .expect("the program can be started");
     let text =
         lab.config(&format!("records = [{:?}]\nconfirm = false\nsentinel = \"off\"", RECORDS[0]));
-    let id =
-        daemon.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw).expect("it runs");
+    let id = daemon.id();
     // Opening the pipe waits for the daemon. The reload that SIGHUP requests reads it a second
     // time.
     let write = move || {
@@ -74,7 +74,7 @@ async fn signals_do_not_end_a_daemon_that_reads_its_configuration() {
             let mut pipe =
                 fs::File::options().write(true).open(&config).expect("the daemon reads the pipe");
             for signal in signals {
-                kill_process(id, *signal).expect("the process belongs to the test");
+                send_signal(id, *signal);
             }
             pipe.write_all(text.as_bytes()).expect("the daemon reads the pipe");
         }
@@ -115,7 +115,9 @@ async fn the_daemon_is_healthy_without_a_writable_state_directory() {
     (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
     asked(&["kick"]).await.exits(0);
     let shown = async {
+        let deadline = LoopDeadline::start();
         loop {
+            deadline.check();
             let line = daemon.says("").await;
             assert!(!line.contains("cannot save"), "the problem is reported once: {line}");
             if line.contains("203.0.113.8") {

@@ -3,6 +3,7 @@
 use crate::support::daemon::{Daemon, Start};
 use crate::support::lab::Lab;
 use dynflare_testkit::cloudflare::FakeZone;
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::requirements::privileged;
 use rustix::process::Signal;
 use std::process::{Command, Output};
@@ -45,8 +46,10 @@ async fn warns_about_a_full_disk_and_saves_the_state_once_there_is_room() {
         note.contains("memory.json") && note.to_lowercase().contains("no space left on device"),
         "{note}"
     );
+    let deadline = LoopDeadline::start();
     // The record is updated although the state cannot be saved.
     while contents(&daemon.lab) != ["203.0.113.7"] {
+        deadline.check();
         daemon.says("\"event\":\"record\"").await;
     }
     let pid = daemon.child.id().expect("the process is running");

@@ -2,7 +2,7 @@
 
 use crate::support::lab::{Lab, Ran, TOKEN, program};
 use dynflare_testkit::cloudflare::FakeZone;
-use rustix::process::{Pid, Signal, kill_process};
+use dynflare_testkit::signal::{Signal, send_signal};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -123,9 +123,7 @@ impl Daemon {
     }
 
     pub(crate) fn signal(&self, signal: Signal) {
-        let id = self.child.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
-        kill_process(id.expect("the process is running"), signal)
-            .expect("the process belongs to the test");
+        send_signal(self.child.id(), signal);
     }
 
     /// Stops the daemon and returns what it wrote to standard error.

@@ -10,7 +10,7 @@ use dynflare_testkit::cloudflare::{
 };
 use dynflare_testkit::dyndns2::{Dyndns2Behaviour, FakeDyndns2};
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use rustix::process::{Pid, Signal, kill_process};
+use dynflare_testkit::signal::{Signal, send_signal};
 use std::time::Duration;
 
 const ROUTER: &str = "router.example.com";
@@ -227,9 +227,9 @@ async fn a_task_cannot_be_suspended_while_it_has_the_lock() {
         .expect("it starts");
     wait_until("the task writes", || !home.lab.cloudflare.writes().is_empty()).await;
 
-    let id = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("it is running");
+    let id = child.id();
     for signal in [Signal::TSTP, Signal::TERM] {
-        kill_process(id, signal).expect("it belongs to the test");
+        send_signal(id, signal);
     }
     let ended = tokio::time::timeout(Duration::from_secs(60), child.wait())
         .await

@@ -6,10 +6,11 @@ use crate::tasks::everyday::{ADDRESS, Home, NET_TOKEN, NEW_TOKEN, ORG_TOKEN, ntf
 use crate::tasks::init::talk;
 use crate::update::sessions::PiHole;
 use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, RequestFilter, ScriptedFailure};
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::EchoAnswer;
 use dynflare_testkit::nameserver::{HOME_ONLY, KEYS, NameServerKind, TestNameServer, TestTsigKey};
 use dynflare_testkit::requirements::privileged;
-use rustix::process::{Pid, Signal, kill_process};
+use dynflare_testkit::signal::{Signal, send_signal};
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::process::Stdio;
@@ -57,7 +58,9 @@ impl Home {
     /// Starts a daemon, and waits until it answers.
     async fn start_daemon(&self, variables: &[(&str, &str)]) -> Child {
         let daemon = self.spawn(&[], "run", variables);
+        let deadline = LoopDeadline::start();
         while self.type_in("status --alive").await.code != 0 {
+            deadline.check();
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         daemon
@@ -228,11 +231,12 @@ async fn a_signal_ends_a_task_whose_provider_does_not_answer_and_undoes_it() {
     home.lab.cloudflare.fail_next(RequestFilter::Write, ScriptedFailure::AppliedThenSilence);
 
     let child = home.spawn(&[], "add nas.example.org", &[]);
+    let deadline = LoopDeadline::start();
     while home.lab.cloudflare.writes().len() == writes {
+        deadline.check();
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    let id = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("it is running");
-    kill_process(id, Signal::TERM).expect("it belongs to the test");
+    send_signal(child.id(), Signal::TERM);
 
     let output = child.wait_with_output().await.expect("it ends");
     assert_eq!(output.status.code(), Some(1), "{output:?}");
@@ -254,12 +258,14 @@ async fn a_change_that_the_daemon_rejects_or_would_ignore_is_no_success() {
     home.type_in("check").await.exits(0).warns("");
 
     home.edit("file:token", "env:ONLY_HERE");
+    let deadline = LoopDeadline::start();
     while !home
         .run_with(&["check"], &[("ONLY_HERE", NEW_TOKEN)])
         .await
         .stderr
         .contains("has rejected the configuration")
     {
+        deadline.check();
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     assert_says(
@@ -715,8 +721,7 @@ async fn a_signal_during_the_detection_is_not_blamed_on_the_sources() {
     home.lab.sources.iter().for_each(|source| source.set_answer(EchoAnswer::Nothing));
     drop(lock);
     tokio::time::sleep(Duration::from_millis(300)).await;
-    let id = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).expect("it is running");
-    kill_process(id, Signal::TERM).expect("it belongs to the test");
+    send_signal(child.id(), Signal::TERM);
 
     let output = child.wait_with_output().await.expect("it ends");
     assert!(

@@ -7,6 +7,7 @@ use crate::support::lab::{Lab, TOKEN};
 use dynflare_testkit::cloudflare::FakeZone;
 use dynflare_testkit::folder::{Folder, write_program};
 use dynflare_testkit::port;
+use dynflare_testkit::signal::{Signal, send_signal};
 use dynflare_testkit::tls::CertificateAuthority;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -261,13 +262,7 @@ impl Home {
 
 /// Stops a daemon.
 async fn end(daemon: Child, line: &str) -> Result<(), String> {
-    let id =
-        daemon.id().and_then(|id| i32::try_from(id).ok()).and_then(rustix::process::Pid::from_raw);
-    rustix::process::kill_process(
-        id.expect("the process is running"),
-        rustix::process::Signal::TERM,
-    )
-    .expect("the process belongs to the test");
+    send_signal(daemon.id(), Signal::TERM);
     let output = tokio::time::timeout(PATIENCE, daemon.wait_with_output()).await;
     let output = output
         .map_err(|_| format!("the daemon of `{line}` does not end"))?

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::serve::updates::account;
+use dynflare_testkit::signal::Signal;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
@@ -57,7 +58,7 @@ fn send_during_a_pause(
     login: &str,
     meanwhile: impl FnOnce(),
 ) -> String {
-    instance.serving.signal("-STOP");
+    instance.serving.signal(Signal::STOP);
     // Like a proxy, this keeps the connection open after the router has given up.
     let mut connection =
         TcpStream::connect(instance.serving.at("web")).expect("the kernel accepts it");
@@ -69,7 +70,7 @@ fn send_during_a_pause(
     .expect("the connection is open");
     std::thread::sleep(Duration::from_secs(4));
     meanwhile();
-    instance.serving.signal("-CONT");
+    instance.serving.signal(Signal::CONT);
     let mut response = String::new();
     connection.read_to_string(&mut response).expect("a response");
     response

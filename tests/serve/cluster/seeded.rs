@@ -5,6 +5,7 @@
 
 use super::*;
 use dynflare_core::random::Random;
+use dynflare_testkit::signal::Signal;
 use std::io::{self, Read as _, Write as _};
 use std::net::TcpStream;
 use std::thread::sleep;
@@ -109,11 +110,11 @@ fn disturb_instances(cluster: &ServerCluster, instances: &mut [Instance; 2], mut
         let serving = &mut instances[index].serving;
         // The last kind of fault is a pause that ends with a kill.
         if fault >= 2 {
-            serving.signal("-STOP");
+            serving.signal(Signal::STOP);
             sleep(LONG_PAUSE);
         }
         if fault == 2 {
-            serving.signal("-CONT");
+            serving.signal(Signal::CONT);
             continue;
         }
         serving.child.kill().expect("the instance is running");

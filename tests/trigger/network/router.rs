@@ -2,6 +2,7 @@
 
 use super::{PATIENCE, Watched, at};
 use dynflare::daemon::trigger::{RouterEventMode, Trigger, TriggerKind};
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::lab::{Lab, LabHost, LabTopology, Miniupnpd, PacketAction};
 use socket2::SockRef;
 use std::net::{IpAddr, Ipv4Addr};
@@ -24,7 +25,9 @@ fn announcement(address: IpAddr) -> Vec<u8> {
 impl Watched {
     /// Waits until the router has reported this address. Earlier reports are skipped.
     async fn router_tells(&mut self, address: IpAddr) {
+        let deadline = LoopDeadline::start();
         loop {
+            deadline.check();
             match self.next().await {
                 Trigger::Router(Some(told)) if told == address => return,
                 Trigger::Router(_) | Trigger::Interfaces => {}

@@ -353,7 +353,9 @@ mod tests {
             })
             .collect();
         tokio::task::yield_now().await;
+        let start = std::time::Instant::now();
         while checker.queue.available_permits() > 0 {
+            assert!(start.elapsed().as_secs() < 60, "the queue does not fill");
             tokio::task::yield_now().await;
         }
         assert_eq!(

@@ -6,10 +6,10 @@
 use crate::folder::Folder;
 use crate::process::{capture_output, start_with_retries};
 use crate::requirements::installed;
+use crate::signal::{Signal, send_signal};
 use crate::skipped::{MachineLimit, note_skipped, skip};
 use crate::tls::CertificateAuthority;
 use crate::{downloads, port};
-use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -212,9 +212,7 @@ impl TestCluster {
     }
 
     fn signal(&self, signal: Signal) {
-        let id =
-            i32::try_from(self.server.id()).ok().and_then(Pid::from_raw).expect("a process ID");
-        kill_process(id, signal).expect("the server is running");
+        send_signal(self.server.id(), signal);
     }
 
     /// Kills the server. Its database continues.

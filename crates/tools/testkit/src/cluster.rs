@@ -10,7 +10,7 @@ use crate::port;
 use crate::postgres::{PASSWORD, PostgresServer, TableLock};
 use crate::process::{RunningServer, command};
 use crate::requirements::installed;
-use rustix::process::{Pid, Signal, kill_process};
+use crate::signal::{Signal, send_signal};
 use std::fs::{self, Permissions};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt as _;
@@ -148,12 +148,10 @@ impl ServerCluster {
 
     /// Pauses a PowerDNS server during a function.
     pub fn with_paused_name_server(&self, index: usize, meanwhile: impl FnOnce()) {
-        let pid = Pid::from_child(
-            &self.name_server_process(index).as_ref().expect("it is running").child,
-        );
-        kill_process(pid, Signal::STOP).expect("it is our own process");
+        let pid = self.name_server_process(index).as_ref().expect("it is running").child.id();
+        send_signal(pid, Signal::STOP);
         meanwhile();
-        kill_process(pid, Signal::CONT).expect("it is our own process");
+        send_signal(pid, Signal::CONT);
     }
 
     /// Locks a table of the database `pdns` or `dynflare` against changes, as `CREATE INDEX` does.

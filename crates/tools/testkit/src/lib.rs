@@ -11,6 +11,7 @@ pub mod compose;
 pub mod container;
 pub mod container_host;
 #[cfg(unix)]
+pub mod deadline;
 pub mod docker;
 mod downloads;
 pub mod dyndns2;
@@ -34,6 +35,7 @@ pub mod prism;
 mod process;
 pub mod proxy;
 pub mod requirements;
+pub mod signal;
 pub mod skipped;
 pub mod slow;
 pub mod stun;

@@ -9,8 +9,8 @@ use crate::folder::Folder;
 use crate::lab::{Lab, LabHost};
 use crate::process::command;
 use crate::requirements::installed;
+use crate::signal::{Signal, try_signal};
 use crate::skipped::note_skipped;
-use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
@@ -270,9 +270,8 @@ impl Drop for SystemdMachine {
     fn drop(&mut self) {
         // Killing the init process ends all processes in the container. Killing only the container
         // would not.
-        let first = self.child().and_then(|first| Pid::from_raw(i32::try_from(first).ok()?));
-        if let Some(first) = first {
-            let _ended = kill_process(first, Signal::KILL);
+        if let Some(first) = self.child() {
+            try_signal(first, Signal::KILL);
         }
         let _ended = self.container.kill();
         let _ended = self.container.wait();

@@ -6,9 +6,9 @@ use crate::folder::Folder;
 use crate::port;
 use crate::process::{RunningServer, command, run};
 use crate::requirements::find;
+use crate::signal::{Signal, try_signal};
 use crate::skipped::{check_programs_allowed, note_skipped};
 use crate::tls::{PemPair, TestCertificate};
-use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::fs::{PermissionsExt as _, chown};
@@ -217,8 +217,7 @@ impl PostgresServer {
         if let Some(mut server) = self.server.take() {
             // The immediate shutdown, which is like a crash. SIGKILL would leave its other
             // processes.
-            let pid = i32::try_from(server.child.id()).ok().and_then(Pid::from_raw);
-            let _ended = pid.map(|pid| kill_process(pid, Signal::QUIT));
+            try_signal(server.child.id(), Signal::QUIT);
             let _ended = server.child.wait();
         }
     }

@@ -194,15 +194,13 @@ mod tests {
         let script = "sleep 600 & echo http://127.0.0.1:{port} $!; wait";
         let (process, url) = spoken(&shell(script)).await.expect("the program prints a URL");
         assert_eq!(url.to_string(), "http://127.0.0.1:4711");
-        let leader = process.group.0.id().expect("it runs").to_string();
+        let leader = process.group.0.id().expect("it runs");
         drop(process);
         // The process group must be gone: sending a signal to it fails.
-        let group = format!("-{leader}");
-        let alive = || {
-            let kill = std::process::Command::new("kill").args(["-0", "--", &group]).output();
-            kill.expect("kill runs").status.success()
-        };
-        while alive() {
+        let group = leader.try_into().ok().and_then(rustix::process::Pid::from_raw).expect("an ID");
+        let start = std::time::Instant::now();
+        while rustix::process::test_kill_process_group(group).is_ok() {
+            assert!(start.elapsed().as_secs() < 60, "the group still exists");
             tokio::time::sleep(std::time::Duration::from_millis(5)).await;
         }
     }

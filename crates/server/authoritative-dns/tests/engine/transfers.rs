@@ -16,6 +16,7 @@ use dynflare_authoritative_dns::{
 };
 use dynflare_core::address::Prefix;
 use dynflare_core::record::RecordType;
+use dynflare_testkit::deadline::LoopDeadline;
 use std::str::FromStr;
 
 fn house(permission: TransferPermission, names: usize) -> NameServer {
@@ -168,8 +169,10 @@ fn each_message_of_a_transfer_has_the_current_signing_time() {
         u64::from(tsig.data().time_signed())
     };
     let first = signed_at(transfer.next());
+    let deadline = LoopDeadline::start();
     // A slow secondary requests the next message at least a second later.
     while u64::from(Time48::now()) == first {
+        deadline.check();
         std::thread::yield_now();
     }
     assert!(signed_at(transfer.next()) > first);

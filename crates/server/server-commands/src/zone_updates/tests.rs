@@ -15,6 +15,7 @@ use dynflare_login::password::HashedToken;
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
 use dynflare_provider::{ProviderZone, RrSetAdapter};
+use dynflare_testkit::deadline::LoopDeadline;
 use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Mutex;
@@ -261,8 +262,10 @@ async fn updates_that_arrive_during_a_round_share_the_next_one() {
     let first = stage.begin("first.example.org", address(1));
     let hosts: Vec<String> = (2..60).map(|number| format!("h{number}.example.org")).collect();
     let mut waiting = vec![first];
+    let deadline = LoopDeadline::start();
     // The first round has started when it reads a record.
     while stage.calls().0 == 0 {
+        deadline.check();
         tokio::task::yield_now().await;
     }
     waiting.extend(hosts.iter().map(|host| stage.begin(host, address(2))));
@@ -279,7 +282,9 @@ async fn the_later_of_two_updates_for_one_name_wins() {
     let stage = stage();
     let lock = stage.provider.lock.write().await;
     let first = stage.begin("a.example.org", address(1));
+    let deadline = LoopDeadline::start();
     while stage.calls().0 == 0 {
+        deadline.check();
         tokio::task::yield_now().await;
     }
     let both = [2, 3].map(|last| stage.begin("b.example.org", address(last)));
@@ -299,7 +304,9 @@ async fn a_record_is_not_reported_as_unchanged_while_another_update_is_pending()
     let lock = stage.provider.lock.write().await;
     let reads = stage.calls().0;
     let second = stage.begin("home.example.org", address(2));
+    let deadline = LoopDeadline::start();
     while stage.calls().0 == reads {
+        deadline.check();
         tokio::task::yield_now().await;
     }
     let third = stage.begin("home.example.org", address(1));
@@ -353,11 +360,15 @@ async fn a_saved_update_is_written_after_a_restart() {
     stage.set_fault(None);
     let (dispatcher, log_events) = start(context(&stage.provider), stage.folder.path());
     (stage.dispatcher, stage.log_events) = (dispatcher, log_events);
+    let deadline = LoopDeadline::start();
     while stage.values("home.example.org").is_empty() {
+        deadline.check();
         tokio::task::yield_now().await;
     }
     assert_eq!(stage.values("home.example.org"), ["203.0.113.7"]);
+    let deadline = LoopDeadline::start();
     while stage.dispatcher.status()[0].1.pending_updates > 0 {
+        deadline.check();
         tokio::task::yield_now().await;
     }
 }
@@ -376,7 +387,9 @@ async fn a_saved_update_is_dropped_if_the_credentials_have_changed() {
         std::fs::read_to_string(stage.folder.path().join("example.org/wishes.json"))
             .expect("the file exists")
     };
+    let deadline = LoopDeadline::start();
     while saved().contains("203.0.113.7") {
+        deadline.check();
         tokio::task::yield_now().await;
     }
     assert_eq!(stage.values("home.example.org"), [""; 0]);
@@ -454,7 +467,9 @@ async fn updates_that_arrive_during_the_last_round_are_saved() {
     let stage = stage();
     let lock = stage.provider.lock.write().await;
     let first = stage.begin("first.example.org", address(1));
+    let deadline = LoopDeadline::start();
     while stage.calls().0 == 0 {
+        deadline.check();
         tokio::task::yield_now().await;
     }
     let second = stage.dispatcher.set(vec![update("second.example.org", address(2))]);
@@ -566,7 +581,9 @@ async fn new_settings_end_the_cooldown_and_cause_a_new_check() {
     assert_eq!(stage.calls(), calls, "a fault that needs a change is not retried soon");
     stage.set_fault(None);
     stage.dispatcher.reconfigure(BTreeMap::from([(name("example.org"), context(&stage.provider))]));
+    let deadline = LoopDeadline::start();
     while stage.values("b.example.org").is_empty() {
+        deadline.check();
         pass(Duration::from_millis(10)).await;
     }
     let before = stage.calls().0;

@@ -1,5 +1,6 @@
 //! Runs the program once and measures it, with the figures of the kernel (wait4).
 
+use dynflare_testkit::signal::{Signal, try_signal};
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -87,11 +88,10 @@ fn run_until(
         .map_err(failed)?;
     // The pipe stays open until the server has ended, because it may print more.
     let mut output = child.stdout.take().map(|output| BufReader::new(output).lines());
-    if let Some(Ok(_address)) = output.as_mut().and_then(Iterator::next) {
-        let sent = Command::new("kill").arg(child.id().to_string()).status();
-        if !sent.is_ok_and(|status| status.success()) {
-            return Err("cannot stop the server".to_owned());
-        }
+    if let Some(Ok(_address)) = output.as_mut().and_then(Iterator::next)
+        && !try_signal(child.id(), Signal::TERM)
+    {
+        return Err("cannot stop the server".to_owned());
     }
     let mut errors = String::new();
     if let Some(mut stderr) = child.stderr.take() {

@@ -6,6 +6,7 @@ use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::nameserver::{KEYS, TestNameServer, ZONE};
+use dynflare_testkit::signal::{Signal, try_signal};
 use dynflare_testkit::tls::CertificateAuthority;
 use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Lines};
@@ -131,8 +132,7 @@ impl BenchDaemon {
     /// Runs `count` rounds that change nothing.
     pub(super) fn rounds(&mut self, count: u32) -> Result<(), String> {
         for _ in 0..count {
-            let sent = Command::new("kill").args(["-s", "USR1", &self.id().to_string()]).status();
-            if !sent.is_ok_and(|status| status.success()) {
+            if !try_signal(self.id(), Signal::USR1) {
                 return Err("cannot send SIGUSR1 to the daemon".to_owned());
             }
             self.says("up to date")?;

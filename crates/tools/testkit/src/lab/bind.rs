@@ -3,8 +3,8 @@
 use crate::folder::Folder;
 use crate::lab::{Lab, LabHost, LabProcess};
 use crate::nameserver::{KEYS, TestTsigKey, ZONE, bind, client};
-use crate::process::{command, run};
 use crate::requirements::installed;
+use crate::signal::{Signal, send_signal};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 /// A running name server at [`LabBind::V4`] and [`LabBind::V6`], on port 53 over UDP and TCP. It
@@ -90,8 +90,7 @@ impl LabBind {
         self.directory
             .file("named.conf", &settings.lines().map(revoke).collect::<Vec<_>>().join("\n"));
 
-        run(command("kill").args(["-HUP", &self.process.id().to_string()]))
-            .expect("the server runs");
+        send_signal(self.process.id(), Signal::HUP);
         self.process.wait_for("reloading zones succeeded");
     }
 

@@ -101,7 +101,9 @@ async fn a_wrong_key_only_pauses_its_instance_but_a_rate_limit_pauses_all() {
     let url = server.add_database("dynflare");
     let providers: [Arc<Held>; 2] = Default::default();
     let wait_for_failure = async |instance: &Instance| {
+        let deadline = LoopDeadline::start();
         while instance.dispatcher.status()[0].1.fault.is_none() {
+            deadline.check();
             pass(Duration::from_millis(20)).await;
         }
     };
@@ -113,7 +115,9 @@ async fn a_wrong_key_only_pauses_its_instance_but_a_rate_limit_pauses_all() {
     let is_paused =
         || server.sql("dynflare", "SELECT coalesce(retry > now(), false) FROM dynflare.zone");
     let working = Instance::start(&providers[1], &url, "working");
+    let deadline = LoopDeadline::start();
     while providers[1].writes.load(Ordering::SeqCst) == 0 {
+        deadline.check();
         pass(Duration::from_millis(20)).await;
     }
     assert_eq!(denied.set("home.example.org", 8).await, UpdateOutcome::Changed);
@@ -134,11 +138,15 @@ async fn a_write_that_one_name_server_denies_is_left_to_another_instance() {
     *providers[0].denied_type.lock().expect("no panic") = Some(RecordType::A);
     let denied = Instance::start(&providers[0], &url, "denied");
     let waiting = denied.begin("home.example.org", 7).await;
+    let deadline = LoopDeadline::start();
     while providers[0].writes.load(Ordering::SeqCst) == 0 {
+        deadline.check();
         pass(Duration::from_millis(20)).await;
     }
+    let deadline = LoopDeadline::start();
     // A new instance ends all delays, so the delay is checked here.
     while server.sql("dynflare", "SELECT failures FROM dynflare.record").trim() != "1" {
+        deadline.check();
         pass(Duration::from_millis(20)).await;
     }
     assert_eq!(server.sql("dynflare", "SELECT retry <= now() FROM dynflare.record").trim(), "t");
