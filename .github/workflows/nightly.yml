@@ -1,5 +1,5 @@
-# The checks that are too slow for every change: fuzzing, long runs, builds with one feature only, other processors, and
-# reproducible builds. Also the advisories, which change without a commit.
+# The checks that are too slow for every change: fuzzing, long runs, builds with one feature only, other versions of
+# Rust, other processors, and reproducible builds. Also the advisories, which change without a commit.
 name: nightly
 on:
   schedule:
@@ -30,6 +30,25 @@ jobs:
           cargo clippy --locked --no-default-features -- -D warnings
           cargo clippy --locked --no-default-features --features serve -- -D warnings
           cargo clippy --locked --no-default-features --features setup -- -D warnings
+      - name: build the documentation of the code
+        run: cargo doc --locked --workspace --no-deps
+
+  versions:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { rust: "1.89", command: cargo check --locked --workspace --all-targets }
+          - { rust: stable, command: cargo xtask test quick }
+    runs-on: ubuntu-24.04
+    env:
+      RUSTUP_TOOLCHAIN: ${{ matrix.rust }}
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
+      - run: ${{ matrix.command }}
 
   endurance:
     runs-on: ubuntu-24.04

@@ -1,4 +1,4 @@
-# Builds the program on macOS, Windows, FreeBSD and ARM, and runs the tests that need no other programs.
+# Builds the program on macOS, Windows, FreeBSD and ARM, and runs the demo and the tests that are portable.
 name: systems
 on:
   push:
@@ -17,13 +17,12 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-      - run: cargo build --locked --bin dynflare
-      - run: cargo test --locked -p dynflare-core -p dynflare-record-data -p dynflare-datagram -p dynflare-tls
-      # The unit tests of all crates. Most need Unix file permissions and sockets.
-      - run: cargo test --locked --lib
-        if: runner.os != 'Windows'
       # Runs a complete update with a name server and five sources on this machine. It fails if the update does.
       - run: cargo run --locked --bin dynflare -- demo --once
+      - run: cargo test --locked -p dynflare-core -p dynflare-record-data -p dynflare-tls
+      # The other unit tests need the testkit, which only compiles on Linux, or addresses such as 127.0.0.2.
+      - run: cargo test --locked --lib
+        if: runner.os == 'Linux'
 
   freebsd:
     runs-on: ubuntu-24.04
@@ -39,5 +38,5 @@ jobs:
           prepare: pkg install -y rust
           run: |
             export CARGO_TARGET_DIR=/tmp/target
-            cargo test --locked --lib -p dynflare-core -p dynflare-net
             cargo run --locked --bin dynflare -- demo --once
+            cargo test --locked -p dynflare-core -p dynflare-record-data -p dynflare-tls

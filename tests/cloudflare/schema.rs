@@ -191,6 +191,7 @@ async fn write_everything(cloudflare: &Cloudflare, zone: &ProviderZone, all: &[R
 }
 
 #[tokio::test]
+#[ignore = "needs Cloudflare's API description in DYNFLARE_SPECS"]
 async fn every_request_and_response_matches_the_schema() {
     let Some(document) = prism::document(DOCUMENT) else { return };
     let Some(chain) = Chain::new(&schema::reconciled(document), filled()).await else { return };
@@ -220,6 +221,7 @@ async fn every_request_and_response_matches_the_schema() {
 }
 
 #[tokio::test]
+#[ignore = "needs Cloudflare's API description in DYNFLARE_SPECS"]
 async fn every_error_response_of_the_fake_matches_the_schema() {
     let Some(document) = prism::document(DOCUMENT) else { return };
     let fake = filled();
@@ -283,6 +285,7 @@ async fn every_error_response_of_the_fake_matches_the_schema() {
 /// Prism accepts everything if it cannot interpret a schema. This test and the next one make sure
 /// that it really checks.
 #[tokio::test]
+#[ignore = "needs Cloudflare's API description in DYNFLARE_SPECS"]
 async fn detects_an_invalid_response_to_every_kind_of_request() {
     let Some(document) = prism::document(DOCUMENT) else { return };
     let Some(chain) = Chain::new(&schema::reconciled(document), filled()).await else { return };
@@ -317,6 +320,7 @@ async fn detects_an_invalid_response_to_every_kind_of_request() {
 }
 
 #[tokio::test]
+#[ignore = "needs Cloudflare's API description in DYNFLARE_SPECS"]
 async fn detects_invalid_requests() {
     let Some(document) = prism::document(DOCUMENT) else { return };
     let Some(chain) = Chain::new(&schema::reconciled(document), filled()).await else { return };
@@ -375,6 +379,7 @@ async fn detects_invalid_requests() {
 /// If the API ever enforces its schema, it refuses partial updates. The adapter then sends complete
 /// records, and nothing else is refused.
 #[tokio::test]
+#[ignore = "needs Cloudflare's API description in DYNFLARE_SPECS"]
 async fn sends_complete_records_if_the_published_schema_is_enforced() {
     let Some(document) = prism::document(DOCUMENT) else { return };
     let fake = filled();

@@ -2,9 +2,8 @@
 //! works as a proxy, or returns the examples in the document.
 //!
 //! `cargo xtask test` downloads it. The documents are [`published`] ones, or are in
-//! `$DYNFLARE_SPECS` or `../shared/specs` next to the workspace. They are not part of this
-//! repository, because they belong to others. If Prism or a published document is missing, the test
-//! is skipped, or fails in CI.
+//! `$DYNFLARE_SPECS`. They are not part of this repository, because they belong to others. If Prism
+//! or a published document is missing, the test is skipped, or fails in CI.
 
 mod published;
 mod tap;
@@ -20,7 +19,7 @@ use serde_json::Value;
 use std::fs;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -113,29 +112,19 @@ impl Drop for Prism {
 
 /// Reads an `OpenAPI` document.
 ///
-/// Returns `None` if it does not exist. No command can install it, so this is no error in CI.
+/// Returns `None` without the variable. No command can install it, so this is no error in CI.
 #[expect(
     clippy::disallowed_methods,
     reason = "this variable is a setting of the tests, not of the program"
 )]
 pub fn document(name: &str) -> Option<Value> {
-    let directory = std::env::var_os("DYNFLARE_SPECS")
-        .map_or_else(|| workspace().join("../shared/specs"), PathBuf::from);
-    let file = directory.join(name);
-    match fs::read(&file) {
-        Ok(text) => Some(serde_json::from_slice(&text).expect("the document is JSON")),
-        Err(error) => {
-            note_optional(&format!(
-                "cannot read {name}: {error}; no command installs this API description, so set \
-                 DYNFLARE_SPECS to its folder"
-            ));
-            None
-        }
-    }
-}
+    let Some(directory) = std::env::var_os("DYNFLARE_SPECS") else {
+        note_optional(&format!("set DYNFLARE_SPECS to the folder with {name}"));
+        return None;
+    };
 
-fn workspace() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")
+    let text = fs::read(PathBuf::from(directory).join(name)).expect("the folder has the document");
+    Some(serde_json::from_slice(&text).expect("the document is JSON"))
 }
 
 /// The directory of Prism's dependencies.

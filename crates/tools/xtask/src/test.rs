@@ -43,7 +43,6 @@ const BUILD_PACKAGES: [&str; 2] = ["binutils", "g++"];
 /// which mostly wait, would leave them idle. They therefore run next to the others, in a second
 /// process, which should take about as long as the first.
 const HEAVY_TESTS: &[&str] = &[
-    "cloudflare::schema::",
     "doctor::",
     "install::",
     "kubernetes::",
@@ -120,6 +119,10 @@ pub(crate) fn run() -> Result<(), String> {
         let mut cargo = test_command(&["--tests"], level, OTHER_THREADS);
         println!("== tests of the long run");
         report.check("tests of the long run", cargo.args(["--ignored", LONG_RUN_FILTER]));
+    }
+    if has_api_description() {
+        let mut cargo = test_command(&["--tests"], level, HEAVY_THREADS);
+        report.check("schema tests", cargo.args(["--ignored", "cloudflare::schema::"]));
     }
 
     for (name, output) in
@@ -351,4 +354,9 @@ fn succeeds(program: &str, arguments: &[&str]) -> bool {
 )]
 fn in_ci() -> bool {
     std::env::var_os("CI").is_some_and(|value| value == "true")
+}
+
+#[expect(clippy::disallowed_methods, reason = "this variable is a setting of the tests")]
+fn has_api_description() -> bool {
+    std::env::var_os("DYNFLARE_SPECS").is_some()
 }

@@ -130,9 +130,30 @@ pub(super) fn lay_files(
             fs::remove_dir_all(&path).map_err(|error| format!("{}: {error}", path.display()))?;
         }
     }
+    add_old_time_zones(&image.join("usr/share/zoneinfo"))?;
+
     // A new volume inherits the permissions of this directory. Every user must be able to write to
     // it, because the program can run as any user.
     make_directory(image, "var/lib/dynflare", 0o1777)
+}
+
+/// Adds names such as `US/Eastern`, which newer systems only have in a further package. `tzdata.zi`
+/// has a line `L TARGET NAME` for each (zic(8)).
+fn add_old_time_zones(zones: &Path) -> Result<(), String> {
+    for line in read_text(&zones.join("tzdata.zi"))?.lines() {
+        let ["L", target, name] = line.split(' ').collect::<Vec<_>>()[..] else { continue };
+        let path = zones.join(name);
+        if path.exists() || !zones.join(target).exists() {
+            continue;
+        }
+
+        if let Some((folder, _)) = name.rsplit_once('/') {
+            make_directory(zones, folder, 0o755)?;
+        }
+        fs::copy(zones.join(target), &path)
+            .map_err(|error| format!("{}: {error}", path.display()))?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -143,5 +164,19 @@ mod tests {
     fn a_push_without_a_digest_has_failed() {
         assert_eq!(pushed_digest("a:1", "sha256:12\n"), Ok("sha256:12".to_owned()));
         assert!(pushed_digest("a:1", "").is_err_and(|error| error.starts_with("cannot push a:1")));
+    }
+
+    #[test]
+    fn a_time_zone_also_gets_its_old_name() {
+        let zones = std::env::temp_dir().join(format!("dynflare-zones-{}", std::process::id()));
+        std::fs::create_dir_all(zones.join("America")).expect("a new folder");
+        std::fs::write(zones.join("America/New_York"), "rules").expect("a file");
+        std::fs::write(zones.join("tzdata.zi"), "Z a b\nL America/New_York US/Eastern\n")
+            .expect("a file");
+
+        let result = super::add_old_time_zones(&zones);
+        let rules = std::fs::read_to_string(zones.join("US/Eastern")).ok();
+        std::fs::remove_dir_all(zones).expect("an own folder");
+        assert_eq!((result, rules.as_deref()), (Ok(()), Some("rules")));
     }
 }
