@@ -1,5 +1,5 @@
 //! `cargo xtask live`: checks what Dynflare assumes about the default address services and about
-//! Cloudflare, and prints one table. Nothing is repeated after a failure.
+//! Cloudflare, and prints one table. Only an address service gets a second chance.
 
 mod cloudflare;
 mod program;

@@ -48,6 +48,8 @@ struct ApiState {
     reported_addresses: [&'static str; 2],
     ranges: String,
     paths: Vec<String>,
+    /// Whether the next question for the address fails.
+    fails_once: bool,
 }
 
 /// A machine with both families, and the services on its Internet.
@@ -94,6 +96,7 @@ impl Setup {
             reported_addresses: HOME_ADDRESSES,
             ranges: RANGES.to_owned(),
             paths: Vec::new(),
+            fails_once: false,
         }));
         let [v4, v6] = API_ADDRESSES;
         let api =
@@ -133,6 +136,7 @@ impl Setup {
         command.arg(self.etc.path()).arg(devtools).arg("live");
         command.arg(devtools.with_file_name("dynflare"));
         command.env("LIVE_CLOUDFLARE_TOKEN", token).env("LIVE_CLOUDFLARE_NAME", name);
+        command.env("LIVE_RETRY_SECONDS", "0");
         // The machine's own variables must have no effect.
         command.env("CLOUDFLARE_API_TOKEN", TOKEN).env("DYNFLARE_PANEL", "invalid");
 
@@ -155,6 +159,7 @@ fn api_handler(cloudflare: &FakeCloudflare, state: Arc<Mutex<ApiState>>, family:
         state.paths.push(request.uri().path().to_owned());
 
         let body = match request.uri().path() {
+            TRACE_PATH if std::mem::take(&mut state.fails_once) => String::new(),
             TRACE_PATH => format!("h={API}\nip={}\nwarp=off\n", state.reported_addresses[family]),
             RANGES_PATH => {
                 let (v6, v4): (Vec<_>, Vec<_>) =
@@ -203,7 +208,10 @@ async fn every_default_service_and_cloudflare_pass() {
 
     let mut expected = service_checks().concat();
     expected.extend([REFUSAL_ROW, RANGES_ROW, WRITE_ROW].map(str::to_owned));
-    assert_eq!(table.checks("ok"), expected, "{}", table.0);
+    expected.extend(["stun-google, IPv4", "stun-google, IPv6"].map(str::to_owned));
+    let passed = table.checks("ok");
+    assert!(expected.iter().all(|check| passed.contains(&check.as_str())), "{}", table.0);
+    assert!(table.checks("FAILED").is_empty(), "{}", table.0);
     assert!(table.0.contains("create ok, change ok, name servers ok, delete ok"), "{}", table.0);
     assert!(setup.cloudflare.records(ZONE).is_empty());
 }
@@ -235,9 +243,16 @@ async fn a_service_with_another_address_or_without_one_fails() {
 async fn a_family_with_a_route_but_no_answers_fails_and_so_does_a_machine_without_a_network() {
     let Some(setup) = Setup::new() else { return };
 
-    setup.lab.block(LabHost::INTERNET, "meta nfproto ipv6 meta l4proto tcp", PacketAction::Reject);
+    setup.lab.block(
+        LabHost::INTERNET,
+        "meta nfproto ipv6 meta l4proto { tcp, udp }",
+        PacketAction::Reject,
+    );
     let table = setup.run("", "");
-    assert_eq!(table.checks("FAILED"), service_checks()[1], "{}", table.0);
+    let failed = table.checks("FAILED");
+    assert!(service_checks()[1].iter().all(|check| failed.contains(&check.as_str())), "{failed:?}");
+    assert!(failed.contains(&"stun-google, IPv6"), "{failed:?}");
+    assert!(failed.iter().all(|check| check.ends_with("IPv6")), "{failed:?}");
 
     setup.lab.link(LabHost::HOME, "lan0", "down");
     let table = setup.run("", "");
@@ -278,4 +293,14 @@ async fn a_token_that_cannot_write_or_an_invalid_name_fails() {
 
     setup.run(TOKEN, NAME).assert_failure(WRITE_ROW, "create failed (denied)");
     setup.run(TOKEN, "home..example.org").assert_failure(WRITE_ROW, "did not start");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_service_that_fails_once_passes_at_the_second_attempt() {
+    let Some(setup) = Setup::new() else { return };
+    setup.state().fails_once = true;
+
+    let table = setup.run("", "");
+    assert!(table.checks("FAILED").is_empty(), "{}", table.0);
+    assert_eq!(table.0.matches("at the second attempt").count(), 1, "{}", table.0);
 }

@@ -258,13 +258,15 @@ fn cost(source: &Source) -> u8 {
 pub fn sources(pool: &Setting<Vec<Source>>, privacy: AddressDisclosure) -> Vec<Source> {
     let mut found = pool.value.clone();
     if (&pool.origin, privacy) == (&Origin::Default, AddressDisclosure::Open) {
-        let additional = SOURCES
-            .iter()
-            .filter(|row| !row.in_default_pool && row.id != NOT_FOR_GENERAL_USE)
-            .map(BuiltInSource::source);
-        found.extend(additional.filter(uses_udp));
+        found.extend(udp_sources());
     }
     found
+}
+
+/// The built-in services that only the sentinel asks by default.
+pub fn udp_sources() -> impl Iterator<Item = Source> {
+    let rows = SOURCES.iter().filter(|row| !row.in_default_pool && row.id != NOT_FOR_GENERAL_USE);
+    rows.map(BuiltInSource::source).filter(uses_udp)
 }
 
 #[cfg(test)]

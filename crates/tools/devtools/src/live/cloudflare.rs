@@ -1,6 +1,6 @@
 //! Checks Cloudflare: its reply to an invalid token, its address ranges, and writing a record.
 
-use crate::live::program::{IsolatedProgram, describe_fault, elements};
+use crate::live::program::{IsolatedProgram, describe_fault, elements, variable};
 use crate::live::row::LiveRow;
 use dynflare_core::address::{Prefix, proxy_blocks};
 use dynflare_core::fault::FaultClass;
@@ -107,20 +107,28 @@ pub(super) fn check_writing(program: &IsolatedProgram) -> LiveRow {
 fn write(program: &IsolatedProgram, token: &str, name: &str) -> Result<String, String> {
     let record = format!("--record={name}");
     let result = program.run(&["doctor", "--write", "--yes", &record], Some(token))?;
+    judge_writing(&result)
+}
+
+/// Slow name servers of the provider are only a note for `doctor`, with exit code 0.
+fn judge_writing(result: &Value) -> Result<String, String> {
     let steps = elements(&result["report"]).iter().filter_map(Value::as_str).join("; ");
 
     if steps.is_empty() {
         Err(format!("the test did not start; check {TOKEN_VARIABLE} and {NAME_VARIABLE}"))
-    } else if result["exit"] == 0 {
+    } else if result["worst"] == "ok" {
         Ok(steps)
     } else {
         Err(steps)
     }
 }
 
-/// The value of a variable. GitHub passes a secret that is not set as an empty one.
-#[expect(clippy::disallowed_methods, reason = "these variables are not settings of the program")]
-fn variable(name: &str) -> Option<String> {
-    let value = std::env::var(name).ok()?.trim().to_owned();
-    (!value.is_empty()).then_some(value)
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_write_that_the_name_servers_do_not_confirm_fails() {
+        let steps = "create ok, change ok, name servers not confirmed (0 of 2), delete ok";
+        let result = serde_json::json!({ "exit": 0, "worst": "note", "report": [steps] });
+        assert_eq!(super::judge_writing(&result), Err(steps.to_owned()));
+    }
 }

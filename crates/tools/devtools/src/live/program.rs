@@ -51,3 +51,10 @@ pub(super) fn elements(array: &Value) -> &[Value] {
 pub(super) fn describe_fault(fault: &Value) -> String {
     ["class", "what", "status", "said"].iter().filter_map(|key| fault[key].as_str()).join("; ")
 }
+
+/// The value of a variable. GitHub passes a secret that is not set as an empty one.
+#[expect(clippy::disallowed_methods, reason = "these variables are not settings of the program")]
+pub(super) fn variable(name: &str) -> Option<String> {
+    let value = std::env::var(name).ok()?.trim().to_owned();
+    (!value.is_empty()).then_some(value)
+}

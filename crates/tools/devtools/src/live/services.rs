@@ -1,24 +1,36 @@
-//! Checks that each service of the default pool answers, and agrees with the others.
+//! Checks that each service of the default pool, and each that the daemon asks over UDP, answers and
+//! agrees with the others.
 
-use crate::live::program::{IsolatedProgram, describe_fault, elements};
+use crate::live::program::{IsolatedProgram, describe_fault, elements, variable};
 use crate::live::row::LiveRow;
 use dynflare_core::address::Family;
+use dynflare_daemon::trigger::sentinel;
 use dynflare_net::{SocketBinding, local_address};
 use serde_json::Value;
+use std::cell::LazyCell;
+use std::time::Duration;
 
 /// A row for each service and family, or one for a family that this machine lacks.
 pub(super) fn check(program: &IsolatedProgram) -> Result<Vec<LiveRow>, String> {
-    let sources = program.run(&["sources"], None)?;
-    let report = program.run(&["detect"], None)?;
+    let options = source_options(program)?;
+    let run = |command| {
+        let mut words = vec![command];
+        words.extend(options.iter().map(String::as_str));
+        program.run(&words, None)
+    };
+
+    let sources = run("sources")?;
+    let report = run("detect")?;
+    let second_report = LazyCell::new(|| {
+        std::thread::sleep(retry_wait());
+        run("detect")
+    });
 
     let mut rows = Vec::new();
     let mut has_network = false;
     for family in Family::BOTH {
         let services = services_of(&sources, family)?;
-        let detection = elements(&report["detections"])
-            .iter()
-            .find(|detection| detection["family"] == family.as_str())
-            .ok_or_else(|| format!("`detect` has no result for {family}"))?;
+        let detection = detection_of(&report, family)?;
 
         if !has_family(family, detection) {
             let reason = format!("this machine has no {family} route to the Internet");
@@ -28,11 +40,45 @@ pub(super) fn check(program: &IsolatedProgram) -> Result<Vec<LiveRow>, String> {
 
         has_network = true;
         for service in services {
-            rows.push(LiveRow::new(&format!("{service}, {family}"), judge(service, detection)));
+            // A packet can get lost, but a wrong address is a failure at once.
+            let result = if has_answered(service, detection) {
+                judge(service, detection)
+            } else {
+                let second = detection_of(second_report.as_ref()?, family)?;
+                judge(service, second).map(|time| format!("{time}, at the second attempt"))
+            };
+            rows.push(LiveRow::new(&format!("{service}, {family}"), result));
         }
     }
 
     if has_network { Ok(rows) } else { Err("this machine has no route to the Internet".to_owned()) }
+}
+
+/// The options that add the services over UDP to the program's default pool.
+fn source_options(program: &IsolatedProgram) -> Result<Vec<String>, String> {
+    let sources = program.run(&["sources"], None)?;
+    let pool = elements(&sources["pool"]).iter().filter_map(|source| source["source"].as_str());
+
+    let mut options: Vec<String> = pool.map(|id| format!("--source={id}")).collect();
+    options.extend(sentinel::udp_sources().map(|source| format!("--source={}", source.id)));
+    Ok(options)
+}
+
+/// The time before the second attempt. Only the tests of this check shorten it.
+fn retry_wait() -> Duration {
+    let seconds = variable("LIVE_RETRY_SECONDS").and_then(|text| text.parse().ok());
+    Duration::from_secs(seconds.unwrap_or(60))
+}
+
+fn detection_of(report: &Value, family: Family) -> Result<&Value, String> {
+    let mut detections = elements(&report["detections"]).iter();
+    let found = detections.find(|detection| detection["family"] == family.as_str());
+    found.ok_or_else(|| format!("`detect` has no result for {family}"))
+}
+
+fn has_answered(service: &str, detection: &Value) -> bool {
+    let mut replies = elements(&detection["asked"]).iter();
+    replies.any(|reply| reply["source"] == service && reply["answer"].is_string())
 }
 
 /// The IDs of the services in the pool that support a family.
