@@ -1,0 +1,159 @@
+//! Starts the commands of the client that need more than their settings.
+
+use crate::cli::context::{CommandContext, run_until_stopped};
+use crate::cli::update::{self, RoundCommand};
+use crate::cli::{container_start, notify, run, setup};
+use dynflare_command::daemon_config::DaemonConfig;
+use dynflare_command::exit::Exit;
+use dynflare_command::output::Output;
+#[cfg(unix)]
+use dynflare_command::privileges::daemon_user::switch_user;
+use dynflare_command::privileges::sandbox::SandboxUse;
+use dynflare_command::runtime::block_on;
+use dynflare_command::state_dirs::StateDirs;
+use dynflare_command::{check, status};
+use dynflare_config::{self as config, SecretsToRead};
+use dynflare_daemon::trigger::install_early_handlers;
+use dynflare_messages::problem::Problem;
+use dynflare_report::human::DetailLevel;
+use std::io::{self, IsTerminal};
+
+/// Runs one round. It prints the notices itself because it omits those that an earlier run has
+/// printed.
+pub(super) fn run_round(
+    command: RoundCommand,
+    arguments: update::Args,
+    context: &CommandContext<'_>,
+) -> Exit {
+    let is_update = command == RoundCommand::Update;
+    let secrets = if is_update { SecretsToRead::Update } else { SecretsToRead::ReadRecords };
+
+    context.with_settings(secrets, &|settings, mut notices, output| {
+        // Tells a user who has typed a name that nothing keeps it up to date.
+        if is_update
+            && context.invocation.detail > DetailLevel::Quiet
+            && context.invocation.arguments.values().any(|(key, _)| key == "records")
+        {
+            notices.extend(setup::reminder(settings, io::stderr().is_terminal()));
+        }
+
+        let usage = if is_update { SandboxUse::Update } else { SandboxUse::Plan };
+        if let Err(notice) = context.confine(settings, usage) {
+            notices.push(*notice);
+        }
+
+        block_on(output.format, update::run(settings, command, arguments, &notices, output))
+    })
+}
+
+/// `dynflare notify list`.
+pub(super) fn list_notification_targets(context: &CommandContext<'_>) -> Exit {
+    let CommandContext { invocation, environment, .. } = *context;
+
+    // A target whose secret is lost must be found, so that it can be removed.
+    let (secrets, errors) =
+        match config::load(environment, &invocation.arguments, SecretsToRead::Notifications) {
+            Ok(_) => (SecretsToRead::Notifications, Vec::new()),
+            Err(errors) => (SecretsToRead::None, errors),
+        };
+
+    context.run_blocking(secrets, |settings, output| {
+        for error in &errors {
+            output.error(&format!("warning: {}", error.sentence()));
+        }
+        notify::list(settings, output)
+    })
+}
+
+/// `dynflare check`.
+pub(super) fn check_config(context: &CommandContext<'_>, plain: &Output) -> Exit {
+    let CommandContext { invocation, environment, .. } = *context;
+
+    let exit = context.run_blocking(SecretsToRead::All, |settings, output| {
+        // The files that this opens are not among those of a confined command.
+        let exit = check::run(settings, environment, output);
+        context.confine(settings, SandboxUse::Inspection).ok();
+        block_on(invocation.output, async {
+            DaemonConfig::find(environment, &invocation.arguments).await.warn(output);
+            exit
+        })
+    });
+
+    StateDirs::find(environment, &invocation.arguments).show_service_hint("check", plain);
+    exit
+}
+
+/// `dynflare status`. It also works with an invalid configuration.
+pub(super) fn show_status(
+    arguments: &status::Args,
+    context: &CommandContext<'_>,
+    output: &Output,
+) -> Exit {
+    let CommandContext { invocation, environment, .. } = *context;
+
+    let state_dirs = StateDirs::find(environment, &invocation.arguments);
+    let config_file = config::config_path(environment, &invocation.arguments);
+    // This only runs if a daemon has answered.
+    let daemon_config = async {
+        if invocation.arguments.values().any(|(key, _)| key == "records") {
+            let note = Problem::note("`--record` has no effect on the status of a daemon");
+            invocation
+                .note_ignored_word(&note.with_hint("to select a name, write it after `status`"));
+        }
+        DaemonConfig::find_in(&state_dirs, config_file.as_deref()).await
+    };
+
+    if let Ok((settings, _)) = config::load(environment, &invocation.arguments, SecretsToRead::None)
+    {
+        context.confine(&settings, SandboxUse::Inspection).ok();
+    }
+
+    block_on(
+        invocation.output,
+        status::run(
+            arguments,
+            &state_dirs,
+            daemon_config,
+            &invocation.arguments,
+            environment,
+            output,
+        ),
+    )
+}
+
+/// `dynflare run`: prepares the process, and then runs the daemon.
+pub(super) fn run_daemon(
+    arguments: &run::Args,
+    context: &CommandContext<'_>,
+    plain: &Output,
+) -> Exit {
+    let CommandContext { invocation, environment, .. } = *context;
+
+    // The new program would not know of a signal that a handler has received.
+    #[cfg(unix)]
+    if let Some(user) = &arguments.user
+        && let Some(exit) = switch_user(user, &invocation.arguments, environment, plain)
+    {
+        return exit;
+    }
+    install_early_handlers();
+
+    container_start::warn(&invocation.arguments, environment, plain);
+    if let Some(exit) = setup::prepare_first_start(invocation, environment, plain) {
+        return exit;
+    }
+
+    context.with_settings(SecretsToRead::Run, &|settings, mut notices, output| {
+        let sandbox = match context.confine(settings, SandboxUse::Daemon) {
+            Ok(sandbox) => sandbox,
+            Err(notice) => {
+                notices.push(*notice);
+                None
+            }
+        };
+
+        run_until_stopped(&notices, output, async |output| {
+            run::run(arguments, invocation, environment, settings, sandbox, output).await
+        })
+    })
+}
