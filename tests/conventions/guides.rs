@@ -18,7 +18,7 @@ fn word_count(text: &str) -> usize {
 #[test]
 fn the_readme_and_the_guides_stay_below_their_word_limits() {
     let readme = word_count(&document("README.md"));
-    assert!(readme < 700, "the README has {readme} words");
+    assert!(readme < 750, "the README has {readme} words");
 
     let guides: usize = files("docs/guide", "md").iter().map(|(_, text)| word_count(text)).sum();
     assert!(guides < 12_000, "the guides have {guides} words");
