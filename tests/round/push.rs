@@ -388,6 +388,24 @@ async fn deletes_sent_addresses_on_shutdown_and_nothing_else() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn deletes_both_families_together_if_only_one_was_sent_with_the_new_password() {
+    let per_call = PushFamilyScope::BothFamilies;
+    let adapter = Scripted { per_call, has_no_cooldown: true, ..Scripted::default() };
+    let saved_state = round(&adapter, &both(), SavedState::default(), NOW).await.saved_state;
+
+    let adapter = Scripted { settings: 1, ..adapter };
+    let only_ipv4 = Play { v6: Says::Nothing, ..play(saved_state, NOW + 60) };
+    let saved_state = only_ipv4.pushes(&both(), adapter.clone()).await.saved_state;
+    adapter.calls();
+
+    let conditions = RecordPolicy { on_stop: CleanupPolicy::Delete, ..RecordPolicy::default() };
+    let stop =
+        Play { addresses: AddressInput::Withdrawn, conditions, ..play(saved_state, NOW + 120) };
+    stop.pushes(&both(), adapter.clone()).await;
+    assert_eq!(adapter.calls(), ["A=+2001:db8::7 AAAA=+203.0.113.7"]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn blocks_flapping_addresses_for_write_only_providers_too() {
     let adapter = Scripted::default();
     let saved_state = round(&adapter, &home(), SavedState::default(), NOW).await.saved_state;

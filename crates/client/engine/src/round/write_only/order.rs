@@ -10,7 +10,7 @@ use crate::round::write_only::pass::{PendingPush, PushPass, PushResult};
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::{RecordType, RrSetKey};
 use dynflare_provider::push::{PushUpdate, PushUpdateError};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The position of the updates that share a request. `None` and `false` come first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,11 +54,17 @@ fn batches(account: WriteOnlyAccount, pushes: &[PendingPush]) -> BTreeMap<Rank, 
     let state = account.state();
     let is_new = |push: &PendingPush| account.is_new(&push.target.key, &state);
 
+    // A removal is only new after a change of the settings. It stays with the other family, because
+    // some providers can only remove both.
+    let new_removals = pushes.iter().filter(|push| push.step.values.is_empty() && is_new(push));
+    let joined: BTreeSet<_> = new_removals.map(|push| &push.step.key.name).collect();
+
     let mut requests: BTreeMap<_, Vec<usize>> = BTreeMap::new();
     for (position, push) in pushes.iter().enumerate() {
         let RrSetKey { name, rtype } = &push.step.key;
         let rtype = if account.joins_families() { None } else { Some(rtype) };
-        let is_separate = account.adapter.limits().cooldown.is_zero() && is_new(push);
+        let is_separate =
+            account.adapter.limits().cooldown.is_zero() && is_new(push) && !joined.contains(name);
         requests.entry((name, rtype, is_separate)).or_default().push(position);
     }
 
