@@ -130,4 +130,5 @@ async fn notify_add_saves_the_events_of_a_url() {
     user.run(&format!("notify add '{url}&on=failing,recovered'")).await;
     assert_has(&user.config(), r#"on = ["failing", "recovered"]"#);
     assert_has(&user.read(&format!("notify add '{url}&on=changed'")).await, "with other events");
+    user.run(&format!("notify add '{url}&on=changed'")).await;
 }

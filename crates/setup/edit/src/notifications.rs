@@ -9,6 +9,7 @@ use dynflare_command::notification_targets::{monitor_advice, note_tests};
 use dynflare_command::output_file::unused_name;
 use dynflare_config::{SecretsToRead, Settings};
 use dynflare_core::fault::Fault;
+use dynflare_messages::shell;
 use dynflare_net::suggest::quoted_list;
 use dynflare_notify as notify;
 use dynflare_round_setup as round_setup;
@@ -41,15 +42,15 @@ pub fn add(
 
     let settings = extended.draft.settings(SecretsToRead::Notifications)?;
     if let Some(existing) = find_duplicate(&settings, &name) {
-        let has_other_events = extended.draft.file.get(&["notify", &name, "on"]).is_some()
-            && settings.notify[existing].event_kinds != settings.notify[&name].event_kinds;
-        if has_other_events {
-            let cause = format!("`{existing}` is the same target with other events");
-            let hint = "remove that target, and add this one again";
-            return Err(EditError::usage("cannot add the notification", &cause, Some(hint)));
+        if settings.notify[existing].event_kinds == settings.notify[&name].event_kinds {
+            edit.note(format!("the notification target `{existing}` has these settings already"));
+        } else {
+            edit.note(format!(
+                "`{existing}` is the same target with other events, and keeps them; to change \
+                 them, run `dynflare notify remove {}`, and add it again",
+                shell::quote(existing)
+            ));
         }
-
-        edit.note(format!("the notification target `{existing}` has these settings already"));
         return Ok(existing.clone());
     }
 
