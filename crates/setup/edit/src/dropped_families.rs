@@ -1,18 +1,17 @@
 //! The families that a task leaves out at a write-only provider: collects the facts for
-//! [`forgetting`], and tells the user what happens to their records.
-
-mod forgetting;
+//! [`forgetting_time`], and tells the user what happens to their records.
 
 use crate::EditError;
 use crate::draft::ConfigDraft;
+use crate::forgetting::{
+    DroppedFamily, DroppingCommand, EarlierUsage, ForgettingTime, forgetting_time,
+};
 use crate::lookup;
 use crate::prepared::{PreparedEdit, TaskKind};
 use crate::removal::RemovalKind;
 use dynflare_core::record::{AccountRrSetKey, RrSetKey};
 use dynflare_core::saved_state::SavedState;
 use dynflare_provider::push::OmittedFamily;
-pub(super) use forgetting::ForgettingTime;
-use forgetting::{DroppedFamily, DroppingCommand, EarlierUsage, forgetting_time};
 use std::collections::BTreeSet;
 
 /// Plans when the addresses of the records that are `left_out` are forgotten. The file has had

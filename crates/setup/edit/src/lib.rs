@@ -25,6 +25,7 @@ mod dropped_families;
 pub mod entries;
 mod entry_parts;
 pub mod file_edit;
+mod forgetting;
 pub mod later_checks;
 pub mod login;
 pub mod long_ttl;

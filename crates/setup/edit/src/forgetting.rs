@@ -17,7 +17,7 @@ use dynflare_provider::push::OmittedFamily;
 
 /// When the saved state loses the address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ForgettingTime {
+pub(super) enum ForgettingTime {
     /// Even the task's own update leaves it out.
     BeforeUpdate,
     /// Only once the task has succeeded.
