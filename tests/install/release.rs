@@ -138,9 +138,8 @@ fn packages_of_a_static_program_have_its_architecture_and_licences_and_need_no_l
     assert!(shown.contains(&format!("/{LICENSES}={} ", licenses.len())), "{shown}");
 
     let unpack = format!("tar -xzOf \"$0\" ./data.tar.gz | tar -xzO ./{LICENSES}");
-    assert!(
-        output(Command::new("sh").args(["-c", &unpack, &package("ipk")])) == licenses.as_bytes()
-    );
+    let packaged = output(Command::new("sh").args(["-c", &unpack, &package("ipk")]));
+    assert_eq!(String::from_utf8_lossy(&packaged), licenses);
     let in_image = fs::read_to_string(Path::new(&package("image-files")).join(LICENSES));
     assert!(in_image.is_ok_and(|in_image| in_image == licenses));
 }

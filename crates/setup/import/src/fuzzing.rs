@@ -22,7 +22,7 @@ pub fn read(octets: &[u8], tools: &[Tool]) {
                 for finding in &imported.findings {
                     assert!(valid_lines.contains(&finding.place.line));
                 }
-                assert!(imported.report().is_empty() == imported.findings.is_empty());
+                assert_eq!(imported.report().is_empty(), imported.findings.is_empty());
             }
             Err((_, error)) => {
                 assert!(error.line().is_none_or(|line| valid_lines.contains(&line)), "{error:?}");
