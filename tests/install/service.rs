@@ -398,8 +398,8 @@ fn a_failure_names_what_was_done_and_how_to_undo_it() {
         "error: cannot start the service\n  cause: `systemctl restart dynflare.service`: Job for \
          dynflare.service failed.\n",
         "already done: created /usr/local/bin/dynflare, created /etc/dynflare/cloudflare-token, ",
-        // Root needs no `sudo`.
-        "to undo this, run `dynflare service uninstall --purge`",
+        // Root needs no `sudo`, but the program is not in its `PATH`.
+        "to undo this, run `/opt/dynflare service uninstall --purge`",
     ] {
         assert!(error.contains(part), "{part}: {error}");
     }
@@ -459,12 +459,12 @@ fn other_users_get_the_command_with_sudo() {
     let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
     let user = ["setpriv", "--reuid", "1000", "--clear-groups", "/opt/dynflare", "service"];
     let ran = system.run(&[&token], &[&user[..], &["install", "home.example.org"]].concat());
-    let expected = "error: only root can do this; run: sudo --preserve-env=CLOUDFLARE_API_TOKEN \
-                    /opt/dynflare service install home.example.org\n";
+    let expected = "error: only root can do this; run `sudo --preserve-env=CLOUDFLARE_API_TOKEN \
+                    /opt/dynflare service install home.example.org`\n";
     assert_eq!((ran.status.code(), text(&ran.stderr)), (Some(1), expected.to_owned()));
     let ran = system.run(&[], &[&user[..], &["uninstall", "--purge"]].concat());
     assert!(
-        text(&ran.stderr).ends_with("run: sudo /opt/dynflare service uninstall --purge\n"),
+        text(&ran.stderr).ends_with("run `sudo /opt/dynflare service uninstall --purge`\n"),
         "{ran:?}"
     );
     assert_eq!(system.files(), before);
@@ -477,7 +477,7 @@ fn shows_the_state_and_the_log_of_the_service() {
     let ran = status();
     assert_eq!(ran.status.code(), Some(1), "{ran:?}");
     assert!(text(&ran.stdout).starts_with("the service is not running"), "{ran:?}");
-    assert!(text(&ran.stderr).contains("run `dynflare service install`"), "{ran:?}");
+    assert!(text(&ran.stderr).contains("run `/opt/dynflare service install`"), "{ran:?}");
     for state in ["run/active", "run/enabled"] {
         system.write(state, "");
     }
@@ -751,6 +751,6 @@ fn a_system_without_a_supported_init_system_gets_a_hint() {
     let Some(system) = FakeSystem::new("nothing") else { return };
     let ran = system.run(&[], &["/opt/dynflare", "service", "install"]);
     assert_eq!(ran.status.code(), Some(1), "{ran:?}");
-    assert!(text(&ran.stderr).contains("hint: run `dynflare generate cron`"), "{ran:?}");
+    assert!(text(&ran.stderr).contains("hint: run `/opt/dynflare generate cron`"), "{ran:?}");
     assert!(Path::new(&system.root.path().join("etc")).exists());
 }
