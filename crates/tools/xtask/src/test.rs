@@ -149,7 +149,7 @@ fn run_checks_in_background() -> Vec<(&'static str, String)> {
     let mut failures = Vec::new();
     for &(name, arguments) in lints::enforced_steps() {
         let mut cargo = build_command("nice");
-        cargo.args(["-n", "19", "cargo", "--quiet"]).args(arguments);
+        cargo.args(["-n", "19", "cargo"]).args(arguments).env("CARGO_TERM_QUIET", "true");
 
         if let Err(output) = show_output(cargo.env("CARGO_TARGET_DIR", &folder)) {
             failures.push((name, output));
