@@ -423,3 +423,14 @@ async fn the_entry_for_the_other_type_gets_the_options_of_a_table() {
         assert_eq!(home.read("dynflare.toml").matches("fd00::7").count(), 1);
     }
 }
+
+#[tokio::test]
+async fn set_does_not_call_separate_entries_one_with_both_types() {
+    let (home, _server) = home_with_noip().await;
+    home.type_in("add router.example.com --type AAAA source=fd00::7").await.exits(0);
+    let before = home.read("dynflare.toml");
+
+    let ran = home.type_in("set router.example.com type=A+AAAA").await.exits(0);
+    assert_says(&ran, "router.example.com has separate entries for A and AAAA, so it needs both");
+    assert_eq!(home.read("dynflare.toml"), before);
+}

@@ -70,13 +70,22 @@ pub fn set(
     let entries = ConfigEntries::new(&settings).require(selector, "change")?;
 
     let (options, types) = take_types(&given)?;
+    let has_separate_families = types.as_ref().is_some_and(|types| types.len() > 1)
+        && entries.iter().filter(|entry| entry.has_addresses()).count() > 1;
     let request = OptionRequest { selector: RecordSelector::parse(selector), options, types };
     change(&mut edit, &[request], dropped)?;
 
     let names = list_names(entries.iter().map(|entry| &entry.label));
     edit.summary = summarize(&given, &names).into();
     if !edit.draft.has_changes() {
-        let note = format!("the configuration already has {} for {names}", list_options(&given));
+        let note = if has_separate_families {
+            format!(
+                "{names} has separate entries for A and AAAA, so it needs both addresses; if one \
+                 is enough, replace them with one `A+AAAA` entry in the file"
+            )
+        } else {
+            format!("the configuration already has {} for {names}", list_options(&given))
+        };
         edit.notes.insert(0, note.into());
 
         if let Some(kept) = edit.kept_families.first().cloned() {
