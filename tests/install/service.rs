@@ -471,6 +471,18 @@ fn other_users_get_the_command_with_sudo() {
 }
 
 #[test]
+fn a_read_only_folder_for_the_hints_does_not_prevent_the_installation() {
+    let Some(system) = FakeSystem::new("systemd/system") else { return };
+    let token = format!("CLOUDFLARE_API_TOKEN={TOKEN}");
+    let script = "mkdir /usr/local/share && mount -t tmpfs -o ro none /usr/local/share && \
+                  /opt/dynflare --json service install home.example.org";
+
+    let ran = system.run(&[&token, "SUDO_USER=ada"], &["sh", "-c", script]);
+    assert!(ran.status.success(), "{ran:?}");
+    assert!(system.read("run/log").contains("systemctl restart dynflare.service"));
+}
+
+#[test]
 fn shows_the_state_and_the_log_of_the_service() {
     let Some(system) = FakeSystem::new("systemd/system") else { return };
     let status = || system.run(&[], &["/opt/dynflare", "service", "status"]);

@@ -4,6 +4,7 @@ use crate::service::init_system::InitSystem;
 use dynflare_command::output_file::FileToWrite;
 use dynflare_config::Environment;
 use dynflare_messages::shell::{CommandReader, ProgramNames, SUDO_PATH_MARKER};
+use dynflare_net::atomic_file::check_writable;
 use std::path::Path;
 
 const TEXT: &str = "While this file exists, Dynflare's hints have the program's path after sudo.\n";
@@ -12,6 +13,9 @@ const TEXT: &str = "While this file exists, Dynflare's hints have the program's 
 pub(super) fn find(init_system: &InitSystem, environment: &Environment) -> Option<FileToWrite> {
     environment.get("SUDO_USER")?;
     let folder = Path::new(init_system.program).parent()?;
+
+    // The service also works without the file.
+    check_writable(Path::new(SUDO_PATH_MARKER)).ok()?;
 
     let is_searched = std::env::split_paths(environment.get("PATH")?).any(|path| path == folder);
     let is_found =
