@@ -236,6 +236,8 @@ fn says_that_the_files_for_containers_do_not_use_the_selected_configuration() {
             text(&output.stderr).contains("contain an example, and do not use --config"),
             "{output:?}"
         );
+        // With `--config`, this command would replace the selected file.
+        assert!(text(&output.stderr).contains(&format!("init --generate {kind}`")), "{output:?}");
     }
 }
 

@@ -102,7 +102,7 @@ pub fn run(
                 selected.origin
             ));
             output.problem(&warning.with_hint(format!(
-                "copy your settings into them, or run `dynflare init --generate {kind}`"
+                "copy your settings into them, or create new ones with `init --generate {kind}`"
             )));
         }
 
