@@ -195,3 +195,24 @@ async fn with_the_page_root_trusts_no_other_name_of_the_configuration_but_a_copy
     succeed(&home.machine, "cp -r /root/backup /root/copy");
     succeed(&home.machine, "dynflare check --config /root/copy/dynflare.toml");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn with_the_page_the_hint_about_a_readable_secret_hides_it() {
+    let Some(home) = Home::new() else { return };
+    home.set_up(ETC);
+    succeed(&home.machine, "dynflare service install");
+    succeed(&home.machine, "echo correct-horse | dynflare page --password-file -");
+    let add_secret = "cd /etc/dynflare; chmod 644 dynflare.toml; \
+                      printf '[providers.duckdns]\\ntoken = \"made-up\"\\n' >> dynflare.toml";
+    succeed(&home.machine, add_secret);
+
+    let warning = "every user on this machine can read the secret";
+    let (_, shown) = shell(&home.machine, "dynflare check");
+    let (_, rest) = shown.split_once(warning).expect(&shown);
+    let hint = rest.lines().find(|line| line.contains("hint: ")).expect(&shown);
+    for command in hint.split('`').skip(1).step_by(2) {
+        succeed(&home.machine, command);
+    }
+
+    assert!(!succeed(&home.machine, "dynflare check").contains(warning));
+}

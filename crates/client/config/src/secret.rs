@@ -615,7 +615,8 @@ fn share_command(path: &Path) -> String {
     // With the page, the service owns its secrets.
     #[cfg(unix)]
     if crate::is_handed_over() {
-        return format!("`sudo chown dynflare {}`", quote_path(path));
+        let path = quote_path(path);
+        return format!("`sudo chown dynflare {path}` and `sudo chmod 600 {path}`");
     }
     format!("`sudo chgrp dynflare {}` and {}", quote_path(path), chmod_command("640", path))
 }
