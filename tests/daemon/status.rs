@@ -184,7 +184,7 @@ async fn without_a_daemon_status_shows_the_last_run_and_the_check_fails() {
     let lines: Vec<&str> = shown.stdout.lines().collect();
     assert!(lines[0].starts_with("up to date: 1 name · last run "), "{lines:?}");
     assert!(lines[1].starts_with("  home.example.org  A  203.0.113.7  changed "), "{lines:?}");
-    assert_eq!(lines[2], "without a daemon, the next check comes from cron or by hand");
+    assert_eq!(lines[2], "without a daemon, checks come from cron or by hand");
     ask(&state, &["status", "--check"]).await.exits(1).says(&format!("not healthy: {none}\n"));
     let kicked = ask(&state, &["kick"]).await.exits(1).says("");
     let option = format!("--state-dir {}", state.display());

@@ -34,7 +34,7 @@ use std::path::{Path, PathBuf};
 pub const STOPPED_SERVICE_HINT: &str = "`sudo dynflare service logs` shows the reason, and `sudo \
                                         dynflare service install` starts it again";
 
-const WITHOUT_DAEMON: &str = "without a daemon, the next check comes from cron or by hand";
+const WITHOUT_DAEMON: &str = "without a daemon, checks come from cron or by hand";
 
 /// The options of `dynflare status`.
 #[derive(clap::Args, Debug, Default, PartialEq, Eq)]
