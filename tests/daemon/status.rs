@@ -225,6 +225,18 @@ async fn without_ipv6_a_rejected_token_fails_one_record_of_a_name() {
 }
 
 #[tokio::test]
+async fn does_not_advise_init_for_an_existing_file_without_records() {
+    let folder = Folder::new();
+    let file = folder.file("other.toml", "version = 1\n").display().to_string();
+
+    let shown = ask(&folder.path().join("state"), &["status", "--config", &file]).await.exits(0);
+    assert!(
+        shown.stderr.starts_with(&format!("hint: run `dynflare check --config {file}")),
+        "{shown:?}"
+    );
+}
+
+#[tokio::test]
 async fn reports_that_there_is_no_saved_state_and_creates_none() {
     let folder = Folder::new();
     let state = folder.path().join("state");

@@ -283,7 +283,7 @@ pub async fn run(
                 || folders.service_hint("status").is_some()
                 || !folders.mistakes.is_empty();
             if last_run.at.is_none() && !has_advice {
-                output.hint(first_step(configured.as_ref().map(records_of).as_ref()));
+                output.hint(first_step(configured.as_ref()));
             }
         }
         OutputFormat::Json => {
@@ -328,16 +328,17 @@ fn leave_removed_records_to_notes(status: &mut DaemonStatus, known: &LastRunReco
     status.records.retain(|record| !known.was_skipped_and_removed(&record.record));
 }
 
-/// What to do if Dynflare has never run. `configured` are the configured records, unless the
-/// configuration is invalid.
-fn first_step(configured: Option<&ConfiguredRecords>) -> &'static str {
-    match configured.and_then(|records| records.all.as_ref()) {
-        None => "run `dynflare check` to find the errors in the configuration",
-        Some(records) if records.is_empty() => "run `dynflare init` to create a configuration",
-        Some(_) => {
+/// What to do if Dynflare has never run. `settings` is `None` if the configuration is invalid.
+fn first_step(settings: Option<&Settings>) -> &'static str {
+    let has_file = settings.is_some_and(|settings| settings.config_file().is_some());
+    match settings.and_then(|settings| records_of(settings).all) {
+        Some(records) if !records.is_empty() => {
             "run `dynflare update` to update the records once, or `dynflare run` to keep them up \
              to date"
         }
+        // `init` would offer to replace a file.
+        Some(_) if !has_file => "run `dynflare init` to create a configuration",
+        _ => "run `dynflare check` to find the errors in the configuration",
     }
 }
 
