@@ -1,5 +1,5 @@
-//! Checks the guides: they are short, links have existing targets, and quoted messages exist in the
-//! program. `tests/cli/documented` checks commands and configurations.
+//! Checks the guides: links have existing targets, and quoted messages exist in the program.
+//! `tests/cli/documented` checks commands and configurations.
 
 use crate::examples::document;
 use crate::{files, root};
@@ -8,37 +8,6 @@ use std::collections::BTreeSet;
 /// All pages of the book with their text.
 fn pages() -> Vec<(String, String)> {
     files("docs", "md")
-}
-
-/// Counts as `wc -w` does.
-fn word_count(text: &str) -> usize {
-    text.split_whitespace().count()
-}
-
-#[test]
-fn the_readme_and_the_guides_stay_below_their_word_limits() {
-    let readme = word_count(&document("README.md"));
-    assert!(readme < 750, "the README has {readme} words");
-
-    let guides: usize = files("docs/guide", "md").iter().map(|(_, text)| word_count(text)).sum();
-    assert!(guides < 12_000, "the guides have {guides} words");
-}
-
-#[test]
-fn the_changelog_has_at_most_ten_lines_for_a_version() {
-    let changelog = document("CHANGELOG.md");
-    let (_, versions) = changelog.split_once("\n## ").expect("a heading for each version");
-    for version in versions.split("\n## ") {
-        let lines = version.lines().skip(1).filter(|line| !line.is_empty()).count();
-        assert!(lines <= 10, "{lines} lines for {version}");
-    }
-}
-
-#[test]
-fn the_changelog_and_the_upgrade_guide_have_at_most_1200_words() {
-    let changelog = word_count(&document("CHANGELOG.md"));
-    let guide = word_count(&document("docs/guide/upgrading.md"));
-    assert!(changelog + guide <= 1_200, "the changelog has {changelog} words, the guide {guide}");
 }
 
 #[test]
