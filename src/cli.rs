@@ -37,7 +37,6 @@ mod update;
 
 use args::{CliCommand, EarlyExit, NotifyCommand, ParsedArguments};
 use context::{CommandContext, ProcessOwner};
-use dynflare_command::check;
 pub use dynflare_command::exit;
 use dynflare_command::failure::report_errors;
 use dynflare_command::options::{OutputFormat, StepMode};
@@ -47,6 +46,7 @@ use dynflare_command::privileges::service_identity::{IdentityScope, with_rights_
 use dynflare_command::runtime::block_on;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::terminal::{self, colour};
+use dynflare_command::{check, debug_output};
 use dynflare_config::{
     self as config, Diagnostic, Environment, Installation, SecretsToRead, Settings,
 };
@@ -162,6 +162,8 @@ fn continue_in_unit(
 
 fn dispatch(command: &CliCommand, context: &CommandContext<'_>, machine: &MachineReport) -> Exit {
     let CommandContext { invocation, environment, .. } = *context;
+    debug_output::start(invocation.shows_requests || environment.is_debug_on());
+
     let plain = context.plain_output();
     let update_command = match invocation.steps {
         StepMode::Apply => RoundCommand::Update,

@@ -268,6 +268,9 @@ struct Global {
     /// Show only errors
     #[arg(short, long)]
     quiet: bool,
+    /// Print each request and its reply to standard error, with secrets hidden
+    #[arg(long)]
+    debug: bool,
     /// Cloudflare API token; better set CLOUDFLARE_API_TOKEN, because every user can see arguments
     #[arg(long, value_name = "TOKEN", value_parser = secret, hide_short_help = true)]
     cloudflare_api_token: Option<Secret>,
@@ -381,6 +384,7 @@ pub fn parse_for(
     #[cfg(feature = "setup")]
     let (command, names) = with_service_target(command, names, &mut ignored_words)
         .map_err(|message| EarlyExit(clap_command().error(ErrorKind::InvalidValue, message)))?;
+    let shows_requests = global.debug;
     let mut arguments = arguments(global, &command, names);
     arguments.replaced_lists = given.replaced_lists();
 
@@ -389,6 +393,7 @@ pub fn parse_for(
         steps,
         output,
         detail,
+        shows_requests,
         command_names,
         ignored_words,
         shows_ignored_words,

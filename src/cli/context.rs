@@ -1,6 +1,7 @@
 //! What the commands with a configuration share: loading it, the sandbox, and its notices.
 
 use crate::cli::ignored_words;
+use dynflare_command::debug_output;
 use dynflare_command::exit::Exit;
 use dynflare_command::failure::{print_notices, report_errors};
 use dynflare_command::options::Invocation;
@@ -127,8 +128,14 @@ pub(super) fn run_until_stopped(
     command: impl AsyncFnOnce(&Output) -> Exit,
 ) -> Exit {
     let output = output.in_background();
+    let debug_writer = debug_output::continue_in_background();
     print_notices(notices, &output);
+
     let exit = block_on(output.format, command(&output));
+
     output.finish();
+    if let Some(writer) = debug_writer {
+        writer.finish();
+    }
     exit
 }

@@ -8,6 +8,7 @@ type Groups = &'static [&'static [&'static str]];
 const FILES: &[&str] = &["config", "state_dir"];
 const DETAIL: &[&str] = &["verbose", "quiet"];
 const JSON: &[&str] = &["json"];
+const DEBUG: &[&str] = &["debug"];
 const RECORDS: &[&str] = &["record", "owner"];
 const VOTE: &[&str] = &["source", "privacy", "panel", "quorum", "rule"];
 const FILTERS: &[&str] = &["allow", "deny"];
@@ -17,12 +18,13 @@ const NETWORK: &[&str] = &["ca_file", "deadline"];
 const CREDENTIALS: &[&str] = &["cloudflare_api_token", "cloudflare_email", "cloudflare_api_key"];
 
 /// What a command that runs or describes a round uses.
-const ROUND: Groups = &[FILES, DETAIL, JSON, RECORDS, VOTE, FILTERS, NETWORK, CREDENTIALS];
-const ROUND_HELP: Groups = &[FILES, DETAIL, JSON, RECORDS, VOTE, FILTERS, NETWORK];
+const ROUND: Groups = &[FILES, DETAIL, DEBUG, JSON, RECORDS, VOTE, FILTERS, NETWORK, CREDENTIALS];
+const ROUND_HELP: Groups = &[FILES, DETAIL, DEBUG, JSON, RECORDS, VOTE, FILTERS, NETWORK];
 
 /// What every command that changes the configuration uses.
 const TASK: &[&str] = &["config", "state_dir", "dry_run", "json", "verbose"];
 const TASK_HELP: Groups = &[&["config", "dry_run", "json"]];
+const NETWORK_TASK_HELP: Groups = &[&["config", "dry_run", "json"], DEBUG];
 const TASK_REFUSALS: Groups = &[&["record"], CREDENTIALS];
 
 /// The general options of some commands.
@@ -43,16 +45,26 @@ const fn row(commands: &'static [&'static str], used: Groups, listed: Groups) ->
 }
 
 /// A command that changes the configuration.
-const fn task(commands: &'static [&'static str], used: Groups) -> CommandOptions {
-    CommandOptions { commands, used, listed: TASK_HELP, refused: TASK_REFUSALS }
+const fn task(commands: &'static [&'static str], used: Groups, listed: Groups) -> CommandOptions {
+    CommandOptions { commands, used, listed, refused: TASK_REFUSALS }
 }
 
 /// The rows of all commands, also of those that this build lacks.
 pub const COMMAND_OPTIONS: &[CommandOptions] = &[
     row(
         &["update"],
-        &[FILES, DETAIL, JSON, RECORDS, VOTE, FILTERS, NETWORK, CREDENTIALS, &["dry_run", "print"]],
-        &[FILES, DETAIL, JSON, RECORDS, &["ca_file", "dry_run", "print"]],
+        &[
+            FILES,
+            DETAIL,
+            JSON,
+            RECORDS,
+            VOTE,
+            FILTERS,
+            NETWORK,
+            CREDENTIALS,
+            &["debug", "dry_run", "print"],
+        ],
+        &[FILES, DETAIL, DEBUG, JSON, RECORDS, &["ca_file", "dry_run", "print"]],
     ),
     row(&["plan", "run", "check"], ROUND, ROUND_HELP),
     row(
@@ -60,18 +72,18 @@ pub const COMMAND_OPTIONS: &[CommandOptions] = &[
         &[FILES, JSON, RECORDS, VOTE, FILTERS, NETWORK, CREDENTIALS, &["quiet"]],
         &[FILES, JSON, RECORDS, VOTE, FILTERS, NETWORK, &["quiet"]],
     ),
-    row(&["doctor --write"], &[FILES, DETAIL, JSON, RECORDS, NETWORK, CREDENTIALS], &[]),
-    row(&["doctor"], ROUND, &[FILES, DETAIL, JSON, RECORDS, &["ca_file"]]),
+    row(&["doctor --write"], &[FILES, DETAIL, DEBUG, JSON, RECORDS, NETWORK, CREDENTIALS], &[]),
+    row(&["doctor"], ROUND, &[FILES, DETAIL, DEBUG, JSON, RECORDS, &["ca_file"]]),
     row(
         &["records"],
-        &[FILES, DETAIL, JSON, NETWORK, CREDENTIALS, &["record", "print"]],
-        &[FILES, DETAIL, JSON, &["record", "ca_file"]],
+        &[FILES, DETAIL, DEBUG, JSON, NETWORK, CREDENTIALS, &["record", "print"]],
+        &[FILES, DETAIL, DEBUG, JSON, &["record", "ca_file"]],
     ),
     // With `privacy`, the records and their accounts decide which services are in the pool.
     row(
         &["detect"],
-        &[FILES, DETAIL, JSON, VOTE, FILTERS, NETWORK, CREDENTIALS, &["record"]],
-        &[FILES, DETAIL, JSON, VOTE, FILTERS, NETWORK],
+        &[FILES, DETAIL, DEBUG, JSON, VOTE, FILTERS, NETWORK, CREDENTIALS, &["record"]],
+        &[FILES, DETAIL, DEBUG, JSON, VOTE, FILTERS, NETWORK],
     ),
     row(
         &["sources"],
@@ -82,19 +94,24 @@ pub const COMMAND_OPTIONS: &[CommandOptions] = &[
     row(&["status"], &[FILES, DETAIL, JSON, &["record"]], &[FILES, DETAIL, JSON]),
     row(&["history"], &[FILES, DETAIL, JSON], &[FILES, DETAIL, JSON]),
     row(&["kick"], &[FILES, JSON], &[FILES, JSON]),
-    CommandOptions {
-        listed: &[FILES, &["privacy", "ca_file", "dry_run", "json", "verbose"]],
-        ..task(&["init"], &[TASK, VOTE, FILTERS, NETWORK, &["owner"]])
-    },
+    task(
+        &["init"],
+        &[TASK, DEBUG, VOTE, FILTERS, NETWORK, &["owner"]],
+        &[FILES, DEBUG, &["privacy", "ca_file", "dry_run", "json", "verbose"]],
+    ),
     // `remove` detects the address to recognize a value that the state lacks, and to keep a proxy.
-    task(&["add", "set", "remove", "login"], &[TASK, VOTE, FILTERS, NETWORK, &["owner"]]),
-    task(&["notify add"], &[TASK, &["ca_file"]]),
-    task(&["page", "notify remove"], &[TASK]),
+    task(
+        &["add", "set", "remove", "login"],
+        &[TASK, DEBUG, VOTE, FILTERS, NETWORK, &["owner"]],
+        NETWORK_TASK_HELP,
+    ),
+    task(&["notify add"], &[TASK, DEBUG, &["ca_file"]], NETWORK_TASK_HELP),
+    task(&["page", "notify remove"], &[TASK], TASK_HELP),
     row(&["notify list"], &[FILES, JSON, &["quiet"]], &[JSON, &["config"]]),
-    row(&["notify test"], &[FILES, DETAIL, JSON, &["ca_file"]], &[JSON, &["config"]]),
+    row(&["notify test"], &[FILES, DETAIL, DEBUG, JSON, &["ca_file"]], &[DEBUG, JSON, &["config"]]),
     row(
         &["service install"],
-        &[FILES, DETAIL, JSON, RECORDS, VOTE, FILTERS, NETWORK, CREDENTIALS, &["dry_run"]],
+        &[FILES, DETAIL, JSON, RECORDS, VOTE, FILTERS, NETWORK, CREDENTIALS, &["debug", "dry_run"]],
         TASK_HELP,
     ),
     row(&["service uninstall --purge"], &[JSON, &["dry_run", "config"]], &[]),
@@ -108,8 +125,8 @@ pub const COMMAND_OPTIONS: &[CommandOptions] = &[
     row(&["serve --echo", "serve --new-key", "serve init"], &[JSON], &[JSON]),
     row(
         &["serve"],
-        &[FILES, DETAIL, JSON, FILTERS, NETWORK, CREDENTIALS, &["owner"]],
-        &[FILES, DETAIL, JSON],
+        &[FILES, DETAIL, DEBUG, JSON, FILTERS, NETWORK, CREDENTIALS, &["owner"]],
+        &[FILES, DETAIL, DEBUG, JSON],
     ),
     row(&["serve account add"], &[JSON, &["config", "ca_file"]], &[JSON, &["config"]]),
     row(
@@ -117,7 +134,8 @@ pub const COMMAND_OPTIONS: &[CommandOptions] = &[
         &[FILES, JSON, &["ca_file", "quiet"]],
         &[FILES, JSON, &["quiet"]],
     ),
-    row(&["import", "providers", "demo", "completions", "man"], &[JSON], &[JSON]),
+    row(&["demo"], &[DEBUG, JSON], &[DEBUG, JSON]),
+    row(&["import", "providers", "completions", "man"], &[JSON], &[JSON]),
 ];
 
 impl CommandOptions {

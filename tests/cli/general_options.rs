@@ -30,6 +30,7 @@ const EFFECTS: &[(&str, &str, &str)] = &[
     ("check", "--ca-file /nonexistent/ca.pem", "/nonexistent/ca.pem"),
     ("", "--print", "198.51.100.4"),
     ("check", "--json", "\"right\": true"),
+    ("plan", "--debug", "/client/v4/zones?"),
     ("detect", "--verbose", "mullvad"),
     (
         "plan",

@@ -7,6 +7,8 @@ mod configuration_check;
 mod container_ids;
 #[cfg(unix)]
 mod daemon_options;
+#[cfg(unix)]
+mod debug;
 mod demo;
 #[cfg(unix)]
 mod documented;

@@ -37,6 +37,11 @@ async fn commands_can_use_what_the_service_can() {
         &machine,
         "dynflare check && dynflare plan && dynflare update && dynflare add nas.example.org",
     );
+    for command in ["dynflare plan --debug", "DYNFLARE_DEBUG=1 dynflare plan"] {
+        let entries = succeed(&machine, &format!("{command} 2>&1 > /dev/null"));
+        assert!(entries.contains("RUN /usr/bin/cat: exit status: 0"), "{entries}");
+        assert!(entries.contains("/dns_records") && !entries.contains(World::TOKEN), "{entries}");
+    }
     succeed(
         &machine,
         "rm -f /var/lib/dynflare/notified; dynflare notify test && test -e \

@@ -175,6 +175,9 @@ fn option_advice(option: &str, path: &str, root: &Command) -> Option<String> {
     match name {
         "once" | "oneshot" | "1" if updates_names => Some(UPDATE_ONCE.to_owned()),
         "daemon" | "foreground" if updates_names => Some(KEEP_RUNNING.to_owned()),
+        "log" | "log-level" | "loglevel" | "trace" => {
+            Some("`--debug` shows each request and its reply, and `-v` more details".to_owned())
+        }
         "ip" | "myip" | "address" => record_option_advice("source=ADDRESS", path),
         "interface" => record_option_advice("source=interface:eth0", path),
         "4" | "ipv4" => type_advice("A", path),

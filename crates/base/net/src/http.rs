@@ -9,6 +9,7 @@ use crate::connection_pool::{
     ConnectionPool, ConnectionTarget, ExchangeProgress, PooledConnection, RequestError,
     convert_hyper_error, read_body,
 };
+use crate::debug_log::DebugEntry;
 use crate::header_spelling::HeaderSpelling;
 use crate::proxy::Proxy;
 use crate::{
@@ -144,6 +145,7 @@ impl Client {
         effect: RequestEffect,
     ) -> BoxFuture<'_, Result<HttpResponse, NetError>> {
         Box::pin(async move {
+            let entry = DebugEntry::for_http(&self.target.network, &self.target.base, &request);
             let progress = ExchangeProgress::new(RequestPhase::Resolve);
             let response = self
                 .target
@@ -160,6 +162,7 @@ impl Client {
                     (_, phase) => self.target.route.timeout_error(self.server(), phase, after),
                 })
             });
+            entry.finish_http(&response);
             response.map_err(|error| self.with_proxy_hint(error))
         })
     }

@@ -15,6 +15,7 @@ pub mod clock;
 pub mod connect_back;
 mod connection_log;
 mod connection_pool;
+pub mod debug_log;
 #[cfg(target_os = "linux")]
 pub mod descriptor;
 pub mod dial;
@@ -97,6 +98,7 @@ pub struct Network {
     server_clocks: server_clocks::ServerClocks,
     connection_log: Option<ConnectionLog>,
     extra_time: Duration,
+    debug_filter: Option<Arc<debug_log::DebugFilter>>,
 }
 
 /// The settings for a [`Network`].
@@ -164,6 +166,13 @@ impl Network {
     #[must_use]
     pub fn with_extra_time(&self, extra_time: Duration) -> Self {
         Self { extra_time, ..self.clone() }
+    }
+
+    /// Lets `--debug` show the paths, queries and bodies of requests, through this filter. Without
+    /// one, it only shows their hosts.
+    #[must_use]
+    pub fn with_debug_filter(&self, filter: debug_log::DebugFilter) -> Self {
+        Self { debug_filter: Some(Arc::new(filter)), ..self.clone() }
     }
 
     /// The time limit on this network for a request that usually has this one.

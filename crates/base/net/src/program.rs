@@ -4,6 +4,7 @@
 //! processes if it takes too long, if it prints too much, or if the caller drops the future. The
 //! caller interprets the result.
 
+use crate::debug_log::DebugEntry;
 use crate::error::os_error_text;
 use crate::process_limits::{UNIT_INPUT_VARIABLE, check_may_start_program};
 use dynflare_core::fault::{Fault, FaultClass};
@@ -112,6 +113,16 @@ impl ProgramCommand<'_> {
 
     /// Runs the program until it ends.
     pub async fn run(&self) -> Result<ProgramOutput, ProgramCommandError> {
+        let entry = DebugEntry::for_path("RUN", self.name());
+        let result = self.run_to_end().await;
+        entry.finish(|| match &result {
+            Ok(output) => output.status.to_string(),
+            Err(error) => error.sentence(self),
+        });
+        result
+    }
+
+    async fn run_to_end(&self) -> Result<ProgramOutput, ProgramCommandError> {
         let mut process =
             self.spawn().map_err(|error| ProgramCommandError::Start(os_error_text(&error)))?;
         let output =

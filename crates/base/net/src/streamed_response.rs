@@ -6,6 +6,7 @@
 
 use crate::base_url::{BaseUrl, BaseUrlError, UrlScheme};
 use crate::connection_pool::{Body, convert_hyper_error, read_body, read_part, start_http1};
+use crate::debug_log::DebugEntry;
 use crate::error::os_error_text;
 use crate::{ByteStream, ConnectionRoute, NetError, Network};
 use hyper::body::Incoming;
@@ -84,6 +85,21 @@ impl StreamedResponse {
 /// Sends a request and waits for the headers of the response. The caller sets a time limit. `path`
 /// begins with `/`. `headers` replace the default ones.
 pub async fn get(
+    network: &Network,
+    server: &ServerAddress,
+    path: &str,
+    headers: &[(HeaderName, HeaderValue)],
+) -> Result<StreamedResponse, NetError> {
+    let entry = match server {
+        ServerAddress::Url(base) => DebugEntry::for_server("GET", base.authority()),
+        ServerAddress::Socket(path) => DebugEntry::for_path("GET", path.display()),
+    };
+    let result = send(network, server, path, headers).await;
+    entry.finish_with(&result, |response| response.status.to_string());
+    result
+}
+
+async fn send(
     network: &Network,
     server: &ServerAddress,
     path: &str,

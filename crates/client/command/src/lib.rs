@@ -9,6 +9,7 @@
 pub mod background_writer;
 pub mod check;
 pub mod daemon_config;
+pub mod debug_output;
 pub mod detection;
 pub mod event_logger;
 pub mod exit;

@@ -15,6 +15,8 @@ pub struct Invocation {
     pub output: OutputFormat,
     /// The amount of output.
     pub detail: DetailLevel,
+    /// Whether `--debug` is given.
+    pub shows_requests: bool,
     /// The names and aliases of all commands of this build.
     pub command_names: Vec<String>,
     /// The notes about the words that have no effect with any configuration.

@@ -180,7 +180,7 @@ fn with_adapted_commands(value: &Value) -> Value {
     }
 }
 
-fn write((stream, text): &OutputText) {
+pub(crate) fn write((stream, text): &OutputText) {
     let write = |stream: &mut dyn Write| writeln!(stream, "{text}").and_then(|()| stream.flush());
     match stream {
         StandardStream::Out => {

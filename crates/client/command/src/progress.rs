@@ -3,6 +3,7 @@
 use crate::options::OutputFormat;
 use crate::output::Output;
 use crate::terminal;
+use dynflare_net::debug_log;
 use dynflare_report::human::DetailLevel;
 use std::io::{self, Write};
 use std::pin::pin;
@@ -41,7 +42,8 @@ fn write_to_stderr(text: &str) {
 pub async fn show_while<T>(message: &str, output: &Output, future: impl Future<Output = T>) -> T {
     let width = terminal::progress_width()
         .filter(|_| output.format == OutputFormat::Text && output.detail > DetailLevel::Quiet);
-    let Some(width) = width else { return future.await };
+    // The entries of `--debug` would continue the line.
+    let Some(width) = width.filter(|_| !debug_log::is_on()) else { return future.await };
     let mut future = pin!(future);
     let start = Instant::now();
     let mut ticks = interval_at(start + DELAY, INTERVAL);

@@ -93,6 +93,11 @@ impl ProxySettings {
         rules.flat_map(|rules| rules.proxies()).flat_map(Proxy::secrets)
     }
 
+    /// Those that the requests of an account use.
+    pub fn secrets_for_account(&self, account: &str) -> Vec<Secret> {
+        self.for_account(account).proxies().flat_map(Proxy::secrets).collect()
+    }
+
     /// The row in the output of the command `config`.
     pub(super) fn effective(&self) -> EffectiveSetting {
         let proxy = self.default_proxy().map_or_else(|| "none".to_owned(), Proxy::url);

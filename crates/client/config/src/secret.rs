@@ -18,6 +18,7 @@ use dynflare_core::encoding::{UNREADABLE, decode_text};
 use dynflare_messages::container;
 use dynflare_messages::shell::{chmod_command, quote_path};
 use dynflare_net::atomic_file::read_at_most;
+use dynflare_net::debug_log::DebugEntry;
 use dynflare_net::error::os_error_text;
 use dynflare_net::process_limits::{UNIT_INPUT_VARIABLE, check_may_start_program};
 use dynflare_net::secret::Secret;
@@ -479,14 +480,22 @@ impl SecretReference {
             to_error(format!("cannot be started: {error}")).with_hint(hint)
         })?;
 
-        let mut child = Command::new(program)
+        let entry = DebugEntry::for_path("RUN", program);
+        let started = Command::new(program)
             .args(words)
             .env_remove(UNIT_INPUT_VARIABLE)
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::inherit())
-            .spawn()
-            .map_err(|error| to_error(format!("cannot be started: {}", os_error_text(&error))))?;
+            .spawn();
+        let mut child = match started {
+            Ok(child) => child,
+            Err(error) => {
+                let reason = format!("cannot be started: {}", os_error_text(&error));
+                entry.finish(|| reason.clone());
+                return Err(to_error(reason));
+            }
+        };
 
         let output = child.stdout.take().expect("invariant: standard output is a pipe");
         let (sender, receiver) = mpsc::channel();
@@ -525,6 +534,8 @@ impl SecretReference {
             let message = format!("did not end within {} s and was stopped", timeout.as_secs_f32());
             return Err(to_error(message).with_hint(hint));
         };
+        entry.finish(|| status.to_string());
+
         let text = output.map_err(|_| to_error("did not print valid UTF-8".to_owned()))?;
         if status.success() { Ok(text) } else { Err(to_error(format!("failed ({status})"))) }
     }

@@ -22,6 +22,9 @@ use std::collections::BTreeSet;
 /// The address for the setup in the browser before the first start of a daemon.
 pub const SETUP_LISTEN: &str = "DYNFLARE_SETUP_LISTEN";
 
+/// The variable for `--debug`. It is no setting, because it only changes what a command prints.
+const DEBUG: &str = "DYNFLARE_DEBUG";
+
 /// The variables that set the password of the page, and its file.
 pub const PAGE_PASSWORD_VARIABLES: [&str; 2] =
     ["DYNFLARE_PAGE_PASSWORD", "DYNFLARE_PAGE_PASSWORD_FILE"];
@@ -39,6 +42,7 @@ pub(super) fn read(environment: &Environment, layers: &mut Layers) {
     discovery::read_variables(environment, layers);
     read_secret_references(environment, layers);
 
+    layers.diagnostics.extend(environment.read_debug().err());
     report_unknown_variables(environment, &mut layers.diagnostics);
     let of_accounts = accounts::key_variables().map(str::to_owned).collect();
     layers.diagnostics.extend(environment.unreadable_errors(|name| is_setting(name, &of_accounts)));
@@ -109,8 +113,15 @@ fn read_password_file(environment: &Environment, layers: &mut Layers) {
 }
 
 fn report_unknown_variables(environment: &Environment, errors: &mut Vec<Diagnostic>) {
-    let others =
-        ["notify", "notify_file", "page_password_file", "setup_listen", "config", "in_container"];
+    let others = [
+        "debug",
+        "notify",
+        "notify_file",
+        "page_password_file",
+        "setup_listen",
+        "config",
+        "in_container",
+    ];
     let keys = KEYS.iter().map(|row| row.name).chain(others);
     let mut known_names: Vec<String> =
         keys.map(key::variable).chain(discovery::variables()).collect();
@@ -142,6 +153,10 @@ fn unknown_variable_hint(name: &str, known_names: &[String]) -> String {
     let suffix = &name[key::PREFIX.len()..];
     if let Some(replacement) = leftover_variables::replacement(suffix) {
         replacement.to_owned()
+    } else if matches!(suffix, "LOG" | "LOG_LEVEL" | "LOGLEVEL") {
+        format!(
+            "Dynflare has no log levels; to see its requests, set {DEBUG}=true, or use `--debug`"
+        )
     } else if let Some(option) =
         OPTIONS.iter().find(|option| option.key.eq_ignore_ascii_case(suffix))
     {
@@ -215,6 +230,7 @@ impl Environment {
             names.contains(&name.as_str())
                 || name.to_lowercase().ends_with("_proxy")
                 || SYSTEM_VARIABLES.contains(&&**name)
+                || name == DEBUG
         });
         environment
             .with("STATE_DIRECTORY", SERVICE_STATE_DIR)
@@ -227,8 +243,19 @@ impl Environment {
         self.values
             .keys()
             .map(String::as_str)
-            .filter(|name| is_setting(name, &credentials))
+            .filter(|name| *name != DEBUG && is_setting(name, &credentials))
             .collect()
+    }
+
+    /// Whether the variable for `--debug` is on. Loading the configuration reports an invalid value.
+    #[doc(hidden)]
+    pub fn is_debug_on(&self) -> bool {
+        self.read_debug().unwrap_or(false)
+    }
+
+    fn read_debug(&self) -> Result<bool, Diagnostic> {
+        let Some(text) = self.setting(DEBUG) else { return Ok(false) };
+        LocatedValue::from_input(ConfigInput::Variable(DEBUG.into()), text).boolean()
     }
 
     /// Adds to the first hint to set a credential's variable that `sudo` removes such variables.

@@ -9,6 +9,7 @@ use crate::failure::connection_closed;
 use crate::message::NotificationMessage;
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_net::debug_log::DebugEntry;
 use dynflare_net::{
     ConnectionRoute, Endpoint, NetError, Network, RequestEffect, RequestPhase, TransportSecurity,
 };
@@ -345,9 +346,19 @@ impl NotificationChannel for MailChannel {
         let (server, security) = self.server_and_security()?;
         let deadline = Instant::now() + TIMEOUT;
         let mut phase = RequestPhase::Connect;
+
+        let entry = DebugEntry::for_server("SMTP", &server);
         let login = timeout_at(deadline, self.log_in(&server, security, &from, &mut phase)).await;
-        let mut smtp = login.unwrap_or_else(|_| Err(self.timeout_fault(&server, phase)))?;
+        let mut smtp = match login.unwrap_or_else(|_| Err(self.timeout_fault(&server, phase))) {
+            Ok(smtp) => smtp,
+            Err(fault) => {
+                entry.finish_with_fault(Some(&fault));
+                return Err(fault);
+            }
+        };
         let result = self.submit(&mut smtp, &server, &mail, &message.id, deadline).await;
+        entry.finish_with_fault(result.as_ref().err());
+
         // The e-mail is either accepted or rejected now, so errors at the end of the connection do
         // not matter.
         let _ended = tokio::time::timeout(QUIT_TIMEOUT, smtp.quit()).await;

@@ -15,7 +15,10 @@ use async_trait::async_trait;
 use connection::{MqttConnection, Publication};
 use dynflare_core::fault::Fault;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_net::{ConnectionRoute, Network, RequestEffect, RequestPhase, TransportSecurity};
+use dynflare_net::debug_log::DebugEntry;
+use dynflare_net::{
+    ConnectionRoute, Endpoint, Network, RequestEffect, RequestPhase, TransportSecurity,
+};
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
 use dynflare_targets::settings::NotificationSettings;
 use parking_lot::Mutex;
@@ -211,17 +214,21 @@ impl MqttChannel {
         self.records.lock().last_event == event
     }
 
+    fn server_and_security(&self) -> Result<(Endpoint, TransportSecurity), Fault> {
+        let (security, default_port) = match self.text("security").as_str() {
+            "tls" => (TransportSecurity::Tls, 8883),
+            _ => (TransportSecurity::Plain, 1883),
+        };
+        Ok((self.settings.server(default_port)?, security))
+    }
+
     /// Opens a connection and logs in.
     async fn connect(
         &self,
         network: &Network,
         status_topic: &str,
     ) -> Result<MqttConnection, Fault> {
-        let (security, default_port) = match self.text("security").as_str() {
-            "tls" => (TransportSecurity::Tls, 8883),
-            _ => (TransportSecurity::Plain, 1883),
-        };
-        let server = self.settings.server(default_port)?;
+        let (server, security) = self.server_and_security()?;
         let (name, password) = (self.settings.text("username"), self.settings.text("password"));
         let login = name.as_deref().map(|name| (name, password.as_deref()));
         let mut phase = RequestPhase::Connect;
@@ -259,7 +266,11 @@ impl NotificationChannel for MqttChannel {
             }
             NotificationJob::Ping(_) => {}
         }
-        self.deliver(Some(job)).await
+
+        let entry = DebugEntry::for_server("MQTT", self.server_and_security()?.0);
+        let result = self.deliver(Some(job)).await;
+        entry.finish_with_fault(result.as_ref().err());
+        result
     }
 
     fn is_idempotent(&self, job: &NotificationJob) -> bool {

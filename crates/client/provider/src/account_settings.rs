@@ -9,6 +9,7 @@ use crate::rfc2136::settings::{Rfc2136Server, Rfc2136Settings};
 use crate::update_url::{self, UpdateUrlAdapter, UpdateUrlDefinition};
 use crate::{Adapter, ProviderAccount, RequestBudgets, custom_api, rest};
 use dynflare_net::Network;
+use dynflare_net::debug_log::SecretKnowledge;
 use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
 use std::sync::Arc;
@@ -101,6 +102,16 @@ impl AccountSettings {
             // An external program manages its own secrets.
             Self::Exec(_) => Vec::new(),
             Self::Fields(account) => account.secrets(),
+        }
+    }
+
+    /// Whether [`Self::secrets`] has everything in the requests that is secret.
+    pub fn secret_knowledge(&self) -> SecretKnowledge {
+        match self {
+            Self::Http(_) | Self::CustomUpdateUrl(_) => SecretKnowledge::Partial,
+            Self::Cloudflare(_) | Self::Exec(_) | Self::Rfc2136(_) | Self::Fields(_) => {
+                SecretKnowledge::Complete
+            }
         }
     }
 

@@ -34,6 +34,11 @@ impl TimeFormatter {
         self.format(at).chars().take("2026-11-23 05:49".len()).collect()
     }
 
+    /// Formats seconds since 1970-01-01 UTC without date and offset: `05:49:08`.
+    pub fn format_time_of_day(&self, at: u64) -> String {
+        self.format(at).chars().skip("2026-11-23 ".len()).take("05:49:08".len()).collect()
+    }
+
     /// The time zone at this time: `UTC` or `UTC+01:00`.
     pub fn format_zone(&self, at: u64) -> String {
         let offset: String = self.format(at).chars().skip("2026-11-23 05:49:08".len()).collect();
@@ -92,6 +97,7 @@ mod tests {
         assert_eq!(TimeFormatter(offset(1).to_time_zone()).format(AT), "2026-11-22 22:49:08+01:00");
         assert_eq!(TimeFormatter::utc().format(u64::MAX), "18446744073709551615 s after 1970");
         assert_eq!(TimeFormatter::utc().format_minute(AT), "2026-11-22 21:49");
+        assert_eq!(TimeFormatter::utc().format_time_of_day(AT), "21:49:08");
         assert_eq!(TimeFormatter::format_rfc3339(AT), "2026-11-22T21:49:08Z");
     }
 

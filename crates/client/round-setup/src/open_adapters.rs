@@ -2,12 +2,17 @@
 //! budget there.
 
 use dynflare_config::Settings;
+use dynflare_core::name::DomainName;
 use dynflare_core::quorum::QuorumTimeouts;
 use dynflare_net::Network;
+use dynflare_net::debug_log::{self, DebugFilter};
 use dynflare_provider::{AccountSettings, Adapter, RequestBudgets};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+/// The first label of the name that `doctor --write` creates.
+pub const WRITE_TEST_LABEL: &str = "dynflare-write-test";
 
 /// The adapters that were opened so far. Clones share them.
 #[derive(Clone, Default)]
@@ -74,8 +79,26 @@ pub fn open(
 ) -> Option<Adapter> {
     let extra_time =
         settings.general.deadline.value.saturating_sub(QuorumTimeouts::default().deadline);
-    let network =
-        &network.with_proxies(settings.proxies.for_account(account)).with_extra_time(extra_time);
-    let adapter = settings.accounts.get(account)?.open(network, budgets, dynflare_engine::now);
+    let account_settings = settings.accounts.get(account)?;
+    let mut network =
+        network.with_proxies(settings.proxies.for_account(account)).with_extra_time(extra_time);
+    if debug_log::is_on() {
+        network = network.with_debug_filter(debug_filter(settings, account, account_settings));
+    }
+
+    let adapter = account_settings.open(&network, budgets, dynflare_engine::now);
     Some(adapter.expect("the configuration only accepts valid accounts"))
+}
+
+/// The filter that hides the secrets of an account from `--debug`, and shows its hostnames.
+fn debug_filter(settings: &Settings, name: &str, account: &AccountSettings) -> DebugFilter {
+    let mut secrets = account.secrets();
+    secrets.extend(settings.proxies.secrets_for_account(name));
+
+    let records = settings.known_records().filter(|record| record.account == name);
+    let mut names: Vec<DomainName> = records.map(|record| record.name().clone()).collect();
+    names.extend(settings.serve.iter().flat_map(|serve| serve.zones.keys().cloned()));
+    names.extend(DomainName::parse(WRITE_TEST_LABEL).ok());
+
+    DebugFilter::new(&secrets, &names, account.secret_knowledge())
 }

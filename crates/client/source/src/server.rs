@@ -7,6 +7,7 @@
 
 use crate::{SourceError, SourceQuestion};
 use dynflare_core::fault::Fault;
+use dynflare_net::debug_log::DebugEntry;
 use dynflare_net::udp::{self, RetransmitTiming, connect_udp, udp_error};
 use dynflare_net::{
     ByteStream, Endpoint, EndpointError, NetError, RequestPhase, TransportSecurity,
@@ -40,6 +41,8 @@ pub(super) type AddressResult = Result<IpAddr, SourceError>;
 
 /// A request for the client's address, which can be sent several times.
 pub(super) trait AddressRequest {
+    /// The name of the protocol, for `--debug`.
+    const PROTOCOL: &str;
     /// The wait before the first retransmission over UDP. It doubles each time.
     const FIRST_WAIT: Duration;
     /// How long one address of the server is asked over UDP at most.
@@ -85,9 +88,9 @@ impl SourceServer {
     }
 
     /// Sends the request, within the time limit of the question.
-    pub(super) async fn ask(
+    pub(super) async fn ask<R: AddressRequest>(
         &self,
-        request: &impl AddressRequest,
+        request: &R,
         question: SourceQuestion<'_>,
     ) -> AddressResult {
         let SourceQuestion { network, route, timeout, .. } = question;
@@ -117,8 +120,14 @@ impl SourceServer {
             phase = RequestPhase::Exchange;
             request.over_stream(stream, &self.endpoint).await
         };
-        let result = network.timeout(timeout, exchange).await;
-        result.map_err(|after| route.timeout_error(self.endpoint.to_string(), phase, after))?
+
+        let entry = DebugEntry::for_server(R::PROTOCOL, &self.endpoint);
+        let result: AddressResult =
+            network.timeout(timeout, exchange).await.unwrap_or_else(|after| {
+                Err(route.timeout_error(self.endpoint.to_string(), phase, after).into())
+            });
+        entry.finish_with_fault(result.as_ref().err().map(|error| &error.fault));
+        result
     }
 }
 

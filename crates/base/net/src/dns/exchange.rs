@@ -1,6 +1,7 @@
 //! Exchanges DNS messages with a server: over UDP with retransmissions, and over streams (RFC 1035
 //! §4.2, RFC 7766).
 
+use crate::debug_log::DebugEntry;
 use crate::dns::query::{DnsQuery, DnsResponseMatch};
 use crate::udp::{self, RetransmitTiming, connect_udp, udp_error};
 use crate::{ConnectionRoute, NetError, RequestPhase, dial};
@@ -59,6 +60,18 @@ pub struct DnsTimeouts {
 /// A closed port or a missing route is reported after the first attempt, because TCP would fail in
 /// the same way.
 pub async fn ask(
+    to: SocketAddr,
+    route: ConnectionRoute,
+    query: &DnsQuery,
+    timeouts: DnsTimeouts,
+) -> Result<Message<Vec<u8>>, NetError> {
+    let entry = DebugEntry::for_server("DNS QUERY", to);
+    let result = over_udp_or_tcp(to, route, query, timeouts).await;
+    entry.finish_with(&result, |answer| answer.header().rcode().to_string());
+    result
+}
+
+async fn over_udp_or_tcp(
     to: SocketAddr,
     route: ConnectionRoute,
     query: &DnsQuery,

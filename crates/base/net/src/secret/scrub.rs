@@ -5,21 +5,31 @@ use crate::secret::Secret;
 use domain::utils::base64;
 use dynflare_core::fault::Fault;
 
-/// Shorter credentials are not masked, because they may occur in any text and masking would make it
+/// Shorter credentials may occur inside any word, and masking them there would make a text
 /// unreadable.
 const MIN_LENGTH: usize = 4;
 
 /// Masks credentials in all encodings in which they are sent.
 #[derive(Debug)]
-pub struct SecretMasker(Vec<Secret>);
+pub struct SecretMasker {
+    /// The encodings of the credentials, the longest first.
+    forms: Vec<Secret>,
+    /// The credentials below [`MIN_LENGTH`].
+    short_secrets: Vec<Secret>,
+}
 
 impl SecretMasker {
     /// `secrets` are the plain credentials, and other texts that contain them, such as user and
     /// password in one text.
     pub fn new(secrets: &[impl AsRef<str>]) -> Self {
         let mut forms: Vec<String> = Vec::new();
-        for secret in secrets.iter().map(AsRef::as_ref).filter(|secret| secret.len() >= MIN_LENGTH)
-        {
+        let mut short_secrets = Vec::new();
+        for secret in secrets.iter().map(AsRef::as_ref).filter(|secret| !secret.is_empty()) {
+            if secret.len() < MIN_LENGTH {
+                short_secrets.push(Secret::new(secret));
+                continue;
+            }
+
             let percent = encoding::percent(secret);
             // Forms encode a space as `+`, and some servers write `%2F` as `%2f`.
             let lowercase = lower_escapes(&percent);
@@ -30,15 +40,24 @@ impl SecretMasker {
         }
         forms.sort_by_key(|form| std::cmp::Reverse(form.len()));
         forms.dedup();
-        Self(forms.into_iter().map(Secret::new).collect())
+        Self { forms: forms.into_iter().map(Secret::new).collect(), short_secrets }
     }
 
-    fn text(&self, text: &str) -> String {
-        let mut masked =
-            self.0.iter().fold(text.to_owned(), |text, form| text.replace(form.expose(), "***"));
-        // A text that was cut may end with the beginning of a credential.
+    fn mask_complete(&self, text: &str) -> String {
+        self.forms.iter().fold(text.to_owned(), |text, form| text.replace(form.expose(), "***"))
+    }
+
+    /// Masks complete credentials. Short ones are masked where they are a whole word.
+    pub(crate) fn mask_with_short_secrets(&self, text: &str) -> String {
+        let masked = self.mask_complete(text);
+        self.short_secrets.iter().fold(masked, |text, secret| mask_word(&text, secret.expose()))
+    }
+
+    /// Masks complete credentials, and the beginning of one at the end of a text that was cut.
+    pub(crate) fn mask_cut_text(&self, text: &str) -> String {
+        let mut masked = self.mask_complete(text);
         let start =
-            self.0.iter().filter_map(|form| partial_secret_start(&masked, form.expose())).min();
+            self.forms.iter().filter_map(|form| partial_secret_start(&masked, form.expose())).min();
         if let Some(start) = start {
             masked.replace_range(start.., "***");
         }
@@ -48,13 +67,28 @@ impl SecretMasker {
     /// A copy of the fault with masked credentials.
     pub fn fault(&self, fault: &Fault) -> Fault {
         Fault {
-            what: self.text(&fault.what),
-            said: fault.said.as_deref().map(|text| self.text(text)),
-            status: fault.status.as_deref().map(|status| self.text(status)),
-            hint: fault.hint.as_deref().map(|hint| self.text(hint)),
+            what: self.mask_cut_text(&fault.what),
+            said: fault.said.as_deref().map(|text| self.mask_cut_text(text)),
+            status: fault.status.as_deref().map(|status| self.mask_cut_text(status)),
+            hint: fault.hint.as_deref().map(|hint| self.mask_cut_text(hint)),
             ..*fault
         }
     }
+}
+
+/// Masks `word` where no letter or digit is next to it.
+fn mask_word(text: &str, word: &str) -> String {
+    let mut masked = String::with_capacity(text.len());
+    let mut end = 0;
+    for (start, _) in text.match_indices(word) {
+        let is_part_of_word = text[..start].ends_with(char::is_alphanumeric)
+            || text[start + word.len()..].starts_with(char::is_alphanumeric);
+        if !is_part_of_word {
+            masked.extend([&text[end..start], "***"]);
+            end = start + word.len();
+        }
+    }
+    masked + &text[end..]
 }
 
 /// The start of an incomplete credential at the end of a text. Such a text was cut inside the

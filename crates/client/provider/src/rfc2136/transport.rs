@@ -10,7 +10,9 @@ use crate::rfc2136::attempt_error::AttemptError;
 use crate::rfc2136::message::{Rfc2136Request, Rfc2136Response, Rfc2136ResponseMatch};
 use crate::rfc2136::settings::Rfc2136Transport;
 use crate::rfc2136::{Rfc2136, connections};
+use domain::base::iana::{Opcode, TsigRcode};
 use dynflare_core::fault::Fault;
+use dynflare_net::debug_log::DebugEntry;
 use dynflare_net::dns::PAYLOAD;
 use dynflare_net::resolve::resolve;
 use dynflare_net::udp::connect_udp;
@@ -38,6 +40,24 @@ impl Rfc2136 {
     ) -> Result<Rfc2136Response, Fault> {
         let _permit = self.permits.acquire().await;
 
+        let method = if request.opcode == Opcode::UPDATE { "DNS UPDATE" } else { "DNS QUERY" };
+        let entry = DebugEntry::for_server(method, &self.server);
+        let result = self.send_over_transport(request, effect).await;
+        match &result {
+            Ok(response) => entry.finish(|| match response.tsig {
+                None | Some(TsigRcode::NOERROR) => response.rcode.to_string(),
+                Some(error) => format!("{}, TSIG error {error}", response.rcode),
+            }),
+            Err(fault) => entry.finish_with_fault(Some(fault)),
+        }
+        result
+    }
+
+    async fn send_over_transport(
+        &self,
+        request: &Rfc2136Request,
+        effect: RequestEffect,
+    ) -> Result<Rfc2136Response, Fault> {
         let server = &self.server;
         let proxy = self.network.proxies().for_other(&server.host);
         match (self.transport, proxy) {

@@ -20,6 +20,7 @@ use std::time::Duration;
 const MEDIA_TYPE: &str = "application/dns-message";
 
 impl AddressRequest for WhoamiQuery {
+    const PROTOCOL: &str = "DNS QUERY";
     const FIRST_WAIT: Duration = Duration::from_secs(1);
     const MAX_WAIT: Duration = Duration::MAX;
 

@@ -5,6 +5,7 @@ use crate::failure::{unavailable, unexpected};
 use crate::router::RouterError;
 use crate::router::announce::LARGEST;
 use dynflare_core::fault::Fault;
+use dynflare_net::debug_log::DebugEntry;
 use dynflare_net::udp::{self, RetransmitTiming, connect_udp, udp_error};
 use dynflare_net::{ConnectionRoute, NetError};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -44,8 +45,17 @@ impl RouterSocket {
     ) -> Result<Ipv4Addr, RouterError> {
         // This is the limit of PCP. NAT-PMP answers are much shorter.
         let read = |message: &[u8]| if message.len() <= LARGEST { read(message) } else { None };
+
+        let entry = DebugEntry::for_server(protocol, self.to);
         let answer = udp::exchange(&self.socket, request, timing, read).await;
-        let problem = match answer.map_err(|error| udp_error(self.to, self.route, &error)) {
+        let answer = answer.map_err(|error| udp_error(self.to, self.route, &error));
+        entry.finish_with(&answer, |answer| match answer {
+            Some(Ok(_)) => "ok".to_owned(),
+            Some(Err(_)) => "no address".to_owned(),
+            None => "no answer".to_owned(),
+        });
+
+        let problem = match answer {
             Ok(Some(result)) => return result,
             Ok(None) => "does not respond to",
             // If the port is closed, the router responds with an ICMP error, which a connected

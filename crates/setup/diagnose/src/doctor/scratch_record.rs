@@ -19,12 +19,10 @@ use dynflare_engine::round::{AddressInput, ManagedRecord, Round, RoundMode, Unsa
 use dynflare_engine::state::StateHandle;
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use dynflare_round_setup::RoundSetup;
+use dynflare_round_setup::open_adapters::WRITE_TEST_LABEL;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
-
-/// The name of the record in its zone.
-const LABEL: &str = "dynflare-write-test";
 
 /// Its first and its second value. They are reserved for documentation (RFC 5737), so they lead
 /// nowhere.
@@ -71,7 +69,7 @@ impl<'a> ScratchRecord<'a> {
         let zone = lookup::zone(adapter, configured_zone, &configured.template.key().name).await?;
         let zone = zone.expect("invariant: only providers with zones are tested");
 
-        let name = DomainName::parse(&format!("{LABEL}.{}", zone.name))
+        let name = DomainName::parse(&format!("{WRITE_TEST_LABEL}.{}", zone.name))
             .map_err(|error| Fault::invalid(format!("the test name is invalid: {error}")))?;
         let key = RrSetKey { name, rtype: RecordType::A };
         let template = RecordTemplate::new(key, configured.template.owner().clone(), Vec::new());

@@ -1,0 +1,31 @@
+//! The entries of `--debug`: one for each request that Dynflare sends, and for each program that it
+//! runs.
+//!
+//! Users paste these entries into public bug reports, so [`DebugFilter`] only lets through what is
+//! known to be harmless. This module does not use `log` or `tracing`, because libraries write
+//! secrets there: tokio-postgres logs the parameters of its statements.
+
+mod entry;
+mod filter;
+
+pub use entry::DebugEntry;
+pub use filter::{DebugFilter, SecretKnowledge};
+
+use parking_lot::Mutex;
+use std::sync::Arc;
+
+/// Prints an entry. It gets the first line, and the lines with the headers and bodies.
+pub type DebugWriter = Arc<dyn Fn(&str, &[String]) + Send + Sync>;
+
+/// Each command replaces it, because a program that uses the library can run several.
+static WRITER: Mutex<Option<DebugWriter>> = Mutex::new(None);
+
+/// Sends the entries of all later requests to this writer. With `None`, no entries are formatted.
+pub fn set_writer(writer: Option<DebugWriter>) {
+    *WRITER.lock() = writer;
+}
+
+/// Whether requests get entries.
+pub fn is_on() -> bool {
+    WRITER.lock().is_some()
+}

@@ -1,0 +1,147 @@
+//! One entry of `--debug`, from the start of its request to the end.
+
+use crate::debug_log::filter::BodyKind;
+use crate::debug_log::{DebugFilter, DebugWriter, WRITER};
+use crate::http::{HttpRequest, HttpResponse};
+use crate::{BaseUrl, NetError, Network};
+use dynflare_core::fault::Fault;
+use hyper::header::{CONTENT_TYPE, HeaderName, HeaderValue};
+use std::fmt::Display;
+use std::sync::Arc;
+use std::time::Instant;
+
+/// The entry of a running request. It is written when it is dropped, so that it also appears if the
+/// caller stops waiting, as the detection does once a majority agrees. Without `--debug`, it is
+/// empty, and its methods do nothing.
+#[must_use]
+pub struct DebugEntry(Option<Box<OpenEntry>>);
+
+struct OpenEntry {
+    writer: DebugWriter,
+    filter: Arc<DebugFilter>,
+    start: Instant,
+    /// The method and the server, such as `GET api.ipify.org`.
+    request: String,
+    outcome: String,
+    /// The lines with headers and bodies. Only requests to providers have them.
+    details: Option<Vec<String>>,
+}
+
+impl DebugEntry {
+    /// Starts the entry of a request that only shows its method and its server.
+    pub fn for_server(method: impl Display, server: impl Display) -> Self {
+        Self::start(None, |filter| format!("{method} {}", filter.host(&server.to_string())))
+    }
+
+    /// The same for a program or a Unix socket. A program's arguments can contain secrets, so they
+    /// are left out.
+    pub fn for_path(method: &str, path: impl Display) -> Self {
+        Self::start(None, |filter| format!("{method} {}", filter.path(&path.to_string())))
+    }
+
+    /// Starts the entry of an HTTP request. It has details if the network has a filter for them.
+    pub(crate) fn for_http(network: &Network, base: &BaseUrl, request: &HttpRequest) -> Self {
+        let account_filter = network.debug_filter.as_ref();
+        let mut entry = Self::start(account_filter, |filter| {
+            let mut line = format!("{} {}", request.method, filter.host(&base.authority()));
+            if account_filter.is_some() {
+                line += &filter.path_and_query(&format!("{}{}", base.prefix(), request.path));
+            }
+            line
+        });
+
+        if let Some(open) = &mut entry.0
+            && account_filter.is_some()
+        {
+            open.details = Some(Vec::new());
+            let headers = request.headers.iter().map(|(name, value)| (name, value));
+            let body = request.body.as_deref().unwrap_or_default();
+            open.add_details(BodyKind::Request, headers, body);
+        }
+        entry
+    }
+
+    fn start(
+        filter: Option<&Arc<DebugFilter>>,
+        describe: impl FnOnce(&DebugFilter) -> String,
+    ) -> Self {
+        let Some(writer) = WRITER.lock().clone() else { return Self(None) };
+        let filter = filter.cloned().unwrap_or_default();
+
+        Self(Some(Box::new(OpenEntry {
+            writer,
+            request: describe(&filter),
+            filter,
+            start: Instant::now(),
+            outcome: "cancelled".to_owned(),
+            details: None,
+        })))
+    }
+
+    /// Writes the entry. `outcome` returns the status or the error, without data from the reply.
+    pub fn finish(mut self, outcome: impl FnOnce() -> String) {
+        if let Some(open) = &mut self.0 {
+            open.outcome = open.filter.message(&outcome());
+        }
+    }
+
+    /// Writes the entry with the `status` of the reply, or with the network error.
+    pub fn finish_with<T>(self, result: &Result<T, NetError>, status: impl FnOnce(&T) -> String) {
+        self.finish(|| result.as_ref().map_or_else(NetError::to_string, status));
+    }
+
+    /// Writes the entry with `ok`, or with the fault. The server's reply in it is left out.
+    pub fn finish_with_fault(self, fault: Option<&Fault>) {
+        self.finish(|| match fault {
+            None => "ok".to_owned(),
+            Some(Fault { what, status: Some(status), .. }) => format!("{what} ({status})"),
+            Some(fault) => fault.what.clone(),
+        });
+    }
+
+    /// Writes the entry of an HTTP request.
+    pub(crate) fn finish_http(mut self, result: &Result<HttpResponse, NetError>) {
+        if let (Some(open), Ok(response)) = (&mut self.0, result) {
+            let kind = if response.status >= 400 { BodyKind::ErrorReply } else { BodyKind::Reply };
+            open.add_details(kind, response.headers.iter(), &response.body);
+        }
+        self.finish_with(result, |response| response.status.to_string());
+    }
+}
+
+impl OpenEntry {
+    fn add_details<'h>(
+        &mut self,
+        kind: BodyKind,
+        headers: impl Iterator<Item = (&'h HeaderName, &'h HeaderValue)>,
+        body: &[u8],
+    ) {
+        let Some(details) = &mut self.details else { return };
+        let arrow = if kind == BodyKind::Request { '>' } else { '<' };
+
+        let mut media_type = String::new();
+        for (name, value) in headers {
+            let value = String::from_utf8_lossy(value.as_bytes());
+            if let Some(shown) = self.filter.header(name.as_str(), &value) {
+                details.push(format!("{arrow} {name}: {shown}"));
+            }
+            if name == CONTENT_TYPE {
+                media_type = value.into_owned();
+            }
+        }
+
+        if !body.is_empty() {
+            details.push(format!("{arrow} {}", self.filter.body(body, &media_type, kind)));
+        } else if kind != BodyKind::Request {
+            details.push(format!("{arrow} (empty body)"));
+        }
+    }
+}
+
+impl Drop for OpenEntry {
+    fn drop(&mut self) {
+        let duration = self.start.elapsed().as_millis();
+        let line = format!("{}: {}, {duration} ms", self.request, self.outcome);
+        (self.writer)(&line, self.details.as_deref().unwrap_or_default());
+    }
+}

@@ -1,0 +1,280 @@
+//! `--debug` with the real program. `tests/rest_providers/from_example` has the output for each
+//! provider.
+
+use crate::support::daemon::{Daemon, Start};
+use crate::support::lab::{Lab, Ran, TOKEN, program};
+use dynflare_targets::kinds::{ChannelTransport, KINDS};
+use dynflare_testkit::cloudflare::{FakePermissions, FakeRecord, FakeZone};
+use dynflare_testkit::deadline::LoopDeadline;
+use dynflare_testkit::echo::EchoAnswer;
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use dynflare_testkit::mailbox::{Mailbox, MailboxSecurity};
+use dynflare_testkit::nameserver::{KEYS, NameServerKind, TestNameServer};
+use dynflare_testkit::proxy::forward::{self, ForwardProxy, NAME_AT_PROXY, TunnelPorts};
+use dynflare_testkit::tls::CertificateAuthority;
+use dynflare_testkit::{broker, mailbox};
+use regex_lite::Regex;
+use std::time::Duration;
+
+const HOME: &str = "records = [\"cloudflare:example.org:A:home\"]";
+
+const WARNING: &str = "debug: secrets are hidden, but hostnames and IP addresses are not; read \
+                       this before you share it\n";
+
+/// A secret that looks like a word, so that only the intended protection hides it.
+const WORDLIKE: &str = "sesame";
+
+async fn lab() -> Lab {
+    let lab = Lab::new().await;
+    lab.cloudflare.add_zone(FakeZone::new("example.org"));
+    lab
+}
+
+/// Runs the program with this configuration. The variables can replace the token.
+async fn run(lab: &Lab, config: &str, words: &str, variables: &[(&str, &str)]) -> Ran {
+    let config = lab.folder.file("dynflare.toml", config).display().to_string();
+    let state = lab.folder.path().join("state").display().to_string();
+    let usual = [("DYNFLARE_CONFIG", config.as_str()), ("STATE_DIRECTORY", &state)];
+    let variables = usual.iter().chain(variables);
+    let variables = variables.map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+    program(words.split(' ').map(str::to_owned).collect(), variables.collect()).await
+}
+
+/// The lines of `--debug`, and the others.
+fn split(errors: &str) -> (Vec<&str>, Vec<&str>) {
+    errors.lines().partition(|line| line.starts_with("debug: "))
+}
+
+#[track_caller]
+fn assert_matches(text: &str, pattern: &str) {
+    assert!(Regex::new(pattern).expect("a pattern").is_match(text), "no {pattern} in:\n{text}");
+}
+
+#[tokio::test]
+async fn the_original_crontab_line_does_the_same_with_the_option() {
+    const KEY: &str = "0123456789abcdef0123456789abcdef01234";
+    let credentials = [("CLOUDFLARE_API_KEY", "me@example.com"), ("CLOUDFLARE_API_SECRET", KEY)];
+
+    let mut results = Vec::new();
+    for option in ["", " --debug"] {
+        let lab = Lab::new().await;
+        lab.cloudflare.global_key("me@example.com", KEY, FakePermissions::all());
+        lab.cloudflare.add_zone(FakeZone::new("example.com"));
+        let record = FakeRecord::new("A", "example-subdomain.example.com", "198.51.100.4");
+        lab.cloudflare.add_record("example.com", record);
+
+        let words = format!("-r cloudflare:example.com:A:example-subdomain{option}");
+        let ran = run(&lab, &lab.config(""), &words, &credentials).await;
+        let ran =
+            ran.exits(0).says("example-subdomain.example.com A: 198.51.100.4 -> 203.0.113.7\n");
+        let requests: Vec<_> = lab.cloudflare.log().into_iter().map(|one| one.path).collect();
+        results.push((ran.stderr, requests));
+    }
+
+    let [(plain, usual_requests), (entries, requests)] = &results[..] else { unreachable!() };
+    assert_eq!((plain.as_str(), requests), ("", usual_requests));
+    assert!(entries.starts_with(WARNING) && split(entries).1.is_empty(), "{entries}");
+    assert_eq!(entries.matches("/client/v4/").count(), requests.len(), "{entries}");
+    assert!(!entries.contains(KEY) && !entries.contains("me@"), "{entries}");
+
+    // An address service only gets its line, and the next entry follows.
+    assert_matches(entries, r"debug: \d\d:\d\d:\d\d GET 127.0.0.1:\d+: 200, \d+ ms\ndebug: \d");
+    assert_matches(entries, r#"PATCH \S+/zones/<\w{4}>/dns_records/<\w{4}>: 200, \d+ ms\n"#);
+    assert_matches(entries, r#"debug:   > \{.*"content":"203.0.113.7""#);
+}
+
+#[tokio::test]
+async fn the_variable_works_like_the_option_and_json_stays_the_same() {
+    let lab = lab().await;
+    let config = lab.config(HOME);
+    let records = async |value| {
+        let variables = [("CLOUDFLARE_API_TOKEN", TOKEN), ("DYNFLARE_DEBUG", value)];
+        run(&lab, &config, "records --json", &variables).await
+    };
+
+    let plain = records("").await.exits(0).warns("");
+    for off in ["false", "0"] {
+        records(off).await.exits(0).says(&plain.stdout).warns("");
+    }
+    for on in ["true", "1"] {
+        let ran = records(on).await.exits(0).says(&plain.stdout);
+        assert!(ran.stderr.starts_with(WARNING), "{ran:?}");
+    }
+    assert_matches(&records("loud").await.exits(2).stdout, "expected `true` or `false`");
+
+    let cron = run(&lab, &config, "generate cron", &[("DYNFLARE_DEBUG", "1")]).await.exits(0);
+    assert!(!cron.stderr.contains("DYNFLARE_DEBUG"), "{cron:?}");
+}
+
+#[tokio::test]
+async fn a_log_level_is_an_error_that_names_the_option() {
+    let lab = lab().await;
+    let config = lab.config(HOME);
+    let option = run(&lab, &config, "--log-level debug", &[]).await.exits(2);
+    assert_matches(&option.stderr, "`--debug` shows each request");
+
+    let variable = run(&lab, &config, "check", &[("DYNFLARE_LOG_LEVEL", "debug")]).await.exits(2);
+    assert_matches(&variable.stderr, "set DYNFLARE_DEBUG=true, or use `--debug`");
+}
+
+#[tokio::test]
+async fn a_request_that_the_detection_abandons_gets_an_entry() {
+    let lab = lab().await;
+    let answer = Box::new(EchoAnswer::address("203.0.113.7"));
+    lab.sources[0].set_answer(EchoAnswer::After(Duration::from_secs(60), answer));
+
+    let ran = lab.run(HOME, &["update", "--debug", "--quorum", "4"]).await.exits(0);
+    let server = lab.sources[0].base().trim_start_matches("http://");
+    assert_matches(&ran.stderr, &format!(r"GET {server}: cancelled, \d+ ms"));
+}
+
+#[tokio::test]
+async fn a_program_only_shows_its_path_and_its_exit_status() {
+    let lab = lab().await;
+    let source = "detect --debug --panel 1 --source command:/bin/false";
+    assert_matches(
+        &run(&lab, &lab.config(""), source, &[]).await.stderr,
+        "RUN /bin/false: exit status: 1, ",
+    );
+
+    let token = format!("cmd:/bin/echo {WORDLIKE}");
+    let ran =
+        run(&lab, &lab.config(HOME), "plan --debug", &[("CLOUDFLARE_API_TOKEN", &token)]).await;
+    assert_matches(&ran.stderr, "RUN /bin/echo: exit status: 0, ");
+    assert!(!ran.stderr.contains(WORDLIKE), "{ran:?}");
+}
+
+#[tokio::test]
+async fn every_kind_of_notification_target_only_gets_a_line() {
+    let lab = lab().await;
+    let server = TestHttpServer::http(handler(|request| async move {
+        reply(403, format!("{} {}", request.uri(), String::from_utf8_lossy(request.body())))
+    }))
+    .await;
+    let identity = CertificateAuthority::new().loopback();
+    let Some(mail) = Mailbox::start(MailboxSecurity::Open, &identity) else { return };
+    let Some(mqtt) = broker::Broker::start(broker::BrokerAccess::Login, None) else { return };
+
+    for kind in KINDS {
+        let base = server.base();
+        let (user, password) = broker::LOGIN;
+        let (table, expected) = match kind.transport {
+            ChannelTransport::Http(_) => {
+                let value = |key| match key {
+                    "base_url" => Some(base.to_owned()),
+                    "webhook_url" | "ping_url" => Some(format!("{base}/{WORDLIKE}?{WORDLIKE}")),
+                    "token" | "topic" | "user_key" => Some(WORDLIKE.to_owned()),
+                    "chat_id" | "room_id" => Some(format!("!{WORDLIKE}:example.org")),
+                    _ => None,
+                };
+                let line = |key| value(key).map(|value| format!("{key} = {value:?}\n"));
+                let table = kind.fields.iter().filter_map(|field| line(field.key)).collect();
+                (table, format!("(GET|POST|PUT) {}: 403", server.address()))
+            }
+            ChannelTransport::Program => (
+                format!("command = ['/bin/echo', '{WORDLIKE}']"),
+                "RUN /bin/echo: exit status: 0".to_owned(),
+            ),
+            ChannelTransport::Mail => (
+                format!(
+                    "server = '{}'\nsecurity = 'none'\nfrom = '{user}@example.org'\nto = '{}'",
+                    mail.address(),
+                    mailbox::LOGIN.0
+                ),
+                format!("SMTP {}: ok", mail.address()),
+            ),
+            ChannelTransport::Mqtt => (
+                format!(
+                    "server = '{}'\nusername = '{user}'\npassword = '{password}'",
+                    mqtt.address()
+                ),
+                format!("MQTT {}: ok", mqtt.address()),
+            ),
+        };
+
+        let config = format!("version = 1\n[notify.{}]\n{table}", kind.name);
+        let ran = run(&lab, &config, "notify test --debug", &[]).await;
+        let (entries, _) = split(&ran.stderr);
+        assert!(entries.len() > 1, "{}: {ran:?}", kind.name);
+        for entry in &entries[1..] {
+            assert_matches(entry, &format!(r"^debug: \S+ {expected}, \d+ ms$"));
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_password_of_a_proxy_stays_hidden() {
+    let Some(squid) = ForwardProxy::squid(TunnelPorts::All, None) else { return };
+    let lab = lab().await;
+    let config = lab.config_at(HOME, &lab.api().replace("127.0.0.1", NAME_AT_PROXY));
+
+    let right = squid.url("http");
+    let wrong = right.replace(forward::LOGIN.1, WORDLIKE);
+    for (proxy, outcome) in [(right, ": 200, "), (wrong, "rejected the user name or password")] {
+        let variables = [("CLOUDFLARE_API_TOKEN", TOKEN), ("HTTP_PROXY", &proxy)];
+        let ran = run(&lab, &config, "update --debug", &variables).await;
+
+        let entries = split(&ran.stderr).0.join("\n");
+        assert_matches(&entries, &format!("GET {NAME_AT_PROXY}.*{outcome}"));
+        for password in [forward::LOGIN.1, WORDLIKE] {
+            let pair = format!("{}:{password}", forward::LOGIN.0);
+            let header = domain::utils::base64::encode_string(&pair);
+            assert!(!entries.contains(password) && !entries.contains(&header), "{entries}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_daemon_follows_an_address_at_bind_with_and_without_the_option() {
+    for arguments in [&[][..], &["--debug"]] {
+        let Some(bind) = TestNameServer::start(NameServerKind::Bind) else { return };
+        let lab = Lab::new().await;
+        let key = &KEYS[0];
+        let variables = [
+            ("RFC2136_SERVER", bind.v4().to_string()),
+            ("RFC2136_KEY", format!("{}:{}:{}", key.algorithm, key.name, key.secret)),
+        ];
+        let config = lab.config("records = [\"rfc2136:example.org:A:cli\"]");
+        let start = Start { config: &config, arguments, variables: &variables, ..Start::default() };
+
+        let mut daemon = Daemon::start_in(lab, &start);
+        daemon.says("203.0.113.7").await;
+        (0..5).for_each(|source| daemon.lab.say(source, "203.0.113.8"));
+        daemon.asked(&["kick"]).await.exits(0);
+        daemon.says("203.0.113.7 -> 203.0.113.8").await;
+        assert_eq!(bind.read("cli.example.org", "A"), ["203.0.113.8"]);
+
+        let errors = daemon.stop().await;
+        let updates = errors.matches(&format!("DNS UPDATE {}: NOERROR, ", bind.v4())).count();
+        assert_eq!(updates, if arguments.is_empty() { 0 } else { 2 }, "{errors}");
+        assert!(!errors.contains(key.secret), "{errors}");
+    }
+}
+
+#[tokio::test]
+async fn a_log_that_is_not_read_does_not_delay_the_daemon() {
+    let lab = lab().await;
+    let names: Vec<String> = (0..8).map(|n| format!("cloudflare:example.org:A:host{n}")).collect();
+    let config = lab.config(&format!("records = {names:?}\nmax_changes_per_hour = 1000"));
+    let mut daemon = Daemon::start_in(
+        lab,
+        &Start { config: &config, arguments: &["--debug"], ..Start::default() },
+    );
+    daemon.says("host7").await;
+
+    // The test does not read standard error, and these entries need more than a pipe can hold.
+    for number in 10..45 {
+        let address = format!("203.0.113.{number}");
+        (0..5).for_each(|source| daemon.lab.say(source, &address));
+        daemon.asked(&["kick"]).await.exits(0);
+
+        let deadline = LoopDeadline::start();
+        while daemon.lab.cloudflare.contents("example.org", "host7.example.org", "A") != [&*address]
+        {
+            deadline.check();
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    }
+    let errors = daemon.stop().await;
+    assert!(errors.len() > 2 * 65_536, "only {} bytes", errors.len());
+}
