@@ -4,6 +4,8 @@
 //! process, because the fakes check signatures for a fixed time. For the others, the program sends
 //! its first request to a server that refuses it.
 
+mod debug_output;
+
 use crate::fake::Fake;
 use crate::fake_request::Asked;
 use crate::fakes;
@@ -157,7 +159,8 @@ impl Setup {
         Ok(settings.accounts.remove(info.id).expect("the example uses its account"))
     }
 
-    async fn run(&self, command: &str) -> Output {
+    /// Runs the program with these words, which are separated by spaces.
+    async fn run(&self, words: &str) -> Output {
         let echo = FakeEcho::http(EchoAnswer::address(ADDRESS)).await;
         let text = format!(
             "pool = [\"ipify\"]\nquorum = 1\nallow = [\"{ADDRESS}/32\"]\nconfirm = false\n{}\n\
@@ -167,7 +170,8 @@ impl Setup {
         );
 
         let mut program = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
-        program.arg(command).arg("--config").arg(self.folder.file("dynflare.toml", &text));
+        program.args(words.split(' '));
+        program.arg("--config").arg(self.folder.file("dynflare.toml", &text));
         program.env_clear().envs(self.variables.clone()).stdin(Stdio::null());
         program.env("STATE_DIRECTORY", self.folder.path().join("state"));
         program.output().await.expect("the program can be started")
@@ -270,7 +274,8 @@ async fn send_first_request(info: &ProviderInfo, place: Place) -> Result<(), Str
     let log = Arc::clone(&requests);
     let server = TestHttpServer::http(handler(move |request| {
         log.lock().expect("the mutex is not poisoned").push(Asked::new(&request));
-        async { reply(401, "") }
+        let refusal = debug_output::refusal_that_repeats(&request);
+        async { reply(401, refusal) }
     }))
     .await;
 
@@ -279,7 +284,8 @@ async fn send_first_request(info: &ProviderInfo, place: Place) -> Result<(), Str
     // These files belong to tables, not to fields.
     setup.folder.file("get-key", TOKEN);
     setup.folder.file("http-token", TOKEN);
-    let output = setup.run("update").await;
+    let output = setup.run("update --debug").await;
+    debug_output::check_entries(&output, ": 401, ", &[PASSWORD, TOKEN].map(str::to_owned))?;
 
     let requests = requests.lock().expect("the mutex is not poisoned");
     let first = requests.first().ok_or_else(|| describe(&output))?;
@@ -318,6 +324,12 @@ async fn find_problems(info: &'static ProviderInfo) -> Vec<String> {
             None => send_first_request(info, place).await,
         };
         problems.extend(result.err().map(|error| format!("{}, {place:?}: {error}", info.id)));
+    }
+
+    if let Some(fake) = fake
+        && let Err(error) = debug_output::check_success_and_refusal(fake).await
+    {
+        problems.push(format!("{}, with `--debug`: {error}", info.id));
     }
     problems
 }

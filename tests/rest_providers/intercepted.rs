@@ -6,7 +6,7 @@ use crate::store::Store;
 
 struct Intercepted<F> {
     fake: &'static dyn Fake,
-    intercept: F,
+    answer: F,
 }
 
 /// A fake whose requests go to `intercept` first. If that returns a response, the fake does not see
@@ -15,10 +15,25 @@ pub(crate) fn intercepted(
     fake: &'static dyn Fake,
     intercept: impl Fn(&Asked) -> Option<Reply> + Send + Sync + 'static,
 ) -> &'static dyn Fake {
-    Box::leak(Box::new(Intercepted { fake, intercept }))
+    let answer = move |store: &mut Store, asked: &Asked| {
+        let usual =
+            || if fake.lets_in(asked) { fake.answer(store, asked) } else { fake.shut_out() };
+        intercept(asked).unwrap_or_else(usual)
+    };
+    Box::leak(Box::new(Intercepted { fake, answer }))
 }
 
-impl<F: Fn(&Asked) -> Option<Reply> + Send + Sync> Fake for Intercepted<F> {
+/// A fake whose responses go through `rewrite`. It accepts all credentials, so that it also works
+/// with the real program, whose signatures have the current time.
+pub(crate) fn rewritten(
+    fake: &'static dyn Fake,
+    rewrite: impl Fn(Reply) -> Reply + Send + Sync + 'static,
+) -> &'static dyn Fake {
+    let answer = move |store: &mut Store, asked: &Asked| rewrite(fake.answer(store, asked));
+    Box::leak(Box::new(Intercepted { fake, answer }))
+}
+
+impl<F: Fn(&mut Store, &Asked) -> Reply + Send + Sync> Fake for Intercepted<F> {
     fn id(&self) -> &'static str {
         self.fake.id()
     }
@@ -40,13 +55,6 @@ impl<F: Fn(&Asked) -> Option<Reply> + Send + Sync> Fake for Intercepted<F> {
     }
 
     fn answer(&self, store: &mut Store, asked: &Asked) -> Reply {
-        let usual = || {
-            if self.fake.lets_in(asked) {
-                self.fake.answer(store, asked)
-            } else {
-                self.fake.shut_out()
-            }
-        };
-        (self.intercept)(asked).unwrap_or_else(usual)
+        (self.answer)(store, asked)
     }
 }

@@ -99,8 +99,8 @@ impl FaultClass {
             }
             Self::Unconfirmed => "run it again; the records are read before anything is sent",
             Self::Unexpected => {
-                "try again later; if the problem persists, look for a proxy or a newer version of \
-                 this program"
+                "wait a while; if the problem persists, look for a proxy, or report it with the \
+                 output of `--debug`"
             }
         }
     }

@@ -68,7 +68,10 @@ fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
     let is_held = event.is_write_only && event.wait.is_some_and(Wait::can_be_lifted);
     let needs_retry = event.is_suspended || (is_held && event.record_text.is_some());
     let ends_by_itself = fault.class.policy().is_temporary() && !event.is_suspended;
-    if fault.hint.is_none() && ends_by_itself && !needs_retry {
+    // A reply that Dynflare does not understand may need a bug report.
+    let only_needs_time =
+        fault.hint.is_none() && ends_by_itself && fault.class != FaultClass::Unexpected;
+    if only_needs_time && !needs_retry {
         return None;
     }
 
@@ -82,8 +85,7 @@ fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
             advice.and_command(format!("then {RETRY}"), HintAction::TryAgain)
         }
         None if needs_retry => {
-            let advice =
-                if fault.hint.is_none() && ends_by_itself { "wait".into() } else { advice };
+            let advice = if only_needs_time { "wait".into() } else { advice };
             advice.and_command(format!("to try again now, {RETRY}"), HintAction::TryAgain)
         }
         None => advice,

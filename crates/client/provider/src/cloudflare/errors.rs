@@ -295,9 +295,13 @@ pub(super) fn malformed(
     effect: RequestEffect,
 ) -> CloudflareError {
     let description = format!("unexpected response from Cloudflare: {reason}");
-    Fault::new(effect.unclear_class(), description)
-        .with_status(format!("HTTP {}", response.status))
-        .into()
+    unknown_reply(effect, description).with_status(format!("HTTP {}", response.status)).into()
+}
+
+/// The fault for a reply that Dynflare does not understand. After a write, its class alone would not
+/// show that.
+fn unknown_reply(effect: RequestEffect, description: impl Into<String>) -> Fault {
+    Fault::new(effect.unclear_class(), description).with_hint(FaultClass::Unexpected.remedy())
 }
 
 fn by_status(
@@ -308,8 +312,7 @@ fn by_status(
     let wrong_url = |description| Fault::unexpected(description).with_hint("check `base_url`");
     match status {
         200..=299 => {
-            Fault::new(effect.unclear_class(), "Cloudflare reported neither success nor an error")
-                .into()
+            unknown_reply(effect, "Cloudflare reported neither success nor an error").into()
         }
         300..=399 => wrong_url("Cloudflare returned a redirect, which is not followed").into(),
         401 | 403 => {
@@ -401,7 +404,8 @@ fn not_the_api(response: &HttpResponse, effect: RequestEffect) -> Fault {
             None => "the response does not come from the API".to_owned(),
         };
     Fault::new(effect.unclear_class(), description).with_hint(
-        "wait; if this lasts, look for a proxy or login page in your network, or a wrong `base_url`",
+        "wait; if this lasts, look for a proxy or login page in your network, or a wrong \
+         `base_url`; `--debug` shows the reply",
     )
 }
 

@@ -157,10 +157,12 @@ impl CustomApiAdapter {
                 (FaultClass::Unavailable, format!("`{name}` is temporarily unavailable"))
             }
             400..=499 => (FaultClass::Invalid, format!("`{name}` rejected the request as invalid")),
-            _ if is_write => (
-                FaultClass::Unconfirmed,
-                format!("the response from `{name}` does not meet the conditions in `success`"),
-            ),
+            _ if is_write => {
+                let description =
+                    format!("the response from `{name}` does not meet the conditions in `success`");
+                return Fault::new(FaultClass::Unconfirmed, description)
+                    .with_hint("compare `success` with the reply; `--debug` shows the request");
+            }
             _ => (FaultClass::Unexpected, format!("`{name}` returned an unexpected response")),
         };
         Fault::new(class, description)

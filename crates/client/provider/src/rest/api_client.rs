@@ -561,6 +561,7 @@ impl ApiClient {
         };
 
         let ApiRefusal { class, message, code, cause, hint } = refusal;
+        let is_unknown_reply = class == FaultClass::Unexpected;
         let (class, description) = describe(self.info.name, class, effect, subject);
         let status = match code {
             Some(code) => format!("HTTP {}, {code}", response.status),
@@ -581,7 +582,8 @@ impl ApiClient {
             (None, FaultClass::Invalid) if effect == RequestEffect::Read => fault.with_hint(
                 format!("{}; also check the spelling of the name", self.info.credentials_hint()),
             ),
-            // Temporary faults need no hint.
+            _ if is_unknown_reply => fault.with_hint(FaultClass::Unexpected.remedy()),
+            // Other temporary faults need no hint.
             _ if class.policy().is_temporary() => fault,
             _ => fault.with_hint(class.remedy()),
         };
