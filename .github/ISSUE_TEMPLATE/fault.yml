@@ -43,3 +43,12 @@ body:
         Run `dynflare status` in the same way. **It shows your domain names with their IP addresses,** when they changed, their
         problems, and paths.
       render: text
+
+  - type: textarea
+    id: debug
+    attributes:
+      label: Output of --debug
+      description: >
+        If a request fails, repeat the command with `--debug`. It shows the requests and the provider's replies, with secrets hidden. **It
+        shows your hostnames, IP addresses and the words of error messages,** so read it before you paste it.
+      render: text

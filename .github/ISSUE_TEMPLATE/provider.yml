@@ -41,3 +41,12 @@ body:
         your domain names, IP addresses and the provider's replies, and issues are public.** Dynflare masks the secrets that it knows.
         Replace whatever else you want to keep private.
       render: text
+
+  - type: textarea
+    id: debug
+    attributes:
+      label: Output of --debug
+      description: >
+        If something does not work, repeat that command with `--debug`. It shows the requests and the provider's replies, with secrets hidden. **It
+        shows your hostnames, IP addresses and the words of error messages,** so read it before you paste it.
+      render: text
