@@ -18,8 +18,8 @@ use std::time::Duration;
 
 const HOME: &str = "records = [\"cloudflare:example.org:A:home\"]";
 
-const WARNING: &str = "debug: secrets are hidden, but hostnames and IP addresses are not; read \
-                       this before you share it\n";
+const WARNING: &str = "debug: the debug lines hide secrets, but not hostnames and IP addresses; \
+                       read all output before you share it\n";
 
 /// A secret that looks like a word, so that only the intended protection hides it.
 const WORDLIKE: &str = "sesame";
@@ -79,7 +79,7 @@ async fn the_original_crontab_line_does_the_same_with_the_option() {
 
     // An address service only gets its line, and the next entry follows.
     assert_matches(entries, r"debug: \d\d:\d\d:\d\d GET 127.0.0.1:\d+: 200, \d+ ms\ndebug: \d");
-    assert_matches(entries, r#"PATCH \S+/zones/<\w{4}>/dns_records/<\w{4}>: 200, \d+ ms\n"#);
+    assert_matches(entries, r"PATCH \S+/zones/<\w{4}>/dns_records/<\w{4}>: 200, \d+ ms\n");
     assert_matches(entries, r#"debug:   > \{.*"content":"203.0.113.7""#);
 }
 
@@ -104,6 +104,16 @@ async fn the_variable_works_like_the_option_and_json_stays_the_same() {
 
     let cron = run(&lab, &config, "generate cron", &[("DYNFLARE_DEBUG", "1")]).await.exits(0);
     assert!(!cron.stderr.contains("DYNFLARE_DEBUG"), "{cron:?}");
+}
+
+#[tokio::test]
+async fn a_name_that_is_being_added_stays_readable() {
+    let lab = lab().await;
+    let token = [("CLOUDFLARE_API_TOKEN", TOKEN)];
+
+    let ran = run(&lab, &lab.config(HOME), "add camera.example.org --debug", &token).await.exits(0);
+    assert!(ran.stderr.contains(r#""name":"camera.example.org""#), "{ran:?}");
+    assert!(!ran.stderr.contains("name.exact=<"), "{ran:?}");
 }
 
 #[tokio::test]

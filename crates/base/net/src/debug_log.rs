@@ -11,7 +11,9 @@ mod filter;
 pub use entry::DebugEntry;
 pub use filter::{DebugFilter, SecretKnowledge};
 
+use dynflare_core::name::DomainName;
 use parking_lot::Mutex;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Prints an entry. It gets the first line, and the lines with the headers and bodies.
@@ -19,6 +21,9 @@ pub type DebugWriter = Arc<dyn Fn(&str, &[String]) + Send + Sync>;
 
 /// Each command replaces it, because a program that uses the library can run several.
 static WRITER: Mutex<Option<DebugWriter>> = Mutex::new(None);
+
+/// The hostnames that `add` and `init` look up before they are in the configuration.
+static NEW_HOSTNAMES: Mutex<BTreeSet<DomainName>> = Mutex::new(BTreeSet::new());
 
 /// Sends the entries of all later requests to this writer. With `None`, no entries are formatted.
 pub fn set_writer(writer: Option<DebugWriter>) {
@@ -28,4 +33,11 @@ pub fn set_writer(writer: Option<DebugWriter>) {
 /// Whether requests get entries.
 pub fn is_on() -> bool {
     WRITER.lock().is_some()
+}
+
+/// Keeps these hostnames readable in later entries, although no account has them yet.
+pub fn note_new_hostnames<'n>(names: impl IntoIterator<Item = &'n DomainName>) {
+    if is_on() {
+        NEW_HOSTNAMES.lock().extend(names.into_iter().cloned());
+    }
 }

@@ -11,8 +11,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Comes before the first entry.
-const WARNING: &str = "debug: secrets are hidden, but hostnames and IP addresses are not; read \
-                       this before you share it\n";
+const WARNING: &str = "debug: the debug lines hide secrets, but not hostnames and IP addresses; \
+                       read all output before you share it\n";
 
 static HAS_WARNED: AtomicBool = AtomicBool::new(false);
 

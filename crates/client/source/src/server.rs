@@ -122,10 +122,10 @@ impl SourceServer {
         };
 
         let entry = DebugEntry::for_server(R::PROTOCOL, &self.endpoint);
-        let result: AddressResult =
-            network.timeout(timeout, exchange).await.unwrap_or_else(|after| {
-                Err(route.timeout_error(self.endpoint.to_string(), phase, after).into())
-            });
+        let result: AddressResult = match network.timeout(timeout, exchange).await {
+            Ok(result) => result,
+            Err(after) => Err(route.timeout_error(self.endpoint.to_string(), phase, after).into()),
+        };
         entry.finish_with_fault(result.as_ref().err().map(|error| &error.fault));
         result
     }

@@ -27,6 +27,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
 use dynflare_engine::event::RecordEvent;
 use dynflare_messages::hint::Hint;
+use dynflare_net::debug_log;
 use dynflare_net::suggest::quoted_list;
 use dynflare_provider::registry::{FieldVisibility, ProviderInfo};
 use futures_util::future::try_join;
@@ -107,6 +108,7 @@ pub async fn prepare(draft: ConfigDraft, options: &AddOptions) -> Result<Prepare
 
     let SortedRequests { new, existing, further_types } =
         sort_requests(&mut edit, options, &accounts, &before)?;
+    debug_log::note_new_hostnames(new.iter().map(NewEntry::name));
     let has_automatic_types = new.iter().any(|entry| entry.types.is_none());
     let mut new_names = new.iter().map(|entry| entry.name().to_string()).collect_vec();
     new_names.extend(further_types);

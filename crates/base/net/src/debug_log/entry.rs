@@ -1,7 +1,7 @@
 //! One entry of `--debug`, from the start of its request to the end.
 
 use crate::debug_log::filter::BodyKind;
-use crate::debug_log::{DebugFilter, DebugWriter, WRITER};
+use crate::debug_log::{DebugFilter, DebugWriter, NEW_HOSTNAMES, WRITER};
 use crate::http::{HttpRequest, HttpResponse};
 use crate::{BaseUrl, NetError, Network};
 use dynflare_core::fault::Fault;
@@ -20,6 +20,8 @@ struct OpenEntry {
     writer: DebugWriter,
     filter: Arc<DebugFilter>,
     start: Instant,
+    /// When the reply was complete. Filtering a large one takes noticeable time.
+    end: Option<Instant>,
     /// The method and the server, such as `GET api.ipify.org`.
     request: String,
     outcome: String,
@@ -66,13 +68,17 @@ impl DebugEntry {
         describe: impl FnOnce(&DebugFilter) -> String,
     ) -> Self {
         let Some(writer) = WRITER.lock().clone() else { return Self(None) };
-        let filter = filter.cloned().unwrap_or_default();
+        let mut filter = filter.cloned().unwrap_or_default();
+        if let Some(names) = Some(NEW_HOSTNAMES.lock()).filter(|names| !names.is_empty()) {
+            filter = Arc::new(filter.with_names(names.iter()));
+        }
 
         Self(Some(Box::new(OpenEntry {
             writer,
             request: describe(&filter),
             filter,
             start: Instant::now(),
+            end: None,
             outcome: "cancelled".to_owned(),
             details: None,
         })))
@@ -102,6 +108,7 @@ impl DebugEntry {
     /// Writes the entry of an HTTP request.
     pub(crate) fn finish_http(mut self, result: &Result<HttpResponse, NetError>) {
         if let (Some(open), Ok(response)) = (&mut self.0, result) {
+            open.end = Some(Instant::now());
             let kind = if response.status >= 400 { BodyKind::ErrorReply } else { BodyKind::Reply };
             open.add_details(kind, response.headers.iter(), &response.body);
         }
@@ -140,7 +147,7 @@ impl OpenEntry {
 
 impl Drop for OpenEntry {
     fn drop(&mut self) {
-        let duration = self.start.elapsed().as_millis();
+        let duration = self.end.unwrap_or_else(Instant::now).duration_since(self.start).as_millis();
         let line = format!("{}: {}, {duration} ms", self.request, self.outcome);
         (self.writer)(&line, self.details.as_deref().unwrap_or_default());
     }

@@ -76,7 +76,7 @@ enum Disclosure {
 }
 
 /// The rule for the requests of one account. The default one knows no secrets and no names.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct DebugFilter {
     masker: SecretMasker,
     names: KnownNames,
@@ -104,13 +104,19 @@ impl DebugFilter {
 
         Self {
             masker: SecretMasker::new(&secrets),
-            names: KnownNames::new(names),
+            names: KnownNames::default().with(names),
             descriptions: match knowledge {
                 SecretKnowledge::Complete => Disclosure::PlainWords,
                 SecretKnowledge::Partial => Disclosure::Harmless,
             },
             hash_key: HASH_KEY.clone(),
         }
+    }
+
+    /// The same filter, which also shows these hostnames.
+    pub(super) fn with_names<'n>(&self, names: impl IntoIterator<Item = &'n DomainName>) -> Self {
+        let filter = self.clone();
+        Self { names: filter.names.with(names), ..filter }
     }
 
     /// Filters a status or a network error.
@@ -127,6 +133,8 @@ impl DebugFilter {
         Some(match name {
             "location" => self.url(value),
             "content-type" => self.message(value),
+            // As one word, a time of day has too many digits.
+            "retry-after" => self.parts(value, ':', self.descriptions),
             // In `Lightsail_20161128.GetDomain`, only the first part has too many digits.
             _ => self.parts(value, '.', self.descriptions),
         })

@@ -10,7 +10,7 @@ use dynflare_core::fault::Fault;
 const MIN_LENGTH: usize = 4;
 
 /// Masks credentials in all encodings in which they are sent.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct SecretMasker {
     /// The encodings of the credentials, the longest first.
     forms: Vec<Secret>,

@@ -16,7 +16,7 @@ pub(super) enum Mention {
 }
 
 /// The parts of the hostnames of an account, in lower case.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct KnownNames {
     labels: BTreeSet<String>,
     first_labels: BTreeSet<String>,
@@ -24,16 +24,15 @@ pub(super) struct KnownNames {
 }
 
 impl KnownNames {
-    pub(super) fn new<'n>(names: impl IntoIterator<Item = &'n DomainName>) -> Self {
-        let mut known = Self::default();
+    pub(super) fn with<'n>(mut self, names: impl IntoIterator<Item = &'n DomainName>) -> Self {
         for name in names {
-            known.labels.extend(name.labels().map(str::to_owned));
-            known.first_labels.extend(name.labels().next().map(str::to_owned));
+            self.labels.extend(name.labels().map(str::to_owned));
+            self.first_labels.extend(name.labels().next().map(str::to_owned));
 
             let parents = std::iter::successors(name.parent(), DomainName::parent);
-            known.parents.extend(parents.map(|parent| parent.as_str().to_owned()));
+            self.parents.extend(parents.map(|parent| parent.as_str().to_owned()));
         }
-        known
+        self
     }
 
     /// Whether a word consists only of labels of these names, such as `home` or `example.org`.

@@ -126,6 +126,8 @@ fn urls_are_filtered_by_label_segment_and_parameter() {
     check(&filter.host("[2001:db8::1]:8443"), "[2001:db8::1]:8443");
     let location = filter.header("location", "https://me:word@example.net/login?next=word#word");
     check(&location.expect("it is shown"), "https://«me:word»@example.net/login?next=«word»");
+    let date = "Fri, 01 Jan 2027 12:30:05 GMT";
+    assert_eq!(filter.header("retry-after", date).as_deref(), Some(date));
     assert_eq!(filter.header("set-cookie", "session=word"), None);
     assert_eq!(filter.header("authorization", "Bearer word"), None);
 }

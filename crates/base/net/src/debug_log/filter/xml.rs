@@ -1,5 +1,5 @@
 //! Filters XML. This does not use [`crate::xml`], which rejects what a reader most needs to see:
-//! fragments without a root, as Zonomi sends them, and elements without an end, as ZoneEdit does.
+//! fragments without a root, and elements without an end. Some providers reply with those.
 
 use crate::debug_log::filter::long_lists::shorten;
 use crate::debug_log::filter::names::Mention;
