@@ -2,6 +2,7 @@
 //!
 //! The tests need root, `systemd-nspawn`, `ip` and `nft`, and are reported as skipped without them.
 
+mod certificates;
 mod commands_as_root;
 mod daemon_service;
 mod everyday;

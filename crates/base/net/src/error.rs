@@ -328,8 +328,9 @@ impl NetError {
             Self::BindingFailed { hint, .. } => *hint,
             Self::Certificate { name, reason } => match reason {
                 ServerCertificateError::UnknownIssuer => Some(
-                    "if you trust its issuer, add the issuer's certificate with `ca_file` or \
-                     SSL_CERT_FILE; otherwise the TLS connection may be intercepted",
+                    "update the package `ca-certificates`, or the image of a container; for your \
+                     own authority, add its certificate with `ca_file` or SSL_CERT_FILE; \
+                     otherwise the TLS connection may be intercepted",
                 ),
                 ServerCertificateError::WrongName { .. } if name.parse::<IpAddr>().is_ok() => Some(
                     "use a name from the certificate instead of the address; if this machine \

@@ -86,7 +86,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> ByteStream for T {}
 
 /// The common settings of connections: trust store, user agent and socket binding.
 ///
-/// Cheap to clone. The trust store is loaded once, for the first TLS connection.
+/// Cheap to clone. The trust store is loaded for the first TLS connection.
 #[derive(Clone, Debug, Default)]
 pub struct Network {
     trust_store: Arc<tls::TrustStore>,

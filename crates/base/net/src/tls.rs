@@ -1,17 +1,18 @@
 //! The trust store and the TLS handshake.
 //!
 //! The CA certificates of the system are trusted, or the bundled Mozilla set if the system has
-//! none. Configured CA files are trusted in addition. All certificates are loaded once, in a
-//! separate thread and during the first TCP handshake.
+//! none. Configured CA files are trusted in addition. The certificates are loaded in a separate
+//! thread during the first TCP handshake, and again after a server with an unknown issuer.
 
 use crate::error::{ServerCertificateError, os_error_text};
 use crate::{ByteStream, NetError, RequestPhase};
+use parking_lot::Mutex;
 use rustls::client::{Resumption, WebPkiServerVerifier};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{CertificateError, CipherSuite, ClientConfig, InvalidMessage, RootCertStore};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_rustls::TlsConnector;
 pub use tokio_rustls::client::TlsStream;
@@ -61,7 +62,7 @@ pub enum KeyExchange {
 pub struct TrustStore {
     pub(super) ca_files: Vec<PathBuf>,
     pub(super) key_exchange: KeyExchange,
-    loaded: OnceLock<watch::Receiver<Option<LoadResult>>>,
+    loaded: Mutex<Option<watch::Receiver<Option<LoadResult>>>>,
 }
 
 type LoadResult = Result<Arc<ClientConfig>, NetError>;
@@ -70,7 +71,7 @@ impl TrustStore {
     /// Creates a store that trusts these PEM files in addition to the system's certificates.
     /// Nothing is loaded yet.
     pub fn new(ca_files: Vec<PathBuf>, key_exchange: KeyExchange) -> Self {
-        Self { ca_files, key_exchange, loaded: OnceLock::new() }
+        Self { ca_files, key_exchange, loaded: Mutex::default() }
     }
 
     /// The phase of a request during its handshake.
@@ -92,7 +93,7 @@ impl TrustStore {
             });
             loaded
         };
-        self.loaded.get_or_init(start_loading).clone()
+        self.loaded.lock().get_or_insert_with(start_loading).clone()
     }
 
     /// The TLS configuration that offers `alpn`. Fails if a CA file is invalid.
@@ -123,7 +124,17 @@ impl TrustStore {
             reason: "the server name is invalid".to_owned(),
         })?;
         let result = TlsConnector::from(config).connect(server, stream).await;
-        result.map_err(|error| handshake_error(name, &error))
+        result.map_err(|error| self.note_failed_handshake(name, &error))
+    }
+
+    /// Converts the error of a handshake with the server `name`. If its issuer is unknown, the next
+    /// handshake reads the certificates again, because the user may have updated them by then.
+    pub fn note_failed_handshake(&self, name: &str, error: &std::io::Error) -> NetError {
+        let error = handshake_error(name, error);
+        if let NetError::Certificate { reason: ServerCertificateError::UnknownIssuer, .. } = error {
+            *self.loaded.lock() = None;
+        }
+        error
     }
 }
 
@@ -187,7 +198,7 @@ pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, St
 }
 
 /// Converts the error of a TLS handshake with the server `name`.
-pub fn handshake_error(name: &str, error: &std::io::Error) -> NetError {
+fn handshake_error(name: &str, error: &std::io::Error) -> NetError {
     let to = name.to_owned();
     let reason = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
         Some(rustls::Error::InvalidCertificate(flaw)) => {

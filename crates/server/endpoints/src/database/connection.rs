@@ -8,8 +8,7 @@ use crate::database::{Database, schema};
 use crate::event::ServerEvent;
 use dynflare_net::error::os_error_text;
 use dynflare_net::http_server::tls::load_certified_key;
-use dynflare_net::tls::handshake_error;
-use dynflare_net::{BoxFuture, ByteStream, RequestEffect};
+use dynflare_net::{BoxFuture, ByteStream, Network, RequestEffect};
 use dynflare_server_settings::database_url::DatabaseTlsFiles;
 use std::io;
 use std::sync::Arc;
@@ -187,7 +186,8 @@ impl Database {
             Arc::make_mut(&mut tls).client_auth_cert_resolver =
                 Arc::new(SingleCertAndKey::from(pair));
         }
-        let tls = TlsHandshake { config: tls, server: String::new() };
+        let tls =
+            TlsHandshake { config: tls, network: self.network.clone(), server: String::new() };
         let (client, connection) = self.url.config.connect(tls).await?;
         // The client reports the end of the connection with its next statement.
         let mut task = JoinSet::new();
@@ -201,8 +201,10 @@ impl Database {
 }
 
 /// Our own TLS for the client library.
+#[derive(Clone)]
 struct TlsHandshake {
     config: Arc<ClientConfig>,
+    network: Network,
     /// The name in the certificate, which the library sets. Empty for a Unix socket, which does not
     /// use TLS.
     server: String,
@@ -222,7 +224,7 @@ impl MakeTlsConnect<Socket> for TlsHandshake {
     type Error = io::Error;
 
     fn make_tls_connect(&mut self, host: &str) -> io::Result<TlsHandshake> {
-        Ok(TlsHandshake { config: Arc::clone(&self.config), server: host.to_owned() })
+        Ok(TlsHandshake { server: host.to_owned(), ..self.clone() })
     }
 }
 
@@ -236,7 +238,8 @@ impl TlsConnect<Socket> for TlsHandshake {
             let server = ServerName::try_from(self.server.clone()).map_err(io::Error::other)?;
             let connector = tokio_rustls::TlsConnector::from(self.config);
             let stream = connector.connect(server, socket).await.map_err(|error| {
-                let fault = handshake_error(&self.server, &error).into_fault(RequestEffect::Read);
+                let error = self.network.trust_store().note_failed_handshake(&self.server, &error);
+                let fault = error.into_fault(RequestEffect::Read);
                 let hint = fault.hint.map(|hint| format!("; {hint}")).unwrap_or_default();
                 io::Error::other(fault.what + &hint)
             })?;

@@ -54,13 +54,9 @@ pub(super) fn rules(environment: &Environment) -> Vec<PathRule> {
             rules.push(PathRule { access, path, purpose: purpose.to_owned() });
         }
     };
-    let targets = LINKS.into_iter().filter_map(|link| link_target(Path::new(link)));
-    for path in READABLE
-        .into_iter()
-        .map(PathBuf::from)
-        .chain(targets)
-        .chain(tls::system_certificate_paths())
-    {
+    let links = LINKS.into_iter().map(PathBuf::from).chain(tls::system_certificate_paths());
+    let targets = links.filter_map(|link| link_target(&link));
+    for path in READABLE.into_iter().map(PathBuf::from).chain(targets) {
         allow(PathAccess::Read, &path, "system");
     }
     for name in VARIABLES {
@@ -84,12 +80,14 @@ pub(super) fn rules(environment: &Environment) -> Vec<PathRule> {
 }
 
 /// The directory of a link's target, such as `/run/systemd/resolve`, because the target is replaced
-/// when the network changes. Only the target itself if it is in a shared directory, such as `/run`,
-/// `/tmp` or a home directory.
+/// when the network changes or the certificates are updated. Only the target itself if it is in a
+/// shared directory, such as `/run`, `/tmp` or a home directory.
 fn link_target(link: &Path) -> Option<PathBuf> {
     let target = link.canonicalize().ok()?;
     let is_dedicated = |directory: &&Path| {
-        directory.parent() == Some(Path::new("/run")) || directory.starts_with("/run/systemd")
+        directory.parent() == Some(Path::new("/run"))
+            || directory.starts_with("/run/systemd")
+            || directory.ends_with("ca-certificates")
     };
     Some(target.parent().filter(is_dedicated).unwrap_or(&target).to_owned())
 }
