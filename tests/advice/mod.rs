@@ -2,6 +2,7 @@
 
 mod invalid_config;
 mod mistakes;
+mod outside_text;
 mod pasted_commands;
 mod removed_names;
 mod unlisted_names;

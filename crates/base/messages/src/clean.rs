@@ -34,7 +34,13 @@ impl Cleaner {
     }
 
     /// Cleans an external text and limits its length: masks secrets and returns one printable line.
+    /// Backquotes become apostrophes, because the output would complete a command between them as
+    /// if it were Dynflare's own advice.
     pub fn excerpt(&self, text: &str) -> String {
+        self.shortened(text).replace('`', "'")
+    }
+
+    fn shortened(&self, text: &str) -> String {
         let line = self.clean(text);
         match line.char_indices().nth(MAX_EXCERPT) {
             Some((end, _)) => format!("{}…", &line[..end]),
@@ -45,13 +51,18 @@ impl Cleaner {
     /// Like [`Self::excerpt`], for the reply of a server or a program. An HTML page is reduced to
     /// its title.
     pub fn reply(&self, text: &str) -> String {
+        self.reply_for_programs(text).replace('`', "'")
+    }
+
+    /// The same with the backquotes of the reply, for a field of JSON.
+    pub fn reply_for_programs(&self, text: &str) -> String {
         if !html::is_page(text) {
-            return self.excerpt(text);
+            return self.shortened(text);
         }
 
         // A secret with `<` or `>` would no longer be recognized in the title.
         let page = self.mask_secrets(text);
-        self.excerpt(html::title(&page).unwrap_or("an HTML page"))
+        self.shortened(html::title(&page).unwrap_or("an HTML page"))
     }
 
     /// Cleans a text without limiting its length, for values that must be complete and for messages

@@ -2,6 +2,7 @@
 
 use crate::clean::Cleaner;
 use crate::hint::Hint;
+use crate::shell::without_commands;
 use dynflare_core::fault::Fault;
 use dynflare_core::saved_state::RecordWarning;
 
@@ -49,5 +50,8 @@ pub fn fault_cause(fault: &Fault, cleaner: &Cleaner) -> String {
     let status = fault.status.as_ref().map(|status| cleaner.clean(status));
     let response = fault.said.as_ref().map(|response| format!("\"{}\"", cleaner.reply(response)));
     let details: Vec<String> = status.into_iter().chain(response).collect();
-    if details.is_empty() { cause } else { format!("{cause} ({})", details.join(" ")) }
+
+    // The description and the status can contain values from the reply, too.
+    let text = if details.is_empty() { cause } else { format!("{cause} ({})", details.join(" ")) };
+    without_commands(&text)
 }

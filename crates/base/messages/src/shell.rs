@@ -26,6 +26,20 @@ pub fn adapt_commands(message: &str) -> String {
     CommandReader::current().adapt(message)
 }
 
+/// Turns the backquotes around commands into apostrophes, for a text that has no advice but may
+/// quote a value from outside. Other backquotes, such as those around a key, stay.
+pub fn without_commands(text: &str) -> String {
+    let mut plain = text.to_owned();
+    for span in code_spans::code_spans(text) {
+        let mut pipeline = text[span.clone()].split(" | ");
+        if pipeline.any(|part| part.starts_with("dynflare ") || part.starts_with("sudo ")) {
+            plain.replace_range(span.start - 1..span.start, "'");
+            plain.replace_range(span.end..=span.end, "'");
+        }
+    }
+    plain
+}
+
 /// The command that changes the permissions of this file, in backquotes. Only its owner can do so
 /// without `sudo`.
 pub fn chmod_command(mode: &str, path: &Path) -> String {
@@ -67,6 +81,14 @@ pub fn quote_for_crontab(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_backquotes_around_commands_become_apostrophes() {
+        assert_eq!(
+            without_commands("`id` is `dynflare remove x`, not `a | sudo rm b`"),
+            "`id` is 'dynflare remove x', not 'a | sudo rm b'"
+        );
+    }
 
     #[cfg(unix)]
     #[test]

@@ -8,7 +8,7 @@ use dynflare_core::waits::Wait;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_messages::shell::quote;
+use dynflare_messages::shell::{quote, without_commands};
 use dynflare_net::is_unanswered_lookup;
 use dynflare_provider::credential_source::CredentialSource;
 use dynflare_provider::registry::{self, without_remark};
@@ -19,7 +19,7 @@ const RETRY: &str = "run `dynflare update --retry-stopped`";
 pub fn explain_fault(event: &RecordEvent, fault: &Fault, cleaner: &Cleaner) -> Explanation {
     let explanation = Explanation {
         cause: fault_cause(fault, cleaner),
-        short_cause: Some(fault.what.clone()),
+        short_cause: Some(without_commands(&fault.what)),
         hint: fault_hint(event, fault),
     };
     if !is_unanswered(fault) || event.was_held {

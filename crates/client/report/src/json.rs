@@ -180,7 +180,7 @@ pub fn fault(fault: &Fault, cleaner: &Cleaner) -> Value {
         "class": fault.class.as_str(),
         "what": cleaner.mask_secrets(&fault.what),
         "status": fault.status,
-        "said": fault.said.as_ref().map(|said| cleaner.reply(said)),
+        "said": fault.said.as_ref().map(|said| cleaner.reply_for_programs(said)),
         "hint": fault.hint,
         "retry_after_seconds": fault.retry_after.map(|wait| wait.as_secs()),
     })

@@ -5,6 +5,7 @@ use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, Un
 pub use dynflare_core::quantity::{format_duration, format_wait, pluralize};
 use dynflare_core::record::RecordAttributes;
 use dynflare_messages::clean::Cleaner;
+use dynflare_messages::shell::without_commands;
 use dynflare_net::suggest;
 use dynflare_provider::alias_hint;
 use itertools::Itertools;
@@ -77,7 +78,7 @@ pub fn change(change: &RecordChange, cleaner: &Cleaner) -> String {
 
 /// Joins values from external sources: `a`, `a and b`, `a, b and c`.
 pub fn values<T: AsRef<str>>(items: &[T], cleaner: &Cleaner) -> String {
-    join_and(&clean_all(items, cleaner))
+    without_commands(&join_and(&clean_all(items, cleaner)))
 }
 
 /// Cleans each of these values from external sources.
