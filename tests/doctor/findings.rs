@@ -311,6 +311,8 @@ async fn too_few_operators_are_an_error_and_just_enough_a_warning() {
     let record = "error: record: home.example.org A at cloudflare: cannot be updated, because the \
                   IPv4 address is unknown";
     assert_eq!(about(&ran, "record"), [record]);
+    assert!(!ran.stdout.contains("see `quorum`"), "{}", ran.stdout);
+    advises(&ran);
     assert!(about(&ran, "credential")[0].starts_with("ok:"), "{}", ran.stdout);
 }
 

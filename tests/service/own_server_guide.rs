@@ -166,6 +166,7 @@ fn following_the_guide_creates_a_server_whose_names_follow_the_home_address() {
         .find(|line| line.starts_with("https://"))
         .expect("the update URL of a FRITZ!Box");
     assert!(url.starts_with("https://dyn.example.org/"), "{url}");
+    assert!(events.contains("the FRITZ!Box shows an error although the update works"), "{events}");
     home.wait("the account is there", || {
         let text = home.router_updates((url, "nas", &password), "nas.dyn.example.org");
         (text == "good 203.0.113.5", text)

@@ -191,7 +191,10 @@ fn check_entry(head: Option<&EntryHead>, options: &EntryOptions) -> Result<(), E
         let value = from_form(value);
         // Other kinds of sources read files, run programs or contact servers.
         let is_safe = key != "source" || !value.contains(':') || value.starts_with("interface:");
-        if !BROWSER_OPTIONS.contains(&key) || !is_safe {
+        // An A record that is copied from an entry with `host_id` cannot keep its prefix length.
+        let is_allowed =
+            BROWSER_OPTIONS.contains(&key) || (key == "prefix_len" && value.is_empty());
+        if !is_allowed || !is_safe {
             return Err(refusal(&format!("set `{key}` with the command `set` instead")));
         }
     }

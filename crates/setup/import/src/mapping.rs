@@ -40,6 +40,11 @@ pub(crate) struct MappingRow {
 }
 
 impl MappingRow {
+    /// What users may not expect at the provider, such as its limits.
+    pub(crate) fn provider_note(&self) -> Option<&'static str> {
+        registry::find(self.provider)?.note
+    }
+
     /// The keys of the other program that it uses.
     fn foreign_keys(&self) -> impl Iterator<Item = &'static str> {
         self.credentials.iter().flat_map(|(_, template)| placeholders(template))
@@ -121,7 +126,7 @@ const SHUT_DOWN: &str = "the service has been shut down";
 const TWODNS: &str = "TwoDNS was shut down on 20 December 2024; move the name to another provider";
 const SITELUTIONS: &str = "Sitelutions accepts only API keys since 30 November 2025: replace the \
                            password with an API key";
-const HETZNER: &str = "the API of Hetzner's old DNS console has been shut down; use \
+pub(crate) const HETZNER: &str = "the API of Hetzner's old DNS console has been shut down; use \
                        `hetzner-cloud` with a token from the Cloud console";
 const NO_API: &str = "Dynflare does not support this provider; define it yourself with `type = \
                       \"http\"` or `type = \"get\"`";

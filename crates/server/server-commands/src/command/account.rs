@@ -301,6 +301,8 @@ fn router_examples(server: &str, name: &str, hosts: &[String], secret: &str) -> 
         "# FRITZ!Box: provider \"user-defined\", domain name {host}, user name {name}, the \
          password, and the update URL\n\
          https://{server}/nic/update?hostname=<domain>&myip=<ipaddr>,<ip6addr>{prefix}\n\
+         # If Cloudflare's proxy is on, the FRITZ!Box shows an error although the update works, \
+         because DNS returns Cloudflare's address.\n\
          \n\
          # UniFi: service \"custom\", hostname {host}, username {name}, the password, and the \
          server\n\

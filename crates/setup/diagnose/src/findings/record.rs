@@ -12,7 +12,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_messages::shell::quote;
-use dynflare_report::cause::{find_dead_line, guard_cause, left_over_reason};
+use dynflare_report::cause::{explain_outcome, find_dead_line, guard_cause, left_over_reason};
 use dynflare_report::dns_text::remark;
 use dynflare_report::event::{RecordEvent, RecordOutcome};
 use dynflare_report::fault_text::explain_fault;
@@ -178,8 +178,12 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
 
             let message = format!("cannot be updated, because the {family} address is unknown");
             let is_held = event.detections.iter().any(|report| report.is_held());
-            let hint = if is_held { "see `connection`" } else { "see `quorum`" };
-            finding(ProblemLevel::Error, message).hint(hint)
+            let hint = if is_held {
+                Some("see `connection`".into())
+            } else {
+                explain_outcome(event, cleaner).and_then(|explanation| explanation.hint)
+            };
+            finding(ProblemLevel::Error, message).optional_hint(hint)
         }
         RecordOutcome::Refused(refusal) => {
             finding(ProblemLevel::Error, refusal_cause(refusal, cleaner))

@@ -129,6 +129,7 @@ fn the_browser_cannot_name_files_or_programs() {
     let record = |options: &str| FileEdit::AddEntry(head("cf"), EntryOptions::parse(options));
     let refused = [
         record("source=command:id"),
+        options("a.org", "prefix_len=56"),
         record("source=file%3A/etc/shadow"),
         record("sourc%65=command:id"),
         options("a.org", "ttl=60&source=url:http://example.org"),
@@ -148,6 +149,7 @@ fn the_browser_cannot_name_files_or_programs() {
     }
     let accepted = [
         record("proxied=true&source=interface:eth0"),
+        options("a.org", "prefix_len="),
         account("a", "cloudflare", &[("token", "abc")]),
         notification("ntfy", "topic = \"abc\""),
     ];

@@ -5,7 +5,7 @@
 //! distributions, and configurations that users have published.
 
 use crate::mapping::{
-    FREEDNS, HETZNER, LOGIN, LOGIN_AND_NETWORK, LOGIN_AND_RECORD, LOGIN_AS_API_KEY_AND_SECRET,
+    FREEDNS, LOGIN, LOGIN_AND_NETWORK, LOGIN_AND_RECORD, LOGIN_AS_API_KEY_AND_SECRET,
     LOGIN_AS_TOKEN_AND_SECRET, LOGIN_WITH_ACCOUNT, LOGIN_WITH_API_KEY_AND_RECORD,
     LOGIN_WITH_CLIENT_KEY, LOGIN_WITH_TOKEN, MappingRow, NO_API, PASSWORD, PASSWORD_AS_API_KEY,
     PASSWORD_AS_KEY, PASSWORD_AS_SECRET, PASSWORD_AS_TOKEN, SHUT_DOWN, SITELUTIONS, TOKEN, TWODNS,
@@ -46,7 +46,11 @@ pub(super) const ROWS: &[MappingRow] = &[
     none("googledomains", SHUT_DOWN),
     row("henet", "he", PASSWORD_AS_KEY),
     row("he.net", "he", PASSWORD_AS_KEY),
-    none("hetzner", HETZNER),
+    noted(
+        row("hetzner", "hetzner-cloud", PASSWORD_AS_TOKEN),
+        "Dynflare uses Hetzner's Cloud API, as ddclient has since 4.0.1; tokens of the old DNS \
+         console no longer work, so replace such a token with one from the Cloud console",
+    ),
     row("infomaniak", "infomaniak-dyndns", LOGIN),
     row("inwx", "inwx-dyndns", LOGIN),
     row("ionos", "ionos", &[("api_key", "{apikey}")]),

@@ -312,6 +312,14 @@ fn account(
                 credentials,
             );
         }
+        "hetzner"
+            if settings
+                .peek("server")
+                .is_some_and(|server| url::host(&server) == "dns.hetzner.com") =>
+        {
+            draft.report_lost(protocol, mapping::HETZNER);
+            return None;
+        }
         "nsupdate" => add_nsupdate_credentials(draft, settings, credentials),
         word => {
             // With the login `token`, the password is an API token.

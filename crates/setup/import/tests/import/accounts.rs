@@ -1,6 +1,7 @@
 //! Accounts: each credential of the other program must be imported completely, and under the
 //! correct key.
 
+use crate::common::{one, problems};
 use dynflare_import::{
     ImportFile, ImportFindingKind, ImportOptions, ImportedConfig, SecretPlacement, import,
 };
@@ -203,4 +204,25 @@ fn ordinary_files_for_namecheap_have_no_problems() {
         );
         assert_eq!(found(&imported, ImportFindingKind::Lost), [""; 0], "{text}");
     }
+}
+
+#[test]
+fn hetzner_of_ddclient_is_the_cloud_api_unless_it_names_the_old_server() {
+    let text = "protocol=hetzner, zone=example.org, password=secret home.example.org\n";
+    let imported = one(text);
+    assert!(configuration(&imported).contains("\"hetzner-cloud:example.org:A:home\""));
+    assert!(imported.findings.iter().any(|finding| finding.reason.contains("no longer work")));
+
+    let old = one(&format!("server=dns.hetzner.com/api/v1, {text}"));
+    assert!(problems(&old).iter().any(|problem| problem.contains("has been shut down")));
+    assert!(!configuration(&old).contains("\"hetzner-cloud:"));
+}
+
+#[test]
+fn a_replaced_update_path_comes_with_the_limits_of_the_usual_request() {
+    let imported = one("custom a {\n username = a\n password = p\n hostname = a.example.org\n \
+         ddns-server = carol.selfhost.de\n ddns-path = \"/update?hostname=%h\"\n}\n");
+    let mut reasons = imported.findings.iter().map(|finding| &finding.reason);
+    let reason = reasons.find(|reason| reason.contains("instead of your path")).expect("a remark");
+    assert!(reason.contains("it updates all names of the DynDNS account"), "{reason}");
 }

@@ -158,9 +158,11 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     if response.status != 401 {
         return Some(refusal);
     }
+    // According to acme.sh, the reply is the same for a missing scope and for a very new token.
     Some(refusal.explained(
-        "GoDaddy rejected the credentials; its tokens expire after a year at most",
-        "create a new personal access token, and use it as `token`",
+        "GoDaddy rejected the token; it may lack a scope, be very new, or have expired",
+        "create a new personal access token with the scopes domains.domain:read and \
+         domains.dns:update, and wait a minute before you use it as `token`",
     ))
 }
 
