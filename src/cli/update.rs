@@ -143,7 +143,7 @@ pub(super) async fn run(
         }
 
         let evaluation = save(&mut outcome, &settings, &setup, &state, output);
-        let events = evaluation.events.iter().chain(&evaluation.dns_events);
+        let events = evaluation.events.iter().chain(&evaluation.remembered_events);
         outcome.recovered = events.filter(|event| event.details.is_recovered()).cloned().collect();
         notify(notifications, evaluation, problems.failures, &state);
 
@@ -348,7 +348,7 @@ fn save(
 
     // The state contains which changes are in the history, so the history is written first.
     let state_dir = settings.state_dir.value.as_deref();
-    let events = [evaluation.events.as_slice(), &evaluation.dns_events].concat();
+    let events = [evaluation.events.as_slice(), &evaluation.remembered_events].concat();
     let history_warning = state_dir.and_then(|folder| History::open(folder).extend(&events));
     drop(saved_state);
     let state_warning = state.finish_run(now);
@@ -379,9 +379,9 @@ fn notify(
     platform_failures: Vec<DaemonProblem>,
     state: &StateHandle,
 ) {
-    let SingleRunOutcome { mut events, dns_events, status, has_urgent_failure } = evaluation;
+    let SingleRunOutcome { mut events, remembered_events, status, has_urgent_failure } = evaluation;
     if state.is_usable() {
-        events.extend(dns_events);
+        events.extend(remembered_events);
     }
     notifications.notify(&events);
 

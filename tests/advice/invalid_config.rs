@@ -1,9 +1,9 @@
 //! `status` without a daemon, if the configuration cannot be loaded.
 
-use crate::advice::user::{Files, HOME, User, assert_has, assert_lacks};
+use crate::advice::user::{Files, HOME, User, assert_has, assert_lacks, write_private};
 use crate::support::lab::TOKEN;
 use serde_json::Value;
-use std::fs::File;
+use std::fs::{self, File};
 use std::time::{Duration, SystemTime};
 
 #[tokio::test]
@@ -54,4 +54,32 @@ async fn a_file_that_cannot_be_opened_and_the_own_variables_are_no_error() {
         let (screen, _) = user.type_in(line).await;
         assert!(screen.starts_with("up to date: 1 name"), "{screen}");
     }
+}
+
+#[tokio::test]
+async fn a_missing_token_file_is_reported_without_reading_any_secret() {
+    let Some(user) = User::new(Files::Default, &[HOME]).await else { return };
+    let key = user.file().with_file_name("my-key.txt");
+    write_private(&key, TOKEN);
+    user.edit(TOKEN, "file:my-key.txt");
+    assert_eq!(user.run("update").await.1, 0);
+    assert!(user.read("status").await.starts_with("up to date"));
+
+    fs::remove_file(&key).expect("an own file");
+    let (screen, code) = user.run("status").await;
+    assert!(screen.starts_with("error: the file of a secret is missing"), "{screen}");
+    assert_has(&screen, "my-key.txt");
+    assert_lacks(&screen, "up to date");
+    assert_eq!(code, 0);
+
+    // Only the job has these secrets, and `status` starts no program.
+    let trace = user.path("started");
+    let program = format!("cmd:touch {}", trace.display());
+    let mut current = "file:my-key.txt";
+    for reference in ["env:OF_CRON", "credential:token", &program] {
+        user.edit(current, reference);
+        current = reference;
+        assert_lacks(&user.read("status").await, "is missing");
+    }
+    assert!(!trace.exists());
 }

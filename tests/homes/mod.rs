@@ -11,6 +11,7 @@ mod aliases;
 mod bad_days;
 mod clock;
 mod home;
+mod lost_ipv6;
 mod month;
 mod name_servers;
 mod network;

@@ -5,6 +5,7 @@ use dynflare_testkit::compose;
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::requirements::installed;
 use std::fs;
+use std::process::Command;
 
 fn file(path: &str) -> String {
     fs::read_to_string(root().join("etc").join(path)).expect("the file is part of the repository")
@@ -357,4 +358,25 @@ fn the_compose_file_is_valid_and_the_linter_detects_a_mistake() {
         .expect("the file can be written");
     let complaints = compose::judge(&slip).expect("the linter is installed");
     assert!(complaints.contains("'readonly' was unexpected"), "{complaints}");
+}
+
+#[test]
+fn names_the_proxy_of_the_shell_without_its_value_unless_the_file_has_one() {
+    let folder = Folder::new();
+    let warnings = |kind: &str, settings: &str| {
+        let file = folder.file("dynflare.toml", &format!("version = 1\n{settings}"));
+        let mut program = Command::new(env!("CARGO_BIN_EXE_dynflare"));
+        program.args(["generate", kind, "--program", "/usr/bin/dynflare", "--config"]).arg(file);
+        program.env_clear().env("HTTPS_PROXY", "http://ada:hunter2@192.0.2.1:3128");
+        text(&program.output().expect("the program was built").stderr)
+    };
+
+    for kind in ["cron", "systemd"] {
+        let shown = warnings(kind, "");
+        assert!(shown.contains("does not get $HTTPS_PROXY from your shell"), "{shown}");
+        assert!(shown.contains("set `proxy`") && !shown.contains("hunter2"), "{shown}");
+
+        let shown = warnings(kind, "proxy = \"http://192.0.2.1:3128\"");
+        assert!(!shown.contains("HTTPS_PROXY"), "{shown}");
+    }
 }

@@ -398,6 +398,28 @@ async fn a_target_receives_only_the_selected_kinds_of_events() {
     assert!(requests.try_recv().is_err());
 }
 
+#[tokio::test]
+async fn a_target_can_select_the_changes_of_one_family() {
+    use dynflare_messages::event_kind::HistoryEventKind::{ChangedIpv4, ChangedIpv6};
+
+    for (kind, wanted) in [(ChangedIpv4, "A"), (ChangedIpv6, "AAAA")] {
+        let (server, mut requests) = recorder().await;
+        let mut settings = of("webhook").with_value("webhook_url", secret(server.base()));
+        settings.event_kinds = vec![kind];
+        let (notifier, _outcomes) =
+            Notifier::start(&target(settings), &network(), Cleaner::default());
+
+        let mut ipv6 = changed();
+        ipv6.record.as_mut().expect("it has a record").rtype = "AAAA".into();
+        notifier.notify(&[failing(), changed(), ipv6]);
+        assert!(notifier.finish().await.is_empty());
+
+        let sent = requests.try_recv().expect("a request").json();
+        assert_eq!([&sent["kind"], &sent["record"]["type"]], ["changed", wanted], "{sent}");
+        assert!(requests.try_recv().is_err());
+    }
+}
+
 /// The number of requests for four records that fail for the same cause.
 async fn requests_for_four(settings: impl FnOnce(&str) -> NotificationSettings) -> usize {
     let (server, mut requests) = recorder().await;

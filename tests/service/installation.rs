@@ -328,3 +328,17 @@ async fn two_first_installations_at_once_can_be_purged() {
     succeed(&machine, &format!("{install} & {install}; wait; dynflare service uninstall --purge"));
     assert_eq!(succeed(&machine, "find /etc -name '*dynflare*'"), "");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_installation_names_a_proxy_that_the_service_will_lack() {
+    let Some(world) = World::new() else { return };
+    let Some(machine) = MachineBuilder::new() else { return };
+    let config = World::config(&["home"], "").replace("credential:cloudflare-token", World::TOKEN);
+    machine.write("etc/dynflare/dynflare.toml", &config);
+    let Some(machine) = world.start(machine) else { return };
+
+    let line = format!("HTTPS_PROXY=http://ada:hunter2@192.0.2.1:3128 {PROGRAM} service install");
+    let (_, shown) = shell(&machine, &line);
+    assert!(shown.contains("does not get $HTTPS_PROXY from your shell"), "{shown}");
+    assert!(shown.contains("set `proxy`") && !shown.contains("hunter2"), "{shown}");
+}

@@ -3,7 +3,7 @@
 use crate::page::tasks::{log_in, start_with_password, wait_until};
 use crate::support::lab::{TOKEN, program};
 use crate::tasks::everyday::{ADDRESS, Home, NEW_TOKEN, ORG_TOKEN};
-use crate::tasks::init::{of_world, world};
+use crate::tasks::init::{of_world, talk, world};
 use crate::tasks::safe_changes::assert_says;
 use dynflare_testkit::cloudflare::{
     FakePermissions, FakeRecord, FakeZone, RequestFilter, ScriptedFailure,
@@ -433,4 +433,47 @@ async fn set_does_not_call_separate_entries_one_with_both_types() {
     let ran = home.type_in("set router.example.com type=A+AAAA").await.exits(0);
     assert_says(&ran, "router.example.com has separate entries for A and AAAA, so it needs both");
     assert_eq!(home.read("dynflare.toml"), before);
+}
+
+#[tokio::test]
+async fn both_types_join_separate_entries_with_the_same_options() {
+    for command in ["set home.example.org type=A+AAAA", "add home.example.org --type A+AAAA"] {
+        let home = Home::new().await;
+        let entry = |types| format!("\"cloudflare:example.org:{types}:home?ttl=120\",");
+        home.edit("\"home.example.org\",", &format!("{}\n{}", entry("AAAA"), entry("A")));
+
+        home.type_in(&format!("{command} --yes")).await.exits(0);
+        let text = home.read("dynflare.toml");
+        assert!(text.contains(&format!("{} # my router", entry("A+AAAA"))), "{text}");
+        assert_eq!(text.matches(":home").count(), 1, "{text}");
+        home.type_in("update").await.exits(0);
+    }
+}
+
+#[tokio::test]
+async fn add_asks_before_it_gives_up_a_record_at_a_write_only_provider() {
+    let (home, _server) = home_with_noip().await;
+    home.edit("noip:auto:A:", "noip:auto:A+AAAA:");
+    let before = home.read("dynflare.toml");
+    let add = ["add", ROUTER, "--type", "AAAA", "source=fd00::7"];
+
+    let steps = [("This stops the updates of a record. Continue? [y/N]: ", "")];
+    let Some((shown, code, _)) = talk("dumb", &home.words(&add), &steps).await else { return };
+    assert!(shown.contains("router.example.com A is no longer updated"), "{shown}");
+    assert_eq!((code, home.read("dynflare.toml")), (1, before), "{shown}");
+
+    // A script only gets the warning.
+    assert_says(&home.run(&add).await.exits(0), "warning: router.example.com A is no longer");
+}
+
+#[tokio::test]
+async fn a_write_only_provider_gets_no_command_that_would_delete_nothing() {
+    let (home, _server) = home_with_noip().await;
+    home.edit("noip:auto:A:router.example.com", "noip:auto:A+AAAA:router.example.com?source=lan");
+    let file = home.lab.folder.file("lan", "192.168.1.3\nfd00::7");
+    home.append(&format!("[sources.lan]\nspec = \"file:{}\"\n", file.display()));
+    home.type_in("update").await.exits(0);
+
+    let ran = home.type_in("set router.example.com source=192.168.1.4 --yes").await.exits(0);
+    assert_says(&ran, "so the old one stays; delete it at the provider");
 }

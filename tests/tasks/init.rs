@@ -699,3 +699,27 @@ async fn writes_the_file_that_the_variable_names() {
     let shown = format!("{:?}", program(words, variables).await.exits(0));
     assert!(shown.contains("dynflare.toml") && !shown.contains("ddclient.conf"), "{shown}");
 }
+
+#[tokio::test]
+async fn names_the_proxy_that_later_runs_will_lack() {
+    let lab = world().await;
+    let variables =
+        [("CLOUDFLARE_API_TOKEN", TOKEN), ("HTTPS_PROXY", "http://ada:hunter2@[::1]:9")];
+
+    let ran = init(&lab, &ALL, &variables).await.exits(0);
+    assert!(ran.stderr.contains("does not get $HTTPS_PROXY from your shell"), "{ran:?}");
+    assert!(!format!("{ran:?}").contains("hunter2"), "{ran:?}");
+}
+
+#[tokio::test]
+async fn a_name_that_is_set_up_again_is_not_said_to_be_lost() {
+    let lab = world().await;
+    let file = lab.folder.path().join("new/dynflare.toml");
+    fs::create_dir_all(file.parent().expect("a folder")).expect("a folder");
+    let text = "version = 1\nrecords = [\"nas.example.org\", \"old.example.org\"]\n";
+    fs::write(&file, text).expect("a file");
+
+    let steps = [("Overwrite it? [y/N]: ", "")];
+    let Some((shown, ..)) = conversation(&lab, &steps, &["nas.example.org"]).await else { return };
+    assert!(shown.contains("no longer updates old.example.org. To add"), "{shown}");
+}

@@ -29,6 +29,7 @@ use alloc::vec::Vec;
 mod details;
 mod dns;
 mod other_addresses;
+mod outdated;
 mod push;
 mod refusals;
 mod release;
@@ -40,6 +41,7 @@ use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
 #[doc(hidden)]
 pub use other_addresses::{KeptRecord, RecordJob, SeenAddresses};
+use outdated::OutdatedWarning;
 pub use push::{LastPush, MAX_REPEATS, MIN_REPEAT_INTERVAL, PushCertainty, PushRepeats};
 pub use refusals::{FailedUpdate, FailureSubject, RecordRefusal, ReportedWait};
 #[doc(hidden)]
@@ -208,6 +210,11 @@ pub struct SavedState {
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
     jobs: BTreeMap<AccountRrSetKey, RecordJob>,
+    #[cfg_attr(
+        feature = "serde",
+        serde(with = "rows", default, skip_serializing_if = "is_default")
+    )]
+    outdated: BTreeMap<AccountRrSetKey, OutdatedWarning>,
 }
 
 impl SavedState {
@@ -490,6 +497,7 @@ impl SavedState {
         self.unmanaged.retain(|key, _| is_kept(key));
         self.other_addresses.retain(|key, _| is_kept(key));
         self.jobs.retain(|key, _| is_kept(key));
+        self.outdated.retain(|key, _| is_kept(key));
     }
 
     /// Removes the state of a record set.
@@ -525,6 +533,7 @@ impl SavedState {
             && self.kept == other.kept
             && self.dropped == other.dropped
             && self.jobs == other.jobs
+            && self.outdated == other.outdated
             && self.troubles.has_same_notifications(&other.troubles)
     }
 
@@ -546,6 +555,7 @@ impl SavedState {
         (self.details, self.unmanaged, self.refusals) = (details, unmanaged, refusals);
         self.kept = shared.kept;
         self.dropped = shared.dropped;
+        self.outdated = shared.outdated;
     }
 
     /// All entries in order, for saving.
@@ -565,6 +575,7 @@ impl SavedState {
         apply_changes(&mut self.stops.0, &before.stops.0, &after.stops.0);
         apply_changes(&mut self.refusals, &before.refusals, &after.refusals);
         apply_changes(&mut self.troubles.0, &before.troubles.0, &after.troubles.0);
+        apply_changes(&mut self.outdated, &before.outdated, &after.outdated);
     }
 
     /// The entry of a record set, which is created if it is missing.

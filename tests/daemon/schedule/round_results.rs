@@ -96,6 +96,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         },
         service: None,
         overridden_entry: None,
+        joinable: None,
         had_unclear_write: false,
         is_superseded: false,
         is_suspended: false,

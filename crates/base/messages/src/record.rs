@@ -31,3 +31,13 @@ impl From<&AccountRrSetKey> for RecordIdentity {
         Self { account: account.clone(), name: key.name.to_string(), rtype: key.rtype.to_string() }
     }
 }
+
+/// How many names of a configuration have separate entries for A and AAAA that could be one. Their
+/// records only share a message if its hint names none of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum JoinableNames {
+    /// Only this name.
+    One,
+    /// This name and others.
+    Several,
+}

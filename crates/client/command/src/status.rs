@@ -223,21 +223,27 @@ pub async fn run(
         None => (LastRun::default(), reason),
     };
 
-    let mut is_invalid = false;
-    match (config::config_path(environment, config_arguments), &last_run.job_file) {
-        _ if has_hidden_daemon => {}
+    let missing_secret =
+        |file: &Path| config_problem::find_missing_secret(file, environment, config_arguments);
+    let problem = match (config::config_path(environment, config_arguments), &last_run.job_file) {
+        _ if has_hidden_daemon => None,
         // The runs do not read this file.
         (Some(file), Some(of_job))
-            if of_job.exists() && file.canonicalize().ok() != of_job.canonicalize().ok() => {}
-        (Some(file), _) => {
-            if let Some(problem) = config_problem::find(&file, &errors, last_run.at) {
-                is_invalid = problem.is_failure;
-                last_run.problems.insert(0, problem);
-            }
+            if of_job.exists() && file.canonicalize().ok() != of_job.canonicalize().ok() =>
+        {
+            None
         }
-        (None, Some(file)) => reader_files::use_config(file, environment),
-        (None, None) => {}
-    }
+        (Some(file), _) => {
+            config_problem::find(&file, &errors, last_run.at).or_else(|| missing_secret(&file))
+        }
+        (None, Some(file)) => {
+            reader_files::use_config(file, environment);
+            missing_secret(file)
+        }
+        (None, None) => None,
+    };
+    let is_invalid = problem.as_ref().is_some_and(|problem| problem.is_failure);
+    last_run.problems.splice(..0, problem);
 
     let check_names = || {
         if arguments.names.is_empty() {

@@ -24,6 +24,8 @@ pub struct Environment {
     pub(super) started_programs: Arc<Mutex<BTreeSet<String>>>,
     /// The secrets that root has read before it became the service's user, by their references.
     pub(super) secrets_of_root: Option<BTreeMap<String, Result<Secret, Diagnostic>>>,
+    /// If this is set, no secret is read. It collects the errors about files that do not exist.
+    pub(super) missing_secret_files: Option<Arc<Mutex<Vec<Diagnostic>>>>,
     /// What reads the formats of other programs, if this build can.
     pub(super) converters: Option<Converters>,
 }

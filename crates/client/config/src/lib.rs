@@ -105,8 +105,8 @@ pub use inherited::{InheritedSocket, inherited};
 pub use installation::{Installation, InstallationKind, is_root};
 pub use key::ConfigKey;
 pub use load::{
-    MIN_PASSWORD_LENGTH, SecretsToRead, chosen_config_path, config_path, file_errors, load,
-    load_text, page_password, service_notice, state_dir,
+    MIN_PASSWORD_LENGTH, SecretsToRead, chosen_config_path, config_path, connection_variables,
+    file_errors, load, load_text, missing_secret_files, page_password, service_notice, state_dir,
 };
 pub use numbered_names::unused_name;
 pub use options::{AUTOMATIC_TTL, OPTIONS};

@@ -8,12 +8,15 @@ use crate::installation::Installation;
 use crate::layers::Layers;
 use crate::origin::{ConfigInput, Setting};
 use crate::paths::{self, NamedFile};
+use crate::proxies;
 use crate::reader::{ConfigReader, SecretAccess};
 use crate::settings::Settings;
 use crate::{file, pasted, variables};
 use dynflare_messages::shell::quote_path;
 use dynflare_net::secret::Secret;
+use dynflare_net::tls::system_certificate_paths;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 mod all_settings;
 mod configured_names;
@@ -41,6 +44,49 @@ pub fn load(
     let (settings, notes) = load_layers(layers, environment, arguments, secrets)?;
     let default_paths = file::default_config_paths(environment);
     Ok((Settings { config_file, default_paths, ..settings }, notes))
+}
+
+/// The errors about those of these secrets whose files do not exist. No secret is read, and no
+/// program is started.
+pub fn missing_secret_files(
+    environment: &Environment,
+    arguments: &ConfigArguments,
+    secrets: SecretsToRead,
+) -> Vec<Diagnostic> {
+    let errors = Arc::default();
+    let missing_secret_files = Some(Arc::clone(&errors));
+
+    // Other errors can come from the placeholders that replace the secrets.
+    load(&Environment { missing_secret_files, ..environment.clone() }, arguments, secrets).ok();
+    std::mem::take(&mut errors.lock())
+}
+
+/// The variables of this shell that decide how Dynflare connects, and that a service or a cron job
+/// will lack. Each has the key of the setting that replaces it, which the file does not have.
+pub fn connection_variables(
+    environment: &Environment,
+    arguments: &ConfigArguments,
+) -> Vec<(&'static str, &'static str)> {
+    let layers = read_file(environment, arguments);
+    let mut variables = Vec::new();
+
+    if layers.location("proxy").is_none() {
+        let names = proxies::variables().filter(|name| environment.setting(name).is_some());
+        variables.extend(names.map(|name| (name, "proxy")));
+    }
+
+    // Some distributions set this variable to their usual certificates.
+    let real_path = |path: &Path| path.canonicalize().ok();
+    let is_of_system = |file: &str| {
+        let file = real_path(Path::new(file));
+        system_certificate_paths().iter().any(|path| real_path(path) == file)
+    };
+    if layers.location("ca_file").is_none()
+        && environment.setting("SSL_CERT_FILE").is_some_and(|file| !is_of_system(file))
+    {
+        variables.push(("SSL_CERT_FILE", "ca_file"));
+    }
+    variables
 }
 
 /// The path of the configuration file that is in effect, if there is one.

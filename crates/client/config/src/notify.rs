@@ -133,7 +133,7 @@ fn check_key_combinations(
 
 /// The kinds of events that a target receives.
 fn parse_events(value: &LocatedValue) -> Result<Vec<NewsKind>, Diagnostic> {
-    let words = NewsKind::ALL.map(|kind| (kind.as_str(), kind));
+    let words = NewsKind::SELECTABLE.map(|kind| (kind.as_str(), kind));
     let items = value.items()?;
     if items.is_empty() {
         return Err(value.error("the list is empty, so no notifications would be sent"));

@@ -12,6 +12,7 @@ use dynflare_net::ProxyRules;
 use dynflare_net::proxy::Proxy;
 use dynflare_net::proxy::rules::ProxyExceptions;
 use dynflare_net::secret::Secret;
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -20,6 +21,11 @@ const HTTPS_VARIABLES: [&str; 4] = ["$HTTPS_PROXY", "$https_proxy", "$ALL_PROXY"
 
 /// The same for `http://` URLs.
 const HTTP_VARIABLES: [&str; 4] = ["$HTTP_PROXY", "$http_proxy", "$ALL_PROXY", "$all_proxy"];
+
+/// The names of all variables with a proxy.
+pub(super) fn variables() -> impl Iterator<Item = &'static str> {
+    HTTPS_VARIABLES.into_iter().chain(HTTP_VARIABLES).map(|shown| &shown[1..]).unique()
+}
 
 /// The proxies of the configuration.
 #[derive(Clone, Debug)]

@@ -14,7 +14,7 @@ use hyper::header::{HeaderName, HeaderValue};
 use std::fmt::Display;
 
 /// Replaces a secret that is not read. It is never sent.
-const PLACEHOLDER: &str = "00000000000000000000000000000000";
+pub(super) const PLACEHOLDER: &str = "00000000000000000000000000000000";
 
 /// Whether the secrets in a part of the configuration are read. That depends on the command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -19,9 +19,11 @@ use dynflare_core::record_notation::{NotationField, RecordNotation, is_full_name
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use dynflare_core::uplink::UplinkSelection;
+use dynflare_messages::record::JoinableNames;
 use dynflare_messages::record::RecordIdentity;
 use dynflare_source::Source;
 use itertools::Itertools;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -63,6 +65,8 @@ pub struct RecordSettings {
     /// Whether the public name servers are asked for the record: its option `confirm`, or else the
     /// setting.
     pub is_compared_with_dns: bool,
+    /// Set if it is an AAAA entry that `set NAME type=A+AAAA` would join with an A entry.
+    pub joinable: Option<JoinableNames>,
     /// Whether it stands for all names in a domain of `[discovery]`. The user has not written its
     /// own name, so messages must not contain that.
     pub(super) is_example: bool,
@@ -155,6 +159,27 @@ impl RecordSettings {
             && self.has_same_effect(other)
     }
 
+    /// Whether this A entry and an AAAA entry of the same name can become one `A+AAAA` entry with
+    /// the options of the second.
+    pub fn can_join(&self, ipv6: &Self) -> bool {
+        let owner = &OwnerMark::unnamed();
+        let template = |record: &Self| {
+            record.options.to_template(self.key().clone(), owner, &record.location).ok()
+        };
+        let as_ipv4 = |record: &Self| Some(Self { template: template(record)?, ..record.clone() });
+        let Some((own, other)) = as_ipv4(self).zip(as_ipv4(ipv6)) else { return false };
+
+        let is_separate = |record: &Self| record.family_requirement == FamilyRequirement::Required;
+        let has_other_zone = self.zone.is_some() && ipv6.zone.is_some() && self.zone != ipv6.zone;
+        [self.key().rtype, ipv6.key().rtype] == ADDRESS_TYPES
+            && is_separate(self)
+            && is_separate(ipv6)
+            && (&self.account, self.name(), &self.zone_id)
+                == (&ipv6.account, ipv6.name(), &ipv6.zone_id)
+            && !has_other_zone
+            && own.has_same_effect(&other)
+    }
+
     /// Whether both do the same to a record in DNS.
     pub(super) fn has_same_effect(&self, other: &Self) -> bool {
         let policies = |Self { options, .. }: &Self| {
@@ -190,6 +215,28 @@ const FORMAT_HINT: &str = "write PROVIDER:ZONE:TYPE:NAME, such as `cloudflare:ex
 
 /// The shortest form of a record, for hints.
 const NAME_HINT: &str = "write the complete name, such as `home.example.org`";
+
+/// Marks the AAAA entries in the file that can be joined with the A entry of their name.
+pub(super) fn note_joinable(records: &mut [RecordSettings]) {
+    let is_in_file = |record: &&RecordSettings| record.location.file().is_some();
+    let ipv4 =
+        records.iter().filter(is_in_file).filter(|record| record.key().rtype == RecordType::A);
+    let ipv4: BTreeMap<_, _> =
+        ipv4.map(|record| ((&record.account, record.name()), record)).collect();
+
+    let is_joinable = |record: &RecordSettings| {
+        record.key().rtype == RecordType::Aaaa
+            && record.family_requirement == FamilyRequirement::Required
+            && ipv4.get(&(&record.account, record.name())).is_some_and(|ipv4| ipv4.can_join(record))
+    };
+    let positions: Vec<usize> =
+        (0..records.len()).filter(|at| is_joinable(&records[*at])).collect();
+
+    let names = if positions.len() == 1 { JoinableNames::One } else { JoinableNames::Several };
+    for position in positions {
+        records[position].joinable = Some(names);
+    }
+}
 
 /// The types of address records. A record that is only a name has both.
 pub(super) const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];
@@ -236,6 +283,7 @@ pub(super) fn parse_record_settings(
                 definition: RecordDefinition::Configured,
                 is_paused: options.paused == Some(true),
                 is_compared_with_dns: true,
+                joinable: None,
                 uplink_selection: options.uplink_selection.clone(),
                 source: None,
                 account: notation.account.map_or("", |account| account.text).to_owned(),

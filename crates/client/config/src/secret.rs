@@ -11,6 +11,7 @@ use crate::environment::Environment;
 use crate::installation::{Installation, is_root};
 use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
 use crate::pasted;
+use crate::reader::PLACEHOLDER;
 use crate::relative_path::{beside_config, expand_home, relative_path_notice};
 use crate::secret_detection::is_secret_instead_of_path;
 use crate::value::{ConfigValue, LocatedValue};
@@ -265,6 +266,11 @@ impl SecretReference {
             return Err(self.error(&format!("nothing follows `{kind}:`")));
         }
 
+        if let Some(errors) = &environment.missing_secret_files {
+            errors.lock().extend(self.missing_file_error(environment));
+            return Ok(Secret::new(PLACEHOLDER));
+        }
+
         if self.location.file().is_none()
             && let Some(secrets) = &environment.secrets_of_root
             && let Some(secret) = secrets.get(&format!("{kind}:{target}"))
@@ -280,6 +286,22 @@ impl SecretReference {
         };
         let path = passed_credential(&path, environment).unwrap_or(path);
         self.read_file(&path, environment, notes)
+    }
+
+    /// The error if the configuration file refers to a file that certainly does not exist.
+    fn missing_file_error(&self, environment: &Environment) -> Option<Diagnostic> {
+        let Some(("file", target)) = self.target() else { return None };
+        // With `sudo`, the home directory is not that of the user's cron job.
+        let has_other_home = target.starts_with('~') && environment.get("SUDO_USER").is_some();
+        if self.location.file().is_none() || has_other_home {
+            return None;
+        }
+
+        let path = self.resolve(target, environment);
+        if path.try_exists().unwrap_or(true) {
+            return None;
+        }
+        self.read_file(&path, environment, &mut Vec::new()).err()
     }
 
     fn read_variable(&self, target: &str, environment: &Environment) -> Result<Secret, Diagnostic> {

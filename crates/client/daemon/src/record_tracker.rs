@@ -6,8 +6,9 @@
 //! again.
 
 mod dns;
+mod outdated;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use crate::translate;
 use dynflare_config::RecordSettings;

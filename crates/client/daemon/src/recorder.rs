@@ -44,6 +44,8 @@ pub(super) struct RecordNews {
     pub(super) warnings: Vec<HistoryEvent>,
     /// The start or the end of a difference in DNS.
     pub(super) dns: Option<HistoryEvent>,
+    /// The warning that the record has become outdated. The log says that in its own words.
+    pub(super) outdated: Option<HistoryEvent>,
 }
 
 /// What the rounds of this process have shown.
@@ -168,7 +170,8 @@ impl Recorder {
         let changes = history::unreported_changes(event, state, now, cleaner);
         let warnings = tracker.note_details(event, state, now, cleaner);
         let dns = tracker.note_dns(event, state, now, cleaner);
-        RecordNews { is_new, changes, warnings, dns }
+        let outdated = tracker.note_outdated(event, state, now, cleaner);
+        RecordNews { is_new, changes, warnings, dns, outdated }
     }
 
     /// The events for the incidents that start or end according to these actions of the scheduler.

@@ -550,13 +550,9 @@ impl Daemon {
                 &self.cleaner,
             );
             let had_result = self.recorder.records[record].status.state != RecordState::New;
-            let RecordNews { is_new, changes, mut warnings, dns } = self.recorder.note_result(
-                record,
-                &event,
-                &mut self.state.lock(),
-                now,
-                &self.cleaner,
-            );
+            let RecordNews { is_new, changes, mut warnings, dns, outdated } = self
+                .recorder
+                .note_result(record, &event, &mut self.state.lock(), now, &self.cleaner);
             warnings.extend(dns);
             if !changes.is_empty()
                 && self.setup.records[record].is_compared_with_dns
@@ -573,6 +569,7 @@ impl Daemon {
                 self.unreported.extend(changes.iter().cloned().map(log_event));
             }
             news.extend(changes.into_iter().chain(warnings.iter().cloned()));
+            news.extend(outdated);
             // The replica that makes a pending change logs it.
             if outcome != AttemptOutcome::LeftToWriter {
                 let log_event = if is_new { LogEvent::Record } else { LogEvent::RepeatedProblem };

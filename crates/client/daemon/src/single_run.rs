@@ -19,8 +19,9 @@ use std::sync::Arc;
 pub struct SingleRunOutcome {
     /// The events for notifications: changes, and the start and end of incidents.
     pub events: Vec<HistoryEvent>,
-    /// Those about differences in DNS. Without a saved state, every run would send them again.
-    pub dns_events: Vec<HistoryEvent>,
+    /// Those about differences in DNS and outdated records. Without a saved state, every run would
+    /// send them again.
+    pub remembered_events: Vec<HistoryEvent>,
     /// The status after the run.
     pub status: Arc<DaemonStatus>,
     /// Whether a monitor must learn of a failure now, even if the next run has the state of this
@@ -45,7 +46,7 @@ pub fn evaluate_single_run(
     recorder.scheduler.handle_event(now, DaemonEvent::Tick);
     let mut report = RoundReport::default();
     let mut events = Vec::new();
-    let mut dns_events = Vec::new();
+    let mut remembered_events = Vec::new();
     for (record, event) in records.iter().enumerate() {
         if let Some(wait) = event.wait.filter(|_| event.was_held) {
             recorder.scheduler.note_wait(record, WaitOutcome::Held(wait));
@@ -55,7 +56,7 @@ pub fn evaluate_single_run(
         address_notes::saving::note_event(state, event, configured, settings, cleaner);
         let news = recorder.note_result(record, event, state, now.wall, cleaner);
         events.extend(news.changes.into_iter().chain(news.warnings));
-        dns_events.extend(news.dns);
+        remembered_events.extend(news.dns.into_iter().chain(news.outdated));
     }
     let actions = recorder.scheduler.handle_event(now, DaemonEvent::RoundEnded(report));
     events.extend(recorder.incident_events(&actions, now));
@@ -65,7 +66,7 @@ pub fn evaluate_single_run(
     let mut failures =
         records.iter().zip(&status.records).filter(|(_, status)| status.condition().is_failure());
     let has_urgent_failure = failures.any(|(event, _)| !can_wait(event, state));
-    SingleRunOutcome { events, dns_events, status, has_urgent_failure }
+    SingleRunOutcome { events, remembered_events, status, has_urgent_failure }
 }
 
 /// Whether a failure may end before it does harm: it is temporary and not notified yet, and the
@@ -75,3 +76,6 @@ fn can_wait(event: &RecordEvent, state: &SavedState) -> bool {
 
     is_harmless_failure(event, state) && !is_notified && event.dns_error().is_none()
 }
+
+#[cfg(test)]
+mod tests;

@@ -194,7 +194,7 @@ impl Notifier {
         let for_programs = OnceCell::new();
         let for_people = self.recent_changes.lock().news(events);
         for Entry { name, settings, queue, .. } in targets {
-            let wants_event = |event: &&HistoryEvent| settings.wants(event.details.kind());
+            let wants_event = |event: &&HistoryEvent| is_wanted(event, settings);
             if settings.receives_single_records() {
                 let messages = for_programs.get_or_init(|| {
                     let message = |event| Arc::new(NotificationMessage::of(event, &self.cleaner));
@@ -289,6 +289,13 @@ impl Notifier {
         // The remaining jobs are not delivered, because the process has to end.
         let _ = tokio::time::timeout(limit, tasks).await;
     }
+}
+
+/// Whether a target receives an event.
+fn is_wanted(event: &HistoryEvent, target: &NotificationSettings) -> bool {
+    let kind = event.details.kind();
+    let narrower = event.record.as_ref().and_then(|record| kind.for_type(&record.rtype));
+    target.wants(kind) || narrower.is_some_and(|kind| target.wants(kind))
 }
 
 /// Opens the channel to a target. `network` has the current settings for its requests.

@@ -94,7 +94,10 @@ impl NotificationMessage {
                 (Some("run `dynflare check` to see the errors"), true)
             }
         };
-        let hint = hint.map(adapt_commands);
+        let mut hint = hint.map(adapt_commands);
+        if let Some(hint) = hint.as_mut().filter(|_| has_hints_for_each_name(&events)) {
+            hint.push_str("; do the same for the other names");
+        }
         let (at, kind) = (first.at, first.details.kind().as_str());
         Self { id: random_id(), at, kind, title, text, hint, is_urgent, events }
     }
@@ -188,6 +191,15 @@ fn cause_key(event: &HistoryEvent) -> (HistoryEventKind, String) {
         details => details.cause().unwrap_or_default(),
     };
     (event.details.kind(), cause.to_owned())
+}
+
+/// Whether warnings with the same cause have different hints, because each names its record.
+fn has_hints_for_each_name(events: &[HistoryEvent]) -> bool {
+    let mut hints = events.iter().filter_map(|event| match &event.details {
+        HistoryEventDetails::Warning { hint, .. } => hint.as_ref(),
+        _ => None,
+    });
+    hints.next().is_some_and(|first| hints.any(|hint| hint != first))
 }
 
 fn clean_event(event: &HistoryEvent, cleaner: &Cleaner) -> HistoryEvent {

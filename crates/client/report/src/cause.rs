@@ -17,6 +17,8 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::hint::{Hint, HintAction};
+use dynflare_messages::record::JoinableNames;
+use dynflare_messages::shell::quote;
 use dynflare_net::is_unanswered_lookup;
 use itertools::Itertools;
 
@@ -44,7 +46,9 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
             left_over_reason(event, *family, values, cleaner)
         }
         RecordOutcome::Pending(..) => Explanation::of_texts("a change is pending", None),
-        RecordOutcome::NotAgreed(family) => not_agreed_reason(event, *family, cleaner),
+        RecordOutcome::NotAgreed(family) => {
+            with_joining_hint(not_agreed_reason(event, *family, cleaner), event)
+        }
         RecordOutcome::Refused(refusal) => Explanation::new(
             refusal_cause(refusal, cleaner),
             refusal_hint(refusal, event.desired.as_ref()),
@@ -210,6 +214,25 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
 
     let short_cause = of_family().next().map(|detection| short_disagreement(detection));
     Explanation { cause, short_cause, hint: Some(hint) }
+}
+
+/// Adds how to make IPv6 optional, if the name only needs it because of its separate AAAA entry.
+fn with_joining_hint(mut explanation: Explanation, record: &RecordEvent) -> Explanation {
+    let is_absent = record.detections.iter().all(|detection| detection.is_absent());
+    let Some(names) = record.joinable.filter(|_| is_absent) else { return explanation };
+
+    let name = record.key.name.as_str();
+    let step = match names {
+        JoinableNames::One => Hint::command(
+            format!("to make IPv6 optional, run `dynflare set {} type=A+AAAA`", quote(name)),
+            HintAction::set(name, "type", "A+AAAA"),
+        ),
+        JoinableNames::Several => {
+            "to make IPv6 optional, run `dynflare set NAME type=A+AAAA` for each name".into()
+        }
+    };
+    explanation.hint = Some(explanation.hint.unwrap_or_default().and(step));
+    explanation
 }
 
 /// What is wrong with the network, if that is why too few services have answered.

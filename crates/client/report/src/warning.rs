@@ -1,12 +1,13 @@
 //! Warnings about records whose update did not fail. Every command, the status page, the history
 //! and the notifications show them in these words.
 
-use crate::cause::address_warning;
+use crate::cause::{address_warning, find_dead_line, no_address};
 use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::words::{join_and, options_cause};
+use dynflare_core::address::Family;
 use dynflare_core::plan::PlanNote;
-use dynflare_core::record::RecordAttributes;
+use dynflare_core::record::{RecordAttributes, RecordType};
 use dynflare_core::record_notation::split_options;
 use dynflare_core::safety;
 use dynflare_core::saved_state::{PastChange, RecordWarning};
@@ -80,6 +81,29 @@ fn revealed_address_warning(event: &RecordEvent) -> Option<Explanation> {
         None => "give the name the option `proxied=true`".to_owned(),
     };
     Some(Explanation::new(cause, format!("to keep it hidden, {step}")))
+}
+
+/// The notification about a record that keeps an address of a family that is gone. Its cause does
+/// not contain that address, so that all names share one message.
+pub fn outdated_warning(event: &RecordEvent, family: Family) -> Explanation {
+    let cause = if let Some(dead_line) = find_dead_line(event, family) {
+        format!("{}, so the published address may be outdated", dead_line.cause)
+    } else {
+        let loss = no_address(event.named_source.as_deref(), family);
+        format!("{loss} any more, so the published one is outdated")
+    };
+
+    let other = family.other();
+    let step = if event.service.is_some() || !event.is_address() {
+        "delete the record at the provider".to_owned()
+    } else {
+        let name = shell::quote(event.key.name.as_str());
+        format!(
+            "run `dynflare set {name} type={}` to publish only {other}",
+            RecordType::from(other)
+        )
+    };
+    Explanation::new(cause, format!("if {family} does not come back, {step}"))
 }
 
 /// The warning about a record that had to be corrected more than once in the last hour.

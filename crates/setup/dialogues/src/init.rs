@@ -195,7 +195,7 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
     // An existing file is reported before any other question and any request to the provider.
     let exists = draft.path.symlink_metadata().is_ok();
     if exists {
-        check_may_replace(arguments, &draft, terminal).await?;
+        check_may_replace(arguments, &draft, &options.records, terminal).await?;
     }
     let overwrites = exists || arguments.force;
 
@@ -223,6 +223,7 @@ async fn set_up(arguments: &Args, terminal: &TerminalSession<'_>) -> Result<Exit
 async fn check_may_replace(
     arguments: &Args,
     draft: &ConfigDraft,
+    records: &[String],
     terminal: &TerminalSession<'_>,
 ) -> Result<(), EditError> {
     if arguments.browser {
@@ -233,7 +234,7 @@ async fn check_may_replace(
     } else if arguments.force {
         Ok(())
     } else if terminal.is_interactive {
-        confirm_overwriting(&draft.path, &draft.previous_text(), terminal).await
+        confirm_overwriting(&draft.path, &draft.previous_text(), records, terminal).await
     } else {
         Err(finish::file_exists_error(&draft.path))
     }
@@ -256,7 +257,7 @@ async fn ask_remaining_questions(
 
     // The configuration may be new while its service files still exist.
     if let Some(existing) = finish::find_existing(&choices, terminal) {
-        confirm_overwriting(&existing, "", terminal).await?;
+        confirm_overwriting(&existing, "", &[], terminal).await?;
         choices.overwrites = true;
     }
     Ok(choices)

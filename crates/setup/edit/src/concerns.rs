@@ -2,11 +2,11 @@
 //! warning for scripts.
 
 use crate::EditError;
-use crate::dropped_families::has_address_to_repeat;
+use crate::dropped_families::{has_address_to_repeat, may_be_deleted};
 use crate::lookup::RecordPlace;
 use crate::name_answer::{ADDRESS_TYPES, ANSWERING_TYPES, NameAnswer};
 use crate::name_change::AnswerChange;
-use crate::prepared::PreparedEdit;
+use crate::prepared::{PreparedEdit, TaskKind};
 use dynflare_config::RecordSettings;
 use dynflare_core::address::Family;
 use dynflare_core::dns_finding::has_only_local_addresses;
@@ -40,6 +40,8 @@ pub enum ConcernKind {
     RevealsAddress,
     /// The name leads elsewhere now: through a wildcard or an alias, or at a write-only provider.
     Redirects,
+    /// `add` narrows an `A+AAAA` entry to one type, although the user may only want to add that.
+    GivesUpRecord,
     /// A record of the other family stays. Contains the record if the task can delete it.
     OtherFamily(Option<DeletableRecords>),
 }
@@ -106,6 +108,7 @@ pub(super) fn find(
         concerns.extend(facts.other_family(change));
     }
     concerns.extend(edit.named.keys().filter_map(|key| facts.missing_ipv4(key)));
+    concerns.extend(edit.removed.iter().filter_map(|key| facts.given_up_record(key)));
 
     let cleaner = settings.cleaner();
     for concern in &mut concerns {
@@ -280,6 +283,23 @@ impl Facts<'_> {
         let warning = update_url::ipv6_only_warning(provider.id);
         let message = format!("{} only gets an IPv6 address: {warning}", key.key.name);
         Some(NameConcern { kind: ConcernKind::OtherFamily(None), message, hint: None })
+    }
+
+    fn given_up_record(&self, key: &AccountRrSetKey) -> Option<NameConcern> {
+        let RrSetKey { name, rtype } = &key.key;
+        if self.edit.kind != TaskKind::Add || self.edit.moved.contains_key(name) {
+            return None;
+        }
+
+        let is_at_risk = may_be_deleted(key, &self.edit.draft);
+        let risk = if is_at_risk { ", and the provider may delete it" } else { "" };
+        Some(NameConcern {
+            kind: ConcernKind::GivesUpRecord,
+            message: format!("{name} {rtype} is no longer updated{risk}"),
+            hint: Some(
+                "to update both IPv4 and IPv6, add the name with the type A+AAAA".to_owned(),
+            ),
+        })
     }
 
     fn other_family(&self, change: &AnswerChange) -> Option<NameConcern> {

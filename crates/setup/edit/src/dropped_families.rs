@@ -77,15 +77,6 @@ pub(super) fn describe(
     wanted: RemovalKind,
 ) -> Result<(), EditError> {
     let RrSetKey { name, rtype } = &key.key;
-    if edit.kind == TaskKind::Add {
-        let risk =
-            if may_be_deleted(key, &edit.draft) { ", and the provider may delete it" } else { "" };
-        edit.note(format!(
-            "{name} {rtype} is no longer updated{risk}; to update both families, add the name \
-             with the type A+AAAA"
-        ));
-    }
-
     let effect = match wanted {
         RemovalKind::KeepRecords => effect_of_keeping(edit, key)?,
         RemovalKind::DeleteRecords => format!(

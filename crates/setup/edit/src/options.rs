@@ -24,7 +24,7 @@ pub use notation::{check_notation, encode, take_types};
 pub(super) use receivers::EntryChange;
 use receivers::distribute;
 use std::collections::BTreeMap;
-use types::{add_types, remove_types};
+use types::{add_types, join_types, remove_types};
 
 /// The key that sets the types, which are not an option in the file.
 const TYPE: &str = "type";
@@ -78,15 +78,12 @@ pub fn set(
     let names = list_names(entries.iter().map(|entry| &entry.label));
     edit.summary = summarize(&given, &names).into();
     if !edit.draft.has_changes() {
-        let note = if has_separate_families {
-            format!(
-                "{names} has separate entries for A and AAAA, so it needs both addresses; if one \
-                 is enough, replace them with one `A+AAAA` entry in the file"
-            )
-        } else {
-            format!("the configuration already has {} for {names}", list_options(&given))
-        };
-        edit.notes.insert(0, note.into());
+        // Otherwise, a note says why the entries stay separate.
+        if !has_separate_families {
+            let note =
+                format!("the configuration already has {} for {names}", list_options(&given));
+            edit.notes.insert(0, note.into());
+        }
 
         if let Some(kept) = edit.kept_families.first().cloned() {
             dropped_families::describe(&mut edit, &kept, RemovalKind::KeepRecords)?;
@@ -123,7 +120,10 @@ pub(super) fn change(
     // The new types come first, because they can make an option possible.
     add_types(edit, requests)?;
     remove_types(edit, requests, dropped)?;
-    apply(edit, requests)
+    apply(edit, requests)?;
+
+    // The new options can make two entries equal.
+    join_types(edit, requests)
 }
 
 /// Applies the options of requests. The selected records are updated.

@@ -55,6 +55,11 @@ impl DnsEffect {
         self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::RevealsAddress))
     }
 
+    /// Whether `add` stops the updates of a record.
+    pub fn gives_up_record(&self) -> bool {
+        self.concerns.iter().any(|concern| matches!(concern.kind, ConcernKind::GivesUpRecord))
+    }
+
     /// Whether even a script must agree to it.
     pub fn is_destructive(&self) -> bool {
         self.replaces_address || self.deletes_records

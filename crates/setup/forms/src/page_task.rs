@@ -40,6 +40,8 @@ impl PageTask {
             PageQuestion::new("Replace the address of an existing record?", "Replace the address")
         } else if planned.redirects() {
             PageQuestion::new("Replace the address that visitors get?", "Replace the address")
+        } else if planned.gives_up_record() {
+            PageQuestion::new("Stop updating a record?", "Stop updating it")
         } else if !planned.concerns.is_empty() {
             PageQuestion::new("This name has another address, too", "Save")
         } else if let Some(question) = &self.question {

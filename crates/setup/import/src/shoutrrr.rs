@@ -58,7 +58,7 @@ fn take_events(url: &mut NotificationUrl) -> Vec<&'static str> {
         words.extend(url::split_list(&list.to_lowercase()));
     }
 
-    let known = HistoryEventKind::ALL.map(HistoryEventKind::as_str);
+    let known = HistoryEventKind::SELECTABLE.map(HistoryEventKind::as_str);
     if words.iter().any(|word| !known.contains(&word.as_str())) {
         url.remarks.push(format!(
             "the parameter `on` of the `{}://` URL has an unknown event, so all are sent; valid \

@@ -4,10 +4,12 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
+use dynflare_config::{ConfigArguments, connection_variables};
 use dynflare_config::{Environment, belongs_to_other_client, default_config_paths};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;
 use dynflare_net::suggest;
+use dynflare_report::words::{group, join_and};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
@@ -87,6 +89,9 @@ pub fn run(
     if kind == DeploymentKind::Cron {
         warn_about_missing_variables(environment, output);
     }
+    for warning in connection_warnings(environment, &invocation.arguments) {
+        output.problem(&warning);
+    }
     if let Some(command) = kind.install_command(&program) {
         output.error(&format!(
             "warning: the service cannot run {program}, because systemd hides home and temporary \
@@ -164,14 +169,30 @@ fn check_characters(origin: &str, path: &str) -> Result<(), Problem> {
 
 fn warn_about_missing_variables(environment: &Environment, output: &Output) {
     let mut names = environment.setting_variables();
-    // The line has this file as `--config`.
-    names.retain(|name| *name != "DYNFLARE_CONFIG");
+    // The line has the first as `--config`, and the second has a warning of its own.
+    names.retain(|name| !matches!(*name, "DYNFLARE_CONFIG" | "SSL_CERT_FILE"));
 
     if !names.is_empty() {
         let title = format!("cron does not get the variables of your shell: {}", names.join(", "));
         let hint = "write their values into the configuration, or above the line in the crontab";
         output.problem(&Problem::warning(title).with_hint(hint));
     }
+}
+
+/// The warnings about the shell's proxy and CA certificates. The setup works because of them, and
+/// the later runs would fail. The values are left out, because a proxy can have a password.
+pub fn connection_warnings(environment: &Environment, arguments: &ConfigArguments) -> Vec<Problem> {
+    let variables = connection_variables(environment, arguments);
+    let by_setting = group(variables.into_iter().map(|(name, key)| (key, format!("${name}"))));
+
+    let warning = |(key, names): (&str, Vec<String>)| {
+        let names = join_and(&names);
+        Problem::warning(format!("a service or cron job does not get {names} from your shell"))
+            .with_hint(format!(
+                "if Dynflare needs that to connect, set `{key}` in its configuration"
+            ))
+    };
+    by_setting.into_iter().map(warning).collect()
 }
 
 fn warn_about_unused_arguments(invocation: &Invocation, output: &Output) {

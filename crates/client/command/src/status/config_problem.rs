@@ -1,7 +1,7 @@
 //! Whether the errors of a configuration also stop the runs from cron, which can have other
 //! variables, options and rights than `status`.
 
-use dynflare_config::Diagnostic;
+use dynflare_config::{self as config, ConfigArguments, Diagnostic, Environment, SecretsToRead};
 use dynflare_report::status::DaemonProblem;
 use std::fs::File;
 use std::path::Path;
@@ -41,4 +41,30 @@ pub(super) fn find(
         is_warning: true,
         ..DaemonProblem::new(title, error.sentence(), Some(&hint))
     })
+}
+
+/// The problem if a secret's file was moved or deleted. The runs then fail before they can save
+/// anything, so the last result would still look good.
+pub(super) fn find_missing_secret(
+    file: &Path,
+    environment: &Environment,
+    arguments: &ConfigArguments,
+) -> Option<DaemonProblem> {
+    if !file.is_file() {
+        return None;
+    }
+    let mut arguments = arguments.clone();
+    arguments.set_config(Some(file.to_owned()));
+
+    let problem = |secrets, title| {
+        let errors = config::missing_secret_files(environment, &arguments, secrets);
+        errors.first().map(|error| DaemonProblem::new(title, error.sentence(), error.hint()))
+    };
+    if let Some(problem) = problem(SecretsToRead::ReadRecords, "the file of a secret is missing") {
+        return Some(DaemonProblem { is_failure: true, ..problem });
+    }
+
+    // A run still updates the records without such a target.
+    let problem = problem(SecretsToRead::Notifications, "a notification target cannot be used")?;
+    Some(DaemonProblem { is_warning: true, ..problem })
 }

@@ -16,6 +16,7 @@ use crate::privacy::AllowedOperators;
 use crate::proxies::ProxySettings;
 use crate::reader::{ConfigReader, SecretAccess};
 use crate::record::RecordSettings;
+use crate::record::note_joinable;
 use crate::relative_path::{parse_path, relative_path_notice};
 use crate::serve::{self, ServeSettings};
 use crate::settings::Settings;
@@ -116,6 +117,7 @@ impl<'a> ConfigReader<'a> {
         let examples = records.split_off(configured_count);
         let domains = self.discovery_domains(examples, general.max_deletions.value);
         let discovery = discovery.map(|discovery| DiscoverySettings { domains, ..discovery });
+        note_joinable(&mut records);
 
         // All secrets are read by now, so these lists are complete.
         let loaded_files = environment.opened_files.lock().clone();

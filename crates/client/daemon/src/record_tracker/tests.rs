@@ -10,7 +10,7 @@ use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_report::event::ApplyProgress;
 use dynflare_report::status::{Confirmation, ConfirmationState, RecordCondition};
 
-fn unchanged() -> RecordEvent {
+pub(crate) fn unchanged() -> RecordEvent {
     let key =
         RrSetKey { name: DomainName::parse("example.org").expect("a name"), rtype: RecordType::A };
     let template = RecordTemplate::new(key.clone(), OwnerMark::unnamed(), Vec::new());
@@ -22,7 +22,7 @@ fn unchanged() -> RecordEvent {
 }
 
 /// The event of an unchanged record at Cloudflare after these looks.
-fn after_looks(state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
+pub(crate) fn after_looks(state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
     let event = unchanged();
     let facts = DnsFacts {
         values: &["203.0.113.7".to_owned()],
@@ -41,7 +41,7 @@ fn after_looks(state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
 }
 
 /// Three looks, in which each server returns one of these addresses.
-fn answers(addresses: &[&str]) -> Vec<DnsAnswers> {
+pub(crate) fn answers(addresses: &[&str]) -> Vec<DnsAnswers> {
     let answer = |address: &&str| RrSet {
         key: unchanged().key,
         ttl: None,

@@ -73,6 +73,11 @@ impl MissingAlarm {
             | (HistoryEventDetails::Warning { cause, hint }, Some(RecordCondition::WrongInDns)) => {
                 (*cause, *hint) = problem?;
             }
+            // The status describes the lost address in other words.
+            (
+                HistoryEventDetails::Warning { .. },
+                Some(RecordCondition::Outdated | RecordCondition::AddressGone),
+            ) => {}
             (HistoryEventDetails::Warning { cause, .. }, _) => {
                 record?.problems().find(|(current, _)| current == cause)?;
             }

@@ -355,3 +355,17 @@ fn no_known_secret_is_in_a_message() {
     assert!(!all.contains("s3cret"), "{all}");
     assert!(message.text.ends_with("the server said *** Bcc: x"), "on one line: {}", message.text);
 }
+
+#[test]
+fn warnings_with_a_command_for_each_name_share_a_message() {
+    let outdated = |name: &str| {
+        let hint = Some(format!("set {name}"));
+        of_record(name, "AAAA", HistoryEventDetails::Warning { cause: "no IPv6".into(), hint })
+    };
+    let events = [outdated("a.example.org"), outdated("b.example.org")];
+
+    let messages = NotificationMessage::for_causes(&events.each_ref(), &Cleaner::default());
+    let [message] = &messages[..] else { panic!("one message") };
+    let hint = message.hint.as_deref();
+    assert_eq!(hint, Some("set a.example.org; do the same for the other names"));
+}

@@ -4,7 +4,7 @@
 use crate::status::{RecordState, RecordStatus};
 
 /// The condition of a record, the worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
 pub enum RecordCondition {
     /// The update failed, or the address is unknown.
     Failing,

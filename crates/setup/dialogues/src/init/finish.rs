@@ -18,7 +18,9 @@ use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::transaction::lock_for_saving;
 use dynflare_install::argument_settings::arguments_for;
+use dynflare_install::generate::connection_warnings;
 use dynflare_install::service::NewServiceConfig;
+use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell::CommandReader;
 use dynflare_net::own_machine::link_address;
@@ -109,8 +111,14 @@ pub(super) async fn write(
         notes.push(Problem::note(PRIVACY_NOTE));
     }
 
-    // The commands in the notes about names depend on the installation of the service.
+    // Root's `service install` has the same variables, and names them itself.
     let is_for_service = matches!(choices.start, StartMethod::Service(_));
+    let is_named_later = is_for_service && config::is_root();
+    if !starts_daemon && !is_named_later && container::current().is_none() {
+        notes.extend(connection_warnings(terminal.environment, &arguments));
+    }
+
+    // The commands in the notes about names depend on the installation of the service.
     let printed_now = if is_for_service { &[] } else { name_notes.as_slice() };
     for note in printed_now.iter().chain(&notes) {
         output.problem(note);

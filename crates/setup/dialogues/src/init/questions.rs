@@ -12,17 +12,24 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_messages::problem::ProblemLevel;
 use dynflare_report::words::join_some;
 use itertools::Itertools as _;
+use std::collections::BTreeSet;
 use std::path::Path;
 
-/// Fails unless the user agrees to replace a file with this text.
+/// Fails unless the user agrees to replace a file with this text. The new configuration has the
+/// `given` records.
 pub(super) async fn confirm_overwriting(
     path: &Path,
     text: &str,
+    given: &[String],
     terminal: &TerminalSession<'_>,
 ) -> Result<(), EditError> {
+    let kept: BTreeSet<String> = given.iter().map(|record| full_name(record)).collect();
     let records = ConfigEditor::parse(text).unwrap_or_default().records();
-    if !records.is_empty() {
-        let names = join_some(&records.iter().map(|record| full_name(record)).collect_vec());
+    let names = records.iter().map(|record| full_name(record)).unique();
+    let lost = names.filter(|name| !kept.contains(name)).collect_vec();
+
+    if !lost.is_empty() {
+        let names = join_some(&lost);
         terminal.say(&format!(
             "A new configuration no longer updates {names}. To add a name instead, use `dynflare \
              add NAME`."

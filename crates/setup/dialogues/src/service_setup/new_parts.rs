@@ -18,7 +18,7 @@ use dynflare_edit::draft::{ConfigDraft, has_records_argument, has_records_variab
 use dynflare_edit::providers;
 use dynflare_edit::signals::until_interrupted;
 use dynflare_install::argument_settings::{arguments_for, set_arguments};
-use dynflare_install::generate::{SelectedConfig, absolute_path};
+use dynflare_install::generate::{SelectedConfig, absolute_path, connection_warnings};
 use dynflare_install::service::configuration::{
     lock, service_arguments, sudo_home, with_service_rights,
 };
@@ -107,6 +107,14 @@ fn read_new_parts(
     notes.extend(ignored_settings(&source, invocation, environment));
 
     let exists = Path::new(SERVICE_CONFIG).exists();
+    let mut arguments = service_arguments();
+    if let (ConfigSource::File(path), false) = (&source, exists) {
+        arguments.set_config(Some(path.clone()));
+    }
+    for warning in connection_warnings(environment, &arguments) {
+        notes.push(format!("{}; {}", warning.title, warning.hint().map_or("", |hint| hint)));
+    }
+
     let (mut config, records) = match &source {
         ConfigSource::File(path) if exists && invocation.arguments.file().is_none() => {
             let path = quote_path(path);

@@ -106,6 +106,9 @@ impl TerminalSession<'_> {
             require_yes("This replaces the address that visitors get now. Continue?").await?;
         }
 
+        if self.is_interactive && planned.gives_up_record() && !planned.deletes_records {
+            require_yes("This stops the updates of a record. Continue?").await?;
+        }
         if self.is_interactive && planned.reveals_address() {
             require_yes("This makes a hidden address public. Continue?").await?;
         }

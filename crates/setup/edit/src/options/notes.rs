@@ -102,6 +102,13 @@ fn explain(
         if event.key.rtype == RecordType::A { RecordType::Aaaa } else { RecordType::A };
 
     Some(match &event.outcome {
+        RecordOutcome::LeftOver(family, ..)
+            if event.named_source.is_some() && event.is_write_only =>
+        {
+            format!(
+                "the source has no {family} address, so the old one stays; delete it at the provider"
+            )
+        }
         RecordOutcome::LeftOver(family, ..) if event.named_source.is_some() => {
             let remedy = if is_for_browser {
                 "change the IP versions of this name".to_owned()

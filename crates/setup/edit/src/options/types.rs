@@ -2,7 +2,7 @@
 
 use crate::EditError;
 use crate::dropped_families;
-use crate::entries::{ConfigEntries, ConfigEntry};
+use crate::entries::{ConfigEntries, ConfigEntry, entry_texts};
 use crate::entry_parts::EntryEdit;
 use crate::file_edit::FileEdit;
 use crate::name_answer::ADDRESS_TYPES;
@@ -56,6 +56,50 @@ pub(super) fn add_types(
         edit.named.insert(entry.key(rtype), named);
     }
     if heads.is_empty() { Ok(()) } else { edit.apply(&FileEdit::ChangeEntries(heads)) }
+}
+
+/// Replaces separate entries for A and AAAA with one for both. A separate AAAA entry fails while
+/// the machine has no IPv6, whereas an `A+AAAA` entry skips it.
+pub(super) fn join_types(
+    edit: &mut PreparedEdit,
+    requests: &[OptionRequest],
+) -> Result<(), EditError> {
+    let settings = edit.draft.settings_without_secrets()?;
+    let entries = ConfigEntries::new(&settings);
+
+    let mut heads = BTreeMap::new();
+    let mut removed = BTreeSet::new();
+    for request in requests {
+        if request.types.as_deref() != Some(&ADDRESS_TYPES) {
+            continue;
+        }
+        let mut found = address_entries(&entries, request)?;
+        found.sort_by_key(|entry| entry.types != [RecordType::A]);
+        let [ipv4, ipv6] = found.as_slice() else { continue };
+
+        if !ipv4.record.can_join(ipv6.record) {
+            edit.note(format!(
+                "{} has separate entries for A and AAAA, so it needs both addresses; they stay \
+                 separate, because their options differ",
+                ipv4.label
+            ));
+            continue;
+        }
+
+        // The A entry is usually the first, and has the user's comment. It lacks `host_id`.
+        let needs_ipv6_entry = ipv6.record.option_keys().contains("host_id")
+            || (ipv4.record.zone.is_none() && ipv6.record.zone.is_some());
+        let (kept, other) = if needs_ipv6_entry { (ipv6, ipv4) } else { (ipv4, ipv6) };
+        heads.extend(kept.edits(EntryEdit::of_head(kept.head_with_types(&ADDRESS_TYPES))));
+        removed.extend(entry_texts(other.record));
+    }
+
+    if heads.is_empty() {
+        return Ok(());
+    }
+    edit.apply(&FileEdit::RemoveRecords(removed))?;
+    edit.apply(&FileEdit::ChangeEntries(heads))?;
+    edit.draft.check_valid()
 }
 
 /// Removes the address types that the requests leave out. A write-only provider keeps their

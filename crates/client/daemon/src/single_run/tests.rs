@@ -1,0 +1,146 @@
+//! Which conditions of a record cause a notification. The daemon uses the same recorder.
+
+use super::*;
+use crate::record_tracker::tests::{after_looks, answers, unchanged};
+use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
+use dynflare_core::address::Family;
+use dynflare_core::dns_finding::DnsFinding;
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::plan::{PlanEffect, Steps};
+use dynflare_core::record_policy::GraceState;
+use dynflare_engine::event::ExistingValues;
+use dynflare_provider::RequestBudgets;
+use dynflare_report::event::{ApplyProgress, RecordOutcome};
+use dynflare_report::status::RecordCondition;
+use std::path::Path;
+use strum::VariantArray as _;
+
+/// An installation with one record, whose runs share their state.
+struct Runs {
+    settings: Settings,
+    state: SavedState,
+    now: u64,
+}
+
+impl Runs {
+    fn new(options: &str) -> Self {
+        let text = format!(
+            "version = 1\nrecords = ['account:example.org:A:@{options}']\n\
+             [providers.account]\ntype = 'cloudflare'\ntoken = 'secret-token'"
+        );
+        let file = (Path::new("dynflare.toml"), text.as_str());
+        let arguments = ConfigArguments::default();
+        let loaded = load_text(&Environment::default(), &arguments, file, SecretsToRead::Run);
+        Self { settings: loaded.expect("it is valid").0, state: SavedState::default(), now: 1_000 }
+    }
+
+    /// Returns the condition after a run with these results, and the number of notifications.
+    fn run(&mut self, events: &[RecordEvent]) -> (RecordCondition, usize) {
+        self.now += 3600;
+        let setup = RoundSetup::new(&self.settings, &RequestBudgets::new());
+        let (state, cleaner) = (&mut self.state, &Cleaner::default());
+
+        let outcome = evaluate_single_run(&self.settings, &setup, events, state, self.now, cleaner);
+        let count = outcome.events.len() + outcome.remembered_events.len();
+        (outcome.status.records[0].condition(), count)
+    }
+}
+
+fn without_address(outcome: RecordOutcome) -> RecordEvent {
+    RecordEvent { outcome, desired: None, ..unchanged() }
+}
+
+fn left_over(grace: GraceState) -> RecordEvent {
+    without_address(RecordOutcome::LeftOver(Family::V4, vec!["203.0.113.7".to_owned()], grace))
+}
+
+/// The results of a run that leave the record in this condition.
+fn results_for(condition: RecordCondition, state: &SavedState) -> Vec<RecordEvent> {
+    let event = match condition {
+        RecordCondition::Failing => {
+            let fault = Fault::new(FaultClass::Denied, "the token is wrong");
+            without_address(RecordOutcome::Failed(fault, ApplyProgress::Nothing))
+        }
+        RecordCondition::WrongInDns => after_looks(state, &answers(&["198.51.100.4"])),
+        RecordCondition::Different => RecordEvent {
+            non_addresses: vec!["Parked".to_owned()],
+            existing: Some(ExistingValues::default()),
+            ..unchanged()
+        },
+        RecordCondition::Outdated => left_over(GraceState::Already),
+        RecordCondition::AwaitsWriter => {
+            let key = unchanged().key;
+            let effect = PlanEffect { key, added: Vec::new(), removed: Vec::new(), deletions: 0 };
+            without_address(RecordOutcome::Pending(Steps::Records(Vec::new()), effect))
+        }
+        RecordCondition::AddressGone => left_over(GraceState::NotYet),
+        RecordCondition::EndsSoon => without_address(RecordOutcome::Grace(Family::V4, 600)),
+        RecordCondition::AwaitsDns => {
+            let looks = answers(&["198.51.100.4", "203.0.113.7"]);
+            let event = after_looks(state, &looks[..1]);
+            assert!(matches!(event.dns_finding(), Some(DnsFinding::Publishing { .. })));
+            event
+        }
+        RecordCondition::UpToDate => unchanged(),
+        RecordCondition::Skipped => without_address(RecordOutcome::Absent(Family::V4)),
+        RecordCondition::AwaitsProvider
+        | RecordCondition::NotChecked
+        | RecordCondition::Paused
+        | RecordCondition::NotConfigured => return Vec::new(),
+    };
+    vec![event]
+}
+
+#[test]
+fn each_condition_that_is_a_problem_causes_one_notification() {
+    use RecordCondition::{AwaitsProvider, NotChecked, NotConfigured, Paused};
+
+    for &condition in RecordCondition::VARIANTS {
+        let notifies = match condition {
+            RecordCondition::Failing
+            | RecordCondition::WrongInDns
+            | RecordCondition::Different
+            | RecordCondition::Outdated => true,
+            // These end by themselves, or become one of the conditions above.
+            AwaitsProvider
+            | NotChecked
+            | RecordCondition::AwaitsWriter
+            | RecordCondition::AddressGone
+            | RecordCondition::EndsSoon
+            | RecordCondition::AwaitsDns
+            // The user wants these.
+            | RecordCondition::UpToDate
+            | Paused
+            | NotConfigured
+            | RecordCondition::Skipped => false,
+        };
+        assert_eq!(notifies, condition.is_problem(), "{condition:?}");
+
+        // A record with one of these conditions has no result, like one that was not checked.
+        let has_no_result = matches!(condition, AwaitsProvider | NotConfigured);
+        let expected = if has_no_result { NotChecked } else { condition };
+
+        let mut runs = Runs::new(if condition == Paused { "?paused=true" } else { "" });
+        let first = runs.run(&results_for(condition, &runs.state));
+        assert_eq!(first, (expected, usize::from(notifies)));
+        if notifies {
+            assert_eq!(runs.run(&results_for(condition, &runs.state)), (expected, 0));
+        }
+    }
+}
+
+#[test]
+fn an_outdated_record_is_only_reported_again_after_it_has_had_an_address() {
+    let mut runs = Runs::new("");
+    let mut count = |event| runs.run(&[event]).1;
+    assert_eq!(count(left_over(GraceState::SinceNow)), 1);
+
+    // A failed check starts the grace period again.
+    count(without_address(RecordOutcome::NotAgreed(Family::V4)));
+    count(left_over(GraceState::NotYet));
+    assert_eq!(count(left_over(GraceState::SinceNow)), 0);
+
+    count(unchanged());
+    assert_eq!(count(left_over(GraceState::NotYet)), 0);
+    assert_eq!(count(left_over(GraceState::SinceNow)), 1);
+}

@@ -1,0 +1,33 @@
+//! The records about which the user was warned, because they keep an address that is gone.
+//!
+//! `left_over` cannot tell that: every failed check resets it, so one loss of IPv6 would cause a
+//! new warning after each outage.
+
+use crate::record::AccountRrSetKey;
+use crate::saved_state::SavedState;
+
+/// A warning that was sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub(super) struct OutdatedWarning {
+    /// When, in seconds since 1970-01-01 UTC.
+    at: u64,
+}
+
+#[doc(hidden)]
+impl SavedState {
+    /// Notes that the user is warned about an outdated record. Returns whether this is the first
+    /// warning since the record has lost its address.
+    pub fn note_outdated_warning(&mut self, key: &AccountRrSetKey, now: u64) -> bool {
+        let is_first = !self.outdated.contains_key(key);
+        if is_first {
+            self.outdated.insert(key.clone(), OutdatedWarning { at: now });
+        }
+        is_first
+    }
+
+    /// Notes that a record has an address again, or no values, so that the next loss is reported.
+    pub fn forget_outdated_warning(&mut self, key: &AccountRrSetKey) {
+        self.outdated.remove(key);
+    }
+}
