@@ -11,6 +11,8 @@ COPY run.sh /
 # Home Assistant only keeps /data, which belongs to root.
 USER 0:0
 ENV DYNFLARE_STATE_DIR=/data XDG_CONFIG_HOME=/data
+# Its users do not type Docker commands, so hints must not advise them.
+ENV DYNFLARE_IN_CONTAINER=home-assistant
 # The watchdog of Home Assistant restarts an unhealthy app, which does not help while the provider is down.
 HEALTHCHECK --interval=60s --timeout=5s --start-period=60s CMD ["/usr/bin/dynflare", "status", "--alive"]
 ENTRYPOINT ["/bin/sh", "/run.sh"]

@@ -9,6 +9,7 @@ use dynflare_command::output::Output;
 use dynflare_command::privileges::sandbox::{self, SandboxPolicy, SandboxUse};
 use dynflare_command::runtime::block_on;
 use dynflare_config::{self as config, ConfigNotice, Environment, SecretsToRead, Settings};
+use dynflare_messages::container;
 use dynflare_report::human::DetailLevel;
 
 /// The program to which the process belongs.
@@ -127,6 +128,7 @@ pub(super) fn run_until_stopped(
     output: &Output,
     command: impl AsyncFnOnce(&Output) -> Exit,
 ) -> Exit {
+    container::note_daemon();
     let output = output.in_background();
     let debug_writer = debug_output::continue_in_background();
     print_notices(notices, &output);

@@ -150,6 +150,11 @@ impl StatusPageListeners {
         }
     }
 
+    /// Whether the user is making a change in the browser.
+    pub(super) fn has_running_task(&self) -> bool {
+        self.data.tasks.as_ref().is_some_and(|tasks| tasks.is_busy())
+    }
+
     /// A problem for each address that could not be opened yet.
     pub(super) fn problems(&self) -> impl Iterator<Item = DaemonProblem> {
         self.open.iter().filter_map(|(address, task)| {
@@ -187,10 +192,11 @@ impl PageListener {
     fn open(&self) -> io::Result<HttpServer> {
         let listener = std::net::TcpListener::bind(self.address)?;
         let server = pages::serve_on_listener(listener, self.data.clone())?;
-        (self.log)(format!("status pages at http://{}", link_address(server.address())));
-        if container::current().is_some() && self.address.ip().is_unspecified() {
-            let remedy = "if this container has its own network, use the address of its host and \
-                          the published port";
+        let address = link_address(server.address());
+        (self.log)(format!("status pages at http://{address}"));
+        if container::is_engine_address(address.ip()) {
+            let remedy = "this address seems to belong to the container's own network; in your \
+                          browser, use the address of the host and the published port";
             (self.log)(remedy.to_owned());
         }
         Ok(server)

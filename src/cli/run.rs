@@ -21,6 +21,7 @@ use dynflare_forms::BrowserTasks;
 use dynflare_messages::problem::Problem;
 use dynflare_net::http_server;
 use dynflare_report::event::LogEvent;
+use dynflare_report::status::DaemonProblem;
 use dynflare_round_setup as round_setup;
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -58,6 +59,9 @@ pub(super) async fn run(
         output.error(&format!("note: {note}"));
     }
     let settings = &settings;
+    if settings.has_lost_config() {
+        output.problem(&DaemonProblem::lost_config().to_problem(&output.cleaner));
+    }
 
     let replica = match start_replica(environment, settings).await {
         Ok(replica) => replica,

@@ -114,6 +114,10 @@ impl DaemonHost for RunServices {
         self.notifications.next_report()
     }
 
+    fn is_changing_config(&self) -> bool {
+        self.pages.as_ref().is_some_and(StatusPageListeners::has_running_task)
+    }
+
     /// Adds the results of notifications, and the problems of the pages.
     fn complete_status(&mut self, status: &mut DaemonStatus) {
         status.counters.notifications = self.notifications.delivery_counts();

@@ -1,6 +1,8 @@
 //! The files of the manual with a real Docker engine and Compose. The image comes from the real
 //! `Containerfile`, and uses its default sources and Cloudflare's address.
 
+mod pasted_commands;
+
 use crate::support::network::combined_output;
 use dynflare_source::SOURCES;
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
@@ -36,9 +38,12 @@ fn recommended() -> String {
     GENERATED.replace("PASSWORD: \"\"", "PASSWORD: \"correct-horse\"")
 }
 
+fn variables() -> String {
+    format!("      CLOUDFLARE_API_TOKEN: {TOKEN}\n{}", block(GUIDE, "  RECORDS"))
+}
+
 fn with_variables() -> String {
-    let variables = format!("      CLOUDFLARE_API_TOKEN: {TOKEN}\n{}", block(GUIDE, "  RECORDS"));
-    GENERATED.replace(PASSWORD_LINE, &variables)
+    GENERATED.replace(PASSWORD_LINE, &variables())
 }
 
 struct Host {
@@ -228,7 +233,7 @@ async fn the_recommended_file_and_its_variants_work_as_printed() {
     host.wait_for_record("home", "11.22.33.46");
 
     host.up(&recommended().replace("    network_mode: host\n", &block(GUIDE, "ports:")));
-    host.wait_for_log("status pages at");
+    host.wait_for_log("belong to the container's own network");
     host.check_own_network_only();
 
     // A configuration folder gets the first configuration, and a replaced file is noticed.
@@ -453,18 +458,66 @@ async fn compose_builds_a_clone_and_reuses_the_compiled_dependencies() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_hint_leads_from_variables_to_the_page() {
+async fn a_container_without_its_variables_waits_on_the_page_and_is_unhealthy() {
     let Some(host) = Host::new() else { return };
+    let docker = &host.docker;
     host.up(&with_variables());
     host.wait_for_log("created");
+    let writes = host.cloudflare.writes().len();
 
-    let init = "docker compose run --rm dynflare init";
-    host.up(&recommended());
-    host.wait_for_log(init);
-    host.docker.succeed(&format!(
-        "echo {TOKEN} | {init} home.example.org --provider cloudflare --token-file -"
-    ));
+    // Without a password, nobody could add a name.
+    host.up(GENERATED);
+    host.wait_for_log("set the variable DYNFLARE_PAGE_PASSWORD");
 
     host.up(&recommended());
+    let log = host.wait_for_log("status pages at");
+    assert!(log.contains("no names are updated") && !log.contains("own network"), "{log}");
+    docker.wait_for("docker exec dynflare dynflare status --check", "not healthy: no names");
+
+    let url = format!("http://{HOME}:9153");
+    let page = host.request(&format!("{url}/login"), &["--data", "password=correct-horse"]);
+    assert!(page.contains("neither a configuration file nor the variable RECORDS"), "{page}");
+    assert!(page.contains("Which name should point"), "{page}");
+    let targets = host.request(&format!("{url}/notifications"), &[]);
+    assert!(targets.contains("Add a name first") && !targets.contains("Test and save"));
+    let files = docker.succeed("docker run --rm --volumes-from dynflare busybox ls -R /var/lib");
+    assert!(!files.contains("dynflare.toml"), "{files}");
+    assert_eq!(host.cloudflare.writes().len(), writes);
+
     host.add_on_page("nas");
+    host.wait_for_record("nas", "11.22.33.44");
+    docker.wait_for("docker exec dynflare dynflare status --check; echo code $?", "code 0");
+    let log = host.wait_for_log("page: change from");
+    assert!(!log.contains("was reloaded") && !log.contains("sandbox"), "{log}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn with_variables_the_advice_names_a_variable_and_the_page_has_no_forms() {
+    let Some(host) = Host::new() else { return };
+    host.up(&recommended().replace("    volumes:\n", &format!("{}    volumes:\n", variables())));
+    host.wait_for_record("home", "11.22.33.44");
+
+    for (command, advice) in [
+        ("notify add ntfy://my-secret-topic", "DYNFLARE_NOTIFY=ntfy://TOPIC"),
+        ("login", "into CLOUDFLARE_API_TOKEN"),
+        ("set home.example.org ttl=120", "RECORDS=home.example.org?ttl=120"),
+    ] {
+        let (_, shown) = host.docker.shell(&format!("docker exec dynflare dynflare {command}"));
+        assert!(shown.contains(advice), "{command}: {shown}");
+        assert!(!shown.contains("my-secret") && !shown.contains("/var/lib"), "{command}: {shown}");
+    }
+
+    let url = format!("http://{HOME}:9153");
+    let status = host.request(&format!("{url}/login"), &["--data", "password=correct-horse"]);
+    assert!(status.contains("Check now") && !status.contains("Add a name"), "{status}");
+    for (path, advice) in [
+        ("notifications", "DYNFLARE_NOTIFY"),
+        ("accounts", "into CLOUDFLARE_API_TOKEN"),
+        ("name?name=cloudflare:home.example.org", "Change RECORDS"),
+    ] {
+        let page = host.request(&format!("{url}/{path}"), &[]);
+        let main = page.split("<main").nth(1).expect(&page);
+        assert!(main.contains(advice) && !main.contains("PAGE_PASSWORD"), "{main}");
+        assert!(!main.contains("ave</button>") && !main.contains("Remove"), "{main}");
+    }
 }

@@ -96,7 +96,7 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         },
         service: None,
         overridden_entry: None,
-        joinable: None,
+        ipv6_remedy: None,
         had_unclear_write: false,
         is_superseded: false,
         is_suspended: false,

@@ -2,19 +2,30 @@
 //! variables, mounts and user IDs instead.
 
 mod engine;
+mod host_commands;
+
+pub use host_commands::HostCommands;
 
 use crate::container::engine::ContainerEngine;
 use dynflare_core::address::Family;
+use std::net::IpAddr;
 use std::path::Path;
 use std::sync::OnceLock;
+use std::sync::atomic::Ordering;
 
 /// The variable that Dynflare's images set. Other signs of a container also appear where Dynflare
 /// is installed as usual.
 pub const CONTAINER_VARIABLE: &str = "DYNFLARE_IN_CONTAINER";
 
-/// How to create a configuration while the container cannot start.
-pub const NEW_CONFIG: &str =
-    "restore the configuration, or create a new one with `docker compose run --rm dynflare init`";
+/// Its value in the app of Home Assistant, whose users have no Docker commands.
+const HOME_ASSISTANT: &str = "home-assistant";
+
+/// How to give the container the addresses and ports of its host.
+pub const USE_HOST_NETWORK: &str =
+    "add `network_mode: host` to its Compose file, or start it with `--network host`";
+
+/// Stands for an ID that cannot be found.
+const UNKNOWN_ID: &str = "CONTAINER";
 
 /// Why a directory is in the place of a mounted file.
 pub const MISSING_FILE: &str = "Docker has created this directory for a missing file; delete it on \
@@ -22,6 +33,9 @@ pub const MISSING_FILE: &str = "Docker has created this directory for a missing 
 
 /// The container of this process, if it has one.
 static CONTAINER: OnceLock<Option<ContainerUser>> = OnceLock::new();
+
+/// How the user reaches it from the host, if that is Docker or Podman.
+static HOST: OnceLock<HostCommands> = OnceLock::new();
 
 /// The IDs with which a container runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
@@ -43,13 +57,64 @@ struct Ids {
 /// value of an environment variable.
 pub fn detect<'e>(variable: impl Fn(&str) -> Option<&'e str>) {
     CONTAINER.get_or_init(|| {
-        variable(CONTAINER_VARIABLE).filter(|value| *value != "false")?;
+        let mark = variable(CONTAINER_VARIABLE).filter(|value| *value != "false")?;
 
-        // The sandbox hides the mapping of the IDs later.
+        // The sandbox hides the mapping of the IDs and the mounts later.
         let ids = Ids::of_process()?;
         let is_podman = variable("container") == Some("podman");
-        Some(ContainerUser { ids, engine: ContainerEngine::detect(ids, is_podman) })
+        let engine = ContainerEngine::detect(ids, is_podman);
+
+        if mark != HOME_ASSISTANT && variable("KUBERNETES_SERVICE_HOST").is_none() {
+            HOST.get_or_init(|| describe_for_host(engine, is_podman));
+        }
+        Some(ContainerUser { ids, engine })
     });
+}
+
+fn describe_for_host(engine: ContainerEngine, is_podman: bool) -> HostCommands {
+    let mounts = std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
+    let folder = std::env::current_dir().ok().filter(|folder| folder.parent().is_some());
+
+    HostCommands {
+        program: if is_podman { "podman" } else { "docker" },
+        id: short_id(&mounts).unwrap_or(UNKNOWN_ID).to_owned(),
+        is_rootless: engine != ContainerEngine::Rootful,
+        work_folder: folder.map(|folder| folder.display().to_string()),
+        keeps_running: is_started_by_exec().into(),
+    }
+}
+
+/// Whether this process has joined a running container. Like the container's first process, it then
+/// has no parent inside (`pid_namespaces(7)`).
+fn is_started_by_exec() -> bool {
+    #[cfg(unix)]
+    return rustix::process::getppid().is_none() && !rustix::process::getpid().is_init();
+    #[cfg(not(unix))]
+    false
+}
+
+/// How the user runs commands on the host. `None` unless that is Docker's or Podman's.
+pub fn host() -> Option<&'static HostCommands> {
+    HOST.get()
+}
+
+/// Notes that this process runs until it is stopped, so that later hints can enter its container.
+pub fn note_daemon() {
+    if let Some(host) = host() {
+        host.keeps_running.store(true, Ordering::Relaxed);
+    }
+}
+
+/// Whether the container runs a daemon, which is then the only job with its state.
+pub fn has_daemon() -> bool {
+    host().is_some_and(HostCommands::keeps_running)
+}
+
+/// Whether an address of this container is probably in the default network of Docker or Podman, so
+/// that it is not the host's. A LAN can use the same range, so this is only good for messages.
+pub fn is_engine_address(address: IpAddr) -> bool {
+    let IpAddr::V4(address) = address else { return false };
+    current().is_some() && matches!(address.octets(), [172, 16..=31, ..] | [10, 88 | 89, ..])
 }
 
 /// The container of this process.
@@ -72,9 +137,7 @@ pub fn first_step(port: u16) -> String {
 
 /// What to do about a missing address family, if the container is the likely reason.
 pub fn family_hint(family: Family) -> Option<&'static str> {
-    (current().is_some() && family == Family::V6).then_some(
-        "add `network_mode: host` to its Compose file, or start it with `--network host`",
-    )
+    (current().is_some() && family == Family::V6).then_some(USE_HOST_NETWORK)
 }
 
 /// The ID of this container. Docker and Podman mount its `/etc/hostname` from a directory with that
@@ -123,8 +186,7 @@ impl ContainerUser {
     /// How to get access to a path after "permission denied". The command changes the mount that
     /// contains the path.
     pub fn access_hint(self, path: &Path, quoted_mount: &str) -> String {
-        let mounts = std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
-        let id = short_id(&mounts).unwrap_or("CONTAINER");
+        let id = host().map_or(UNKNOWN_ID, |host| &host.id);
         let (program, image, ids) = match self.engine {
             ContainerEngine::RootlessPodman(ids) => ("podman", "docker.io/library/busybox", ids),
             ContainerEngine::Rootful | ContainerEngine::Rootless(_) => {

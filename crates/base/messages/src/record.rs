@@ -32,12 +32,14 @@ impl From<&AccountRrSetKey> for RecordIdentity {
     }
 }
 
-/// How many names of a configuration have separate entries for A and AAAA that could be one. Their
-/// records only share a message if its hint names none of them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum JoinableNames {
-    /// Only this name.
-    One,
-    /// This name and others.
-    Several,
+/// What the user can change so that an AAAA record no longer fails without IPv6. Records only share
+/// a message if they have the same hint.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Ipv6Remedy {
+    /// Join the separate entries for A and AAAA of this name.
+    JoinEntries,
+    /// The same, if other names have such entries, too.
+    JoinEntriesOfEachName,
+    /// Change the variable with the records. Contains the step, such as "set `RECORDS=…`".
+    ChangeVariable(String),
 }

@@ -9,6 +9,8 @@
 //! | `sudo dynflare status` | it acts on the service |
 //! | `dynflare plan --config FILE` | it names its own files |
 //! | `status` | it is only named, and stays as it is |
+//!
+//! In our image, the reader is on the container's host, so a command also gets `docker exec`.
 
 mod code_spans;
 mod privileges;

@@ -378,10 +378,15 @@ pub(super) fn host_and_port(host: &str, port: u16) -> String {
 
 /// The system's error message, without the error number and the capital letter.
 pub fn os_error_text(error: &io::Error) -> String {
+    plain_os_error_text(error) + crate::process_limits::sandbox_remark(error)
+}
+
+/// The same for a path that the sandbox always allows, so that it cannot be the cause.
+pub fn plain_os_error_text(error: &io::Error) -> String {
     let text = error.to_string();
     let mut characters = text.split(" (os error").next().unwrap_or(&text).chars();
     let first = characters.next().into_iter().flat_map(char::to_lowercase);
-    first.chain(characters).collect::<String>() + crate::process_limits::sandbox_remark(error)
+    first.chain(characters).collect()
 }
 
 #[cfg(test)]

@@ -72,6 +72,15 @@ pub fn default_config_paths(environment: &Environment) -> Vec<PathBuf> {
     default_paths::config_files(default_paths::CURRENT_PLATFORM, environment)
 }
 
+/// The default path at which a daemon creates its configuration. Our image has none of the
+/// directories, so one that exists in a container was mounted for this purpose.
+pub fn path_for_daemon(environment: &Environment) -> Option<PathBuf> {
+    let paths = default_config_paths(environment);
+    let is_mounted =
+        |path: &&PathBuf| container::current().is_some() && path.parent().is_some_and(Path::is_dir);
+    paths.iter().find(is_mounted).or(paths.first()).cloned()
+}
+
 /// Adds the values in a part of the file to the layers.
 pub(super) fn read_part(
     ConfigFilePath { path, location }: &ConfigFilePath,

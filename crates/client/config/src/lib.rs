@@ -97,7 +97,8 @@ pub use editor::ConfigEditor;
 pub use environment::Environment;
 pub use environment::ServiceInput;
 pub use file::{
-    MAX_SIZE as MAX_CONFIG_SIZE, default_config_paths, read_config_bytes, read_config_text,
+    MAX_SIZE as MAX_CONFIG_SIZE, default_config_paths, path_for_daemon, read_config_bytes,
+    read_config_text,
 };
 pub use file::{belongs_to_other_client, converted_text};
 pub use general::{AddressDisclosure, KEYS};

@@ -22,6 +22,7 @@ mod all_settings;
 mod configured_names;
 mod default_account;
 mod discovery;
+mod ipv6_remedies;
 mod pool;
 mod record_checks;
 mod records;
@@ -43,7 +44,15 @@ pub fn load(
     let config_file = layers.file.clone();
     let (settings, notes) = load_layers(layers, environment, arguments, secrets)?;
     let default_paths = file::default_config_paths(environment);
-    Ok((Settings { config_file, default_paths, ..settings }, notes))
+    let mut settings = Settings { config_file, default_paths, ..settings };
+
+    // The daemon must notice the file that the page creates.
+    if settings.has_lost_config()
+        && let Some(path) = file::path_for_daemon(environment)
+    {
+        settings.loaded_files.note(&path);
+    }
+    Ok((settings, notes))
 }
 
 /// The errors about those of these secrets whose files do not exist. No secret is read, and no

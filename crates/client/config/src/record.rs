@@ -19,11 +19,9 @@ use dynflare_core::record_notation::{NotationField, RecordNotation, is_full_name
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
 use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use dynflare_core::uplink::UplinkSelection;
-use dynflare_messages::record::JoinableNames;
-use dynflare_messages::record::RecordIdentity;
+use dynflare_messages::record::{Ipv6Remedy, RecordIdentity};
 use dynflare_source::Source;
 use itertools::Itertools;
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -65,8 +63,8 @@ pub struct RecordSettings {
     /// Whether the public name servers are asked for the record: its option `confirm`, or else the
     /// setting.
     pub is_compared_with_dns: bool,
-    /// Set if it is an AAAA entry that `set NAME type=A+AAAA` would join with an A entry.
-    pub joinable: Option<JoinableNames>,
+    /// How the user can do without this AAAA record, for the hint if IPv6 fails.
+    pub ipv6_remedy: Option<Ipv6Remedy>,
     /// Whether it stands for all names in a domain of `[discovery]`. The user has not written its
     /// own name, so messages must not contain that.
     pub(super) is_example: bool,
@@ -180,6 +178,23 @@ impl RecordSettings {
             && own.has_same_effect(&other)
     }
 
+    /// The text of this record with another type, without options.
+    pub fn notation(&self, rtype: RecordType) -> String {
+        complete_notation(&self.account, self.zone.as_ref(), &[rtype], self.name())
+    }
+
+    /// The same with the options that this type can have.
+    pub fn with_only_type(&self, rtype: RecordType) -> String {
+        let is_possible = |option: &&str| {
+            let needs_ipv6 = IPV6_OPTIONS.iter().any(|key| option.starts_with(key));
+            !option.is_empty() && (rtype == RecordType::Aaaa || !needs_ipv6)
+        };
+        let options = split_options(&self.text).1.split('&').filter(is_possible).join("&");
+
+        let head = self.notation(rtype);
+        if options.is_empty() { head } else { format!("{head}?{options}") }
+    }
+
     /// Whether both do the same to a record in DNS.
     pub(super) fn has_same_effect(&self, other: &Self) -> bool {
         let policies = |Self { options, .. }: &Self| {
@@ -216,27 +231,8 @@ const FORMAT_HINT: &str = "write PROVIDER:ZONE:TYPE:NAME, such as `cloudflare:ex
 /// The shortest form of a record, for hints.
 const NAME_HINT: &str = "write the complete name, such as `home.example.org`";
 
-/// Marks the AAAA entries in the file that can be joined with the A entry of their name.
-pub(super) fn note_joinable(records: &mut [RecordSettings]) {
-    let is_in_file = |record: &&RecordSettings| record.location.file().is_some();
-    let ipv4 =
-        records.iter().filter(is_in_file).filter(|record| record.key().rtype == RecordType::A);
-    let ipv4: BTreeMap<_, _> =
-        ipv4.map(|record| ((&record.account, record.name()), record)).collect();
-
-    let is_joinable = |record: &RecordSettings| {
-        record.key().rtype == RecordType::Aaaa
-            && record.family_requirement == FamilyRequirement::Required
-            && ipv4.get(&(&record.account, record.name())).is_some_and(|ipv4| ipv4.can_join(record))
-    };
-    let positions: Vec<usize> =
-        (0..records.len()).filter(|at| is_joinable(&records[*at])).collect();
-
-    let names = if positions.len() == 1 { JoinableNames::One } else { JoinableNames::Several };
-    for position in positions {
-        records[position].joinable = Some(names);
-    }
-}
+/// The starts of the options that only an AAAA record can have.
+const IPV6_OPTIONS: [&str; 2] = ["host_id=", "prefix_len="];
 
 /// The types of address records. A record that is only a name has both.
 pub(super) const ADDRESS_TYPES: [RecordType; 2] = [RecordType::A, RecordType::Aaaa];
@@ -283,7 +279,7 @@ pub(super) fn parse_record_settings(
                 definition: RecordDefinition::Configured,
                 is_paused: options.paused == Some(true),
                 is_compared_with_dns: true,
-                joinable: None,
+                ipv6_remedy: None,
                 uplink_selection: options.uplink_selection.clone(),
                 source: None,
                 account: notation.account.map_or("", |account| account.text).to_owned(),

@@ -228,6 +228,14 @@ impl Settings {
         self.is_without_records() && !self.has_record_list && self.page_password.is_none()
     }
 
+    /// Whether a container has only its page, because its file or its `RECORDS` are gone.
+    pub fn has_lost_config(&self) -> bool {
+        Installation::current().container().is_some()
+            && self.config_file.is_none()
+            && self.is_without_records()
+            && !self.has_record_list
+    }
+
     /// The addresses of the status page. A password or a full address opens it.
     pub fn page_addresses(&self) -> Vec<SocketAddr> {
         if self.page_password.is_none() && !self.has_full_page_address() {
@@ -303,7 +311,7 @@ impl Settings {
         let hint = match self.config_file() {
             None if self.has_leftover_variables => {
                 "replace the variables of the other client, or convert its Compose file with \
-                 `dynflare import FILE`"
+                 `dynflare import FILE --output dynflare.toml`"
             }
             None if Installation::current().container().is_some() => &in_container,
             Some(_) if cfg!(feature = "setup") => {

@@ -48,6 +48,11 @@ pub trait DaemonHost {
         None
     }
 
+    /// Whether the host is changing the configuration itself, and will log that change.
+    fn is_changing_config(&self) -> bool {
+        false
+    }
+
     /// Adds what only the host knows to a status.
     fn complete_status(&mut self, status: &mut DaemonStatus);
 }

@@ -64,12 +64,14 @@ pub struct PageContent<'a> {
 /// The first page: the address, the problems and the names.
 pub fn status_page(page: PageContent<'_>) -> PageBody {
     let problems = problems::find_problems(page);
-    if page.status.records.is_empty() && problems.is_empty() {
+    let has_no_file = page.status.config.path.is_none() && page.frame.is_for_owner();
+    if page.status.records.is_empty() && (problems.is_empty() || has_no_file) {
         let main = html! {
+            (problems::render_problems(page, &problems))
             (first_screen::render_first_screen(page))
             (other_addresses::render_other_addresses(page))
         };
-        return live_page("No names yet", &main);
+        return PageBody { has_problem: !problems.is_empty(), ..live_page("No names yet", &main) };
     }
     let state = OverallStatus::new(page.status, problems.len());
 
@@ -145,10 +147,10 @@ fn section(id: &str, title: &str, content: &Markup) -> Markup {
     html! { section id=(id) aria-labelledby=(title_id) { h2 id=(title_id) { (title) } (content) } }
 }
 
-/// A point in time, in the daemon's time zone, which the browser may not have.
+/// A point in time, in the daemon's time zone. The script shows it in that of the browser.
 fn time(page: PageContent<'_>, at: u64) -> Markup {
     let label = format!("{} {}", page.clock.format_minute(at), page.clock.format_zone(at));
-    time_element(page, at, &label)
+    html! { span.moment { (time_element(page, at, &label)) } }
 }
 
 /// The time since an event. A tooltip shows the point in time.

@@ -221,7 +221,9 @@ impl RecordTracker {
         self.not_before = event.wait.filter(is_firm).and_then(Wait::until);
         status.waits_for_user = event.wait == Some(Wait::ForUser);
         let class = event.outcome.fault().map(|fault| fault.class);
-        let is_waiting = event.wait.is_some();
+        // Refused credentials are tried again at once, and the wait that follows is no news.
+        let is_confirmed_refusal = class == Some(FaultClass::Denied) && !event.is_write_only;
+        let is_waiting = event.wait.is_some() && !is_confirmed_refusal;
         let failure = status.cause.as_ref().map(|_| (event.outcome.as_str(), class, is_waiting));
         let is_new = failure.is_none() || self.reported != failure;
         self.reported = failure;

@@ -14,7 +14,7 @@ use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety;
 use dynflare_core::service_names::ServiceRequest;
 use dynflare_core::waits::Wait;
-use dynflare_messages::record::{JoinableNames, RecordIdentity};
+use dynflare_messages::record::{Ipv6Remedy, RecordIdentity};
 use dynflare_provider::credential_source::CredentialSource;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -64,8 +64,8 @@ pub struct RecordEvent {
     pub service: Option<ServiceRequest>,
     /// Where the configuration has other settings for the name than the command line.
     pub overridden_entry: Option<String>,
-    /// Set if it is an AAAA entry that can be joined with an A entry, which makes IPv6 optional.
-    pub joinable: Option<JoinableNames>,
+    /// How the user can do without this AAAA record.
+    pub ipv6_remedy: Option<Ipv6Remedy>,
     /// Whether the result of a write was unclear. The provider may still apply it, even if a second
     /// attempt has succeeded.
     pub had_unclear_write: bool,
@@ -130,7 +130,7 @@ impl RecordEvent {
             next_try: None,
             service: None,
             overridden_entry: None,
-            joinable: None,
+            ipv6_remedy: None,
             had_unclear_write: false,
             is_superseded: false,
             is_suspended: false,

@@ -9,7 +9,7 @@
 use dynflare_core::quantity::format_size;
 use dynflare_core::saved_state::SavedState;
 use dynflare_net::atomic_file;
-use dynflare_net::error::os_error_text;
+use dynflare_net::error::plain_os_error_text;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};
@@ -48,7 +48,7 @@ pub enum StateFileWarning {
     #[error(
         "cannot read state from {}: {}; continuing without it",
         path.display(),
-        os_error_text(error)
+        plain_os_error_text(error)
     )]
     Unreadable {
         /// The file.
@@ -94,7 +94,7 @@ pub enum StateFileWarning {
     #[error(
         "invalid state file {} ({reason}); it cannot be renamed ({}) and is not used",
         path.display(),
-        os_error_text(error)
+        plain_os_error_text(error)
     )]
     RenameFailed {
         /// The file.
@@ -105,7 +105,7 @@ pub enum StateFileWarning {
         error: io::Error,
     },
     /// The file could not be written, and has its previous content.
-    #[error("cannot save state to {}: {}", path.display(), os_error_text(error))]
+    #[error("cannot save state to {}: {}", path.display(), plain_os_error_text(error))]
     Unwritable {
         /// The file.
         path: PathBuf,

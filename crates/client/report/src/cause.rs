@@ -17,7 +17,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
 use dynflare_messages::explanation::{Explanation, fault_cause};
 use dynflare_messages::hint::{Hint, HintAction};
-use dynflare_messages::record::JoinableNames;
+use dynflare_messages::record::Ipv6Remedy;
 use dynflare_messages::shell::quote;
 use dynflare_net::is_unanswered_lookup;
 use itertools::Itertools;
@@ -47,7 +47,7 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
         }
         RecordOutcome::Pending(..) => Explanation::of_texts("a change is pending", None),
         RecordOutcome::NotAgreed(family) => {
-            with_joining_hint(not_agreed_reason(event, *family, cleaner), event)
+            with_ipv6_remedy(not_agreed_reason(event, *family, cleaner), event)
         }
         RecordOutcome::Refused(refusal) => Explanation::new(
             refusal_cause(refusal, cleaner),
@@ -216,20 +216,22 @@ fn not_agreed_reason(record: &RecordEvent, family: Family, cleaner: &Cleaner) ->
     Explanation { cause, short_cause, hint: Some(hint) }
 }
 
-/// Adds how to make IPv6 optional, if the name only needs it because of its separate AAAA entry.
-fn with_joining_hint(mut explanation: Explanation, record: &RecordEvent) -> Explanation {
+/// Adds how the user can do without IPv6, if this record is about that.
+fn with_ipv6_remedy(mut explanation: Explanation, record: &RecordEvent) -> Explanation {
+    // Joining the entries does not help if IPv6 exists but does not work.
     let is_absent = record.detections.iter().all(|detection| detection.is_absent());
-    let Some(names) = record.joinable.filter(|_| is_absent) else { return explanation };
-
     let name = record.key.name.as_str();
-    let step = match names {
-        JoinableNames::One => Hint::command(
+
+    let step = match &record.ipv6_remedy {
+        Some(Ipv6Remedy::JoinEntries) if is_absent => Hint::command(
             format!("to make IPv6 optional, run `dynflare set {} type=A+AAAA`", quote(name)),
             HintAction::set(name, "type", "A+AAAA"),
         ),
-        JoinableNames::Several => {
+        Some(Ipv6Remedy::JoinEntriesOfEachName) if is_absent => {
             "to make IPv6 optional, run `dynflare set NAME type=A+AAAA` for each name".into()
         }
+        Some(Ipv6Remedy::ChangeVariable(step)) => format!("to publish only IPv4, {step}").into(),
+        _ => return explanation,
     };
     explanation.hint = Some(explanation.hint.unwrap_or_default().and(step));
     explanation

@@ -15,6 +15,7 @@ use dynflare_messages::clean::Cleaner;
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_messages::problem::Problem;
+use dynflare_messages::record::Ipv6Remedy;
 use dynflare_messages::shell;
 use itertools::Itertools;
 
@@ -96,6 +97,8 @@ pub fn outdated_warning(event: &RecordEvent, family: Family) -> Explanation {
     let other = family.other();
     let step = if event.service.is_some() || !event.is_address() {
         "delete the record at the provider".to_owned()
+    } else if let Some(Ipv6Remedy::ChangeVariable(step)) = &event.ipv6_remedy {
+        format!("{step} to publish only {other}, and delete the record at the provider")
     } else {
         let name = shell::quote(event.key.name.as_str());
         format!(

@@ -25,6 +25,7 @@ use dynflare_config::{self as config, ConfigNotice, Installation, InstallationKi
 use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::concerns::NameConcern;
 use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::draft::variables;
 use dynflare_edit::plan::DnsEffect;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::removal::RemovalKind;
@@ -217,6 +218,7 @@ async fn prepare(
         EditCommand::Remove(remove) => removal::prepare(draft, remove, terminal).await?,
         EditCommand::Login(login) => login::prepare(draft, login, answers, terminal).await?,
         EditCommand::AddNotification(url) => {
+            draft.check_has_file(variables::NOTIFY_STEP)?;
             let url = if let Some(url) = url {
                 url.to_owned()
             } else {

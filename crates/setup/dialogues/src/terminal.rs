@@ -11,6 +11,7 @@ use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::signals::ignore_suspension;
 use dynflare_edit::{EditError, transaction};
 use dynflare_engine::config_lock::ConfigLock;
+use dynflare_messages::container;
 use dynflare_net::secret::Secret;
 use dynflare_provider::registry::FieldLines;
 use dynflare_round_setup::open_adapters::OpenAdapters;
@@ -82,7 +83,11 @@ impl<'t> TerminalSession<'t> {
         if self.is_interactive {
             return Ok(());
         }
-        let hint = format!("set it with `{argument}`");
+        let hint = if container::has_daemon() {
+            format!("add `-it` after `exec`, or set it with `{argument}`")
+        } else {
+            format!("set it with `{argument}`")
+        };
         let cause = "there is no terminal to ask for it";
         Err(EditError::usage(&format!("{subject} is missing"), cause, Some(&hint)))
     }

@@ -3,6 +3,7 @@
 mod differences;
 mod saving;
 mod secrets;
+pub mod variables;
 
 use crate::entries::entry_texts;
 use crate::{EditError, config_keys};
@@ -348,8 +349,15 @@ pub fn has_records_variable(environment: &Environment) -> bool {
     RECORDS_VARIABLES.iter().any(|name| environment.get(name).is_some())
 }
 
-/// The path of a new configuration: the system-wide one for root, otherwise the user's.
+/// The path of a new configuration: the system-wide one for root, otherwise the user's. A container
+/// only keeps what is in a volume.
 pub fn default_path(environment: &Environment) -> PathBuf {
+    if Installation::current().container().is_some()
+        && let Some(path) = config::path_for_daemon(environment)
+    {
+        return path;
+    }
+
     let paths = default_config_paths(environment);
     let path =
         if dynflare_command::privileges::sandbox::is_root() { paths.last() } else { paths.first() };

@@ -355,11 +355,7 @@ impl<'t> Transaction<'t> {
             } else {
                 "secret"
             };
-            let backup = backup.display();
-            let note = format!(
-                "the previous {content} is in {backup}; delete it once you no longer need it"
-            );
-            self.result.note(note);
+            self.result.note(format!("the previous {content} is in {}", backup.display()));
         }
 
         if let Some(note) = (self.context.after_saving)(&written) {

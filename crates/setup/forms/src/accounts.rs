@@ -2,11 +2,13 @@
 
 use crate::add::{credential_fields, read_credentials};
 use crate::form::FormData;
+use crate::layout;
 use crate::layout::FormPage;
 use crate::page_task::PageTask;
 use dynflare_daemon::page::{PageRoute, StatusIcon, text};
 use dynflare_edit::accounts::{self, NewAccount};
 use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::draft::variables::credentials_step;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, login, removal};
 use dynflare_messages::explanation::Explanation;
@@ -60,10 +62,12 @@ pub(super) fn render(
                 h2 { (info.name) @if account != info.id { " " small { (text(account)) } } }
                 (render_state(&records, &page))
                 @if !names.is_empty() { p.quiet { (text(&join_some(&names))) } }
-                @if let Some(index) = with_forms.iter().position(|(other, _)| other == account) {
+                @if draft.has_only_variables() {
+                    (layout::note(&format!("to log in again, {}", credentials_step(info))))
+                } @else if let Some(index) = with_forms.iter().position(|(other, _)| other == account) {
                     (render_form(&page, index, account, info, account == chosen))
                 }
-                @if unused.contains(account) {
+                @if unused.contains(account) && !draft.has_only_variables() {
                     (page.form(&html! {
                         button.secondary.danger name="remove" value=(account) {
                             "Remove this account"

@@ -1,6 +1,7 @@
 //! The fields that decide which addresses a name gets.
 
 use crate::layout::FormPage;
+use dynflare_messages::container;
 use dynflare_net::interfaces::network_snapshot;
 use maud::Markup;
 
@@ -21,8 +22,13 @@ pub(super) fn source_field(page: &FormPage) -> Markup {
             |address| !matches!(address, std::net::IpAddr::V6(v6) if v6.is_unicast_link_local()),
         );
         if let Some(address) = usable.min() {
-            options
-                .push((format!("interface:{}", link.name), format!("{} ({address})", link.name)));
+            let remark = if container::is_engine_address(address) {
+                ", probably only reachable from containers"
+            } else {
+                ""
+            };
+            let text = format!("{} ({address}{remark})", link.name);
+            options.push((format!("interface:{}", link.name), text));
         }
     }
 

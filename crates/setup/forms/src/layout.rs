@@ -5,7 +5,8 @@
 use crate::form::FormData;
 use dynflare_daemon::page::{PageBody, PageFrame, PageRoute, PageViewer, paragraph, prose};
 use dynflare_daemon::status_server::status_pages::StatusPageData;
-use dynflare_edit::concerns::NameConcern;
+use dynflare_edit::EditError;
+use dynflare_edit::concerns::{ConcernKind, NameConcern};
 use dynflare_edit::plan::DnsEffect;
 use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::{Problem, ProblemLine};
@@ -217,6 +218,18 @@ pub fn note(text: &str) -> Markup {
     html! { p.remark { (prose(&capitalize(text))) } }
 }
 
+/// Takes the place of a form that could not be saved, and says what the user can do instead.
+pub(super) fn obstacle(error: &EditError) -> Markup {
+    html! {
+        div.card.panel {
+            @for problem in error.problems() {
+                (paragraph(&problem.sentence()))
+                (paragraph(problem.hint().map_or("", |hint| hint)))
+            }
+        }
+    }
+}
+
 /// A warning or a note with its hint, as a remark.
 pub fn remark(problem: &Problem) -> Markup {
     note(&Hint::from(problem.sentence()).and(problem.explanation.hint.clone().unwrap_or_default()))
@@ -258,8 +271,12 @@ pub fn preview(planned: &DnsEffect) -> Markup {
     }
 }
 
-/// An effect that the user must see before a change.
+/// An effect that the user must see before a change. The [`preview`] already shows where a name no
+/// longer leads.
 pub fn concern(concern: &NameConcern) -> Markup {
+    if matches!(concern.kind, ConcernKind::Redirects) && concern.hint.is_none() {
+        return html! {};
+    }
     html! { p { strong { "Warning: " } (prose(&concern.sentence())) "." } }
 }
 

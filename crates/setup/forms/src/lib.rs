@@ -28,6 +28,7 @@ mod tasks;
 
 use checks::DaemonChecks;
 use confirmations::PendingConfirmations;
+use dynflare_config::Origin;
 use dynflare_config::{ConfigArguments, Environment, Settings};
 use dynflare_core::address::check_publishable;
 use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer};
@@ -68,6 +69,8 @@ pub struct BrowserTasks {
     login: PageLogin,
     /// Whether `listen` has full addresses. Otherwise, only the password has opened the page.
     has_chosen_address: AtomicBool,
+    /// Whether the names come from a variable or from arguments.
+    has_fixed_names: AtomicBool,
     /// Only one request at a time changes the configuration.
     pages: Arc<tokio::sync::Mutex<TaskPages>>,
     /// Runs the tasks. They can take minutes, so the status pages have another one.
@@ -103,6 +106,7 @@ impl BrowserTasks {
         let tasks = Self {
             login,
             has_chosen_address: false.into(),
+            has_fixed_names: false.into(),
             pages,
             thread: PageThread::default(),
             confirmations,
@@ -125,7 +129,7 @@ impl BrowserTasks {
     /// starts.
     pub async fn finish(&self) {
         self.interrupt.set();
-        if self.pages.try_lock().is_err() {
+        if self.is_busy() {
             drop(timeout(2 * TIME_AFTER_SIGNAL + RESPONSE_TIME, self.pages.lock()).await);
             sleep(RESPONSE_TIME).await;
         }
@@ -181,16 +185,13 @@ impl BrowserTasks {
         }
         self.triggers.try_send(Trigger::Kick).ok();
 
-        let headline = if checks.wait_for_next().await {
-            "The check has ended; its result is below"
-        } else {
-            "The check has started, and this page will show its result"
-        };
         // The page itself shows the result, which can be a failure.
-        self.confirmations.redirect_with(
-            page.return_address(PageRoute::Home.address()),
-            html! { p { (headline) } },
-        )
+        let address = page.return_address(PageRoute::Home.address());
+        if checks.wait_for_next().await {
+            return layout::redirect(address);
+        }
+        let message = "The check has started, and this page will show its result";
+        self.confirmations.redirect_with(address, html! { p { (message) } })
     }
 
     /// Runs a task in another thread. It reads files and can run the programs of secrets, and
@@ -218,6 +219,12 @@ impl PageTasks for BrowserTasks {
     fn reconfigure(&self, settings: &Settings) {
         self.login.reconfigure(settings);
         self.has_chosen_address.store(settings.has_full_page_address(), Ordering::Relaxed);
+        let is_fixed = matches!(settings.records_origin, Origin::Variable(_) | Origin::Argument(_));
+        self.has_fixed_names.store(is_fixed, Ordering::Relaxed);
+    }
+
+    fn is_busy(&self) -> bool {
+        self.pages.try_lock().is_err()
     }
 
     fn max_form_size(&self, path: &str) -> Option<usize> {
@@ -256,6 +263,7 @@ impl PageTasks for BrowserTasks {
         };
         let mut page = FormPage::new(request, PageViewer::Owner, token);
         page.frame.confirmation = self.confirmations.take(&page.form);
+        page.frame.has_fixed_names = self.has_fixed_names.load(Ordering::Relaxed);
         page.sender = Some(self.login.sender(request));
         page.status = Some(data.clone());
         self.route_with_session(request, page)

@@ -10,7 +10,7 @@ use crate::sessions::{self, BrowserSessions, KNOWN_BROWSER, SESSION};
 use crate::{PageLog, foreign_form, password};
 use dynflare_config::Settings;
 use dynflare_core::quantity::format_rounded_duration;
-use dynflare_daemon::page::{PageFrame, PageRoute, PageViewer, hidden};
+use dynflare_daemon::page::{PageBody, PageFrame, PageRoute, PageViewer, hidden};
 use dynflare_engine::now;
 use dynflare_login::lockouts::{LoginLockouts, LoginOrigin, LoginRefusal};
 use dynflare_login::password::PasswordChecker;
@@ -247,12 +247,24 @@ fn page(request: &IncomingRequest<'_>, problems: &[Problem]) -> ServerResponse {
         (hidden(LOST_FORM, FormData::of(request).text(LOST_FORM)))
         button.primary { "Log in" }
     };
-    let body = html! {
-        (page.form(&fields))
-        @if is_exposed { (layout::note(password::NO_ENCRYPTION)) }
-        (layout::note(forgotten_password_hint()))
+    let main = html! {
+        div.narrow {
+            h1 { "Log in" }
+            (page.problems(problems))
+            div.card.panel {
+                (page.form(&fields))
+                details {
+                    summary { "Forgot your password?" }
+                    (layout::note(forgotten_password_hint()))
+                }
+            }
+            @if is_exposed { (layout::note(password::NO_ENCRYPTION)) }
+        }
     };
-    page.respond("Log in", problems, &body).with_header(SET_COOKIE, sessions::login_page_cookie())
+
+    let title = if problems.is_empty() { "Log in" } else { "Error: Log in" }.to_owned();
+    page.respond_with_body(&PageBody { title, main, ..PageBody::default() })
+        .with_header(SET_COOKIE, sessions::login_page_cookie())
 }
 
 fn forgotten_password_hint() -> &'static str {

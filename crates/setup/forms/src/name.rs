@@ -2,6 +2,7 @@
 
 use crate::address_fields::{TYPES, source_field};
 use crate::form::FormData;
+use crate::layout;
 use crate::layout::{FormField, FormPage, redirect};
 use crate::page_task::PageTask;
 use crate::reach;
@@ -175,7 +176,7 @@ pub(super) fn render(
     body.main = html! {
         (page.problems(problems))
         (body.main)
-        (render_forms(&configured, &page))
+        (render_forms(&configured, draft, &page))
     };
 
     // The result of a form cannot be loaded again.
@@ -185,13 +186,22 @@ pub(super) fn render(
     Ok(page.respond_with_body(&body))
 }
 
-fn render_forms(configured: &ConfiguredName, page: &FormPage) -> Markup {
+fn render_forms(configured: &ConfiguredName, draft: &ConfigDraft, page: &FormPage) -> Markup {
     let selector = format!("{}:{}", configured.account, configured.name);
     let form = |fields: Markup| page.form(&html! { (hidden("name", &selector)) (fields) });
     let fields = configured.settings_fields(page);
     let shown =
         html! { @for field in KEYS.map(shown_field) { (hidden(&field, page.form.text(&field))) } };
     let can_delete = configured.provider.is_none_or(|info| info.adapter != AdapterKind::Push);
+    let port_check = html! {
+        @if configured.has_addresses {
+            h2 { "Can visitors connect?" }
+            div.card.panel { (reach::form(page, &selector)) }
+        }
+    };
+    if let Err(error) = draft.check_can_change() {
+        return html! { h2 { "Settings" } (layout::obstacle(&error)) (port_check) };
+    }
 
     html! {
         @if configured.has_active_entries {
@@ -203,10 +213,7 @@ fn render_forms(configured: &ConfiguredName, page: &FormPage) -> Markup {
                 }))
             }
         }
-        @if configured.has_addresses {
-            h2 { "Can visitors connect?" }
-            div.card.panel { (reach::form(page, &selector)) }
-        }
+        (port_check)
         h2 { "Pause or remove" }
         div.card.panel {
             p { @if !configured.has_active_entries { "This name is paused, and keeps its last \

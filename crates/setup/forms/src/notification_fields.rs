@@ -64,20 +64,43 @@ pub fn render(page: &FormPage, offers_none: bool) -> Markup {
 
     html! {
         fieldset {
-            legend.unseen { "Notification service" }
-            @if offers_none { (choice("radio", "notify", "", selected.is_empty(), "None")) }
-            @for kind in kinds {
-                div.target {
-                    (choice("radio", "notify", kind.name, selected == kind.name, &title(kind)))
-                    div.settings { @for field in fields(kind) {
-                        @let name = format!("{}.{}", kind.name, field.key);
-                        @let label = label(field.key, is_required(field));
-                        (page.field(&FormField {
-                            name: &name, label: &label, hint: description(kind, field),
-                            visibility: visibility(field)
-                        }, false))
-                    } }
+            legend { "Where should messages go?" }
+            div.targets {
+                @if offers_none { (choice("radio", "notify", "", selected.is_empty(), "None")) }
+                @for kind in kinds {
+                    div.target {
+                        (choice("radio", "notify", kind.name, selected == kind.name, &title(kind)))
+                        div.settings { (render_fields(page, kind)) }
+                    }
                 }
+            }
+        }
+    }
+}
+
+/// The fields of a service. The optional ones are folded, unless the user has filled one in.
+fn render_fields(page: &FormPage, kind: &'static ChannelKind) -> Markup {
+    let name = |field: &ChannelField| format!("{}.{}", kind.name, field.key);
+    let render = |field: &ChannelField| {
+        let form_field = FormField {
+            name: &name(field),
+            label: &label(field.key, is_required(field)),
+            hint: description(kind, field),
+            visibility: visibility(field),
+        };
+        page.field(&form_field, false)
+    };
+
+    let (required, optional): (Vec<_>, Vec<_>) = fields(kind).partition(|field| is_required(field));
+    let has_answer = optional.iter().any(|field| !page.form.text(&name(field)).is_empty());
+    let summary = if kind.name == "ntfy" { "Your own server or login" } else { "Login" };
+
+    html! {
+        @for field in required { (render(field)) }
+        @if !optional.is_empty() {
+            details.optional open[has_answer] {
+                summary { (summary) }
+                @for field in optional { (render(field)) }
             }
         }
     }

@@ -1,13 +1,14 @@
 //! The page of the notification targets.
 
 use crate::confirmations::PendingConfirmations;
-use crate::layout::{FormField, FormPage};
+use crate::layout::{self, FormField, FormPage};
 use crate::notification_fields;
 use crate::page_task::{PageQuestion, PageTask};
 use dynflare_command::notification_targets::{monitor_advice, warnings};
 use dynflare_config::SecretsToRead;
 use dynflare_daemon::page::{PageRoute, prose, text};
 use dynflare_edit::draft::ConfigDraft;
+use dynflare_edit::draft::variables::NOTIFY_STEP;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, notifications};
 use dynflare_messages::problem::Problem;
@@ -59,18 +60,34 @@ pub(super) fn render(
                 } }))
             }
         }
-        div.card.panel {
-            details open[is_open] {
-                summary {
-                    @if settings.notify.is_empty() {
-                        "Get a message about problems and changes"
-                    } @else { "Add another target" }
+        @if let Err(error) = check_can_add(draft) {
+            (layout::obstacle(&error))
+        } @else {
+            div.card.panel {
+                details open[is_open] {
+                    summary {
+                        @if settings.notify.is_empty() {
+                            "Get a message about problems and changes"
+                        } @else { "Add another target" }
+                    }
+                    (page.form(&fields))
                 }
-                (page.form(&fields))
             }
         }
     };
     Ok(page.respond_with_boxes("Notifications", problems, &content))
+}
+
+fn check_can_add(draft: &ConfigDraft) -> Result<(), EditError> {
+    draft.check_has_file(NOTIFY_STEP)?;
+    draft.check_can_change()?;
+
+    // A file without names would make a container healthy that has lost its configuration.
+    if draft.is_new() && draft.settings_without_secrets()?.is_without_records() {
+        let cause = "there is no configuration yet";
+        return Err(EditError::failed("cannot add a target", cause, Some("add a name first")));
+    }
+    Ok(())
 }
 
 /// The receiver and the server of a target, without secrets.
@@ -98,6 +115,7 @@ pub(super) async fn change(draft: ConfigDraft, page: &FormPage) -> Result<PageTa
         return Ok(task);
     }
 
+    check_can_add(&draft)?;
     let mut edit = PreparedEdit::new(draft);
     let name = notification_fields::add_target(&mut edit, page).await?;
 

@@ -1,5 +1,6 @@
 //! What the reader of a message must type, so that its command has the promised effect.
 
+use crate::container;
 use crate::shell::code_spans::code_spans;
 use crate::shell::program::NAME;
 use crate::shell::{CommandPrivileges, ProgramNames};
@@ -62,10 +63,21 @@ impl CommandReader {
             adapted.push_str(&message[end..span.start]);
             end = span.end;
 
-            let mut pipeline = message[span].split(" | ").map(|part| self.command_line(part));
+            let mut pipeline = message[span].split(" | ").enumerate().map(|(position, part)| {
+                let command = self.command_line(part);
+                self.on_host(&command, position > 0).unwrap_or(command)
+            });
             adapted.push_str(&pipeline.join(" | "));
         }
         adapted + &message[end..]
+    }
+
+    /// The same command for the host of Dynflare's container. `None` if it needs no change.
+    fn on_host(&self, command: &str, reads_pipe: bool) -> Option<String> {
+        let host = container::host()?;
+        let (program, arguments) = command.split_once(' ')?;
+        let is_own = program == NAME || program == self.program.path;
+        host.command_line(arguments, reads_pipe).filter(|_| is_own)
     }
 
     /// Completes a single command, which has no backquotes.

@@ -188,7 +188,7 @@ impl SandboxPolicy {
             SandboxUse::Inspection | SandboxUse::NotificationTest => {
                 policy.allow_inspection(settings);
             }
-            SandboxUse::Daemon => policy.allow_reloads(settings),
+            SandboxUse::Daemon => policy.allow_reloads(settings, environment),
         }
 
         policy.rules.extend(system_files::rules(environment));
@@ -229,7 +229,7 @@ impl SandboxPolicy {
         }
     }
 
-    fn allow_reloads(&mut self, settings: &Settings) {
+    fn allow_reloads(&mut self, settings: &Settings, environment: &Environment) {
         for path in settings.loaded_files.paths() {
             self.allow(PathAccess::Read, path, "the configuration");
         }
@@ -238,8 +238,10 @@ impl SandboxPolicy {
         // The permissions of its files decide what the service can change, so its page needs no
         // restart.
         let is_service = |path: &&Path| *path == Path::new(SERVICE_CONFIG) && !is_root();
+        let new_file = settings.has_lost_config().then(|| config::path_for_daemon(environment));
         if let Some(path) = settings
             .config_file()
+            .or(new_file.flatten().as_deref())
             .filter(|path| settings.page_password.is_some() || is_service(path))
         {
             self.allow(PathAccess::Write, path, "saving changes in the browser");

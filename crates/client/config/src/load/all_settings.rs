@@ -7,6 +7,7 @@ use crate::environment::Environment;
 use crate::general::GeneralSettings;
 use crate::known_keys::KNOWN_KEYS;
 use crate::layers::Layers;
+use crate::load::ipv6_remedies;
 use crate::load::records::SelectedRecords;
 use crate::load::secrets_to_read::SecretsToRead;
 use crate::origin::{ConfigLocation, Origin, Setting};
@@ -16,7 +17,6 @@ use crate::privacy::AllowedOperators;
 use crate::proxies::ProxySettings;
 use crate::reader::{ConfigReader, SecretAccess};
 use crate::record::RecordSettings;
-use crate::record::note_joinable;
 use crate::relative_path::{parse_path, relative_path_notice};
 use crate::serve::{self, ServeSettings};
 use crate::settings::Settings;
@@ -117,7 +117,7 @@ impl<'a> ConfigReader<'a> {
         let examples = records.split_off(configured_count);
         let domains = self.discovery_domains(examples, general.max_deletions.value);
         let discovery = discovery.map(|discovery| DiscoverySettings { domains, ..discovery });
-        note_joinable(&mut records);
+        ipv6_remedies::add(&mut records);
 
         // All secrets are read by now, so these lists are complete.
         let loaded_files = environment.opened_files.lock().clone();

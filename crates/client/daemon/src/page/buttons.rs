@@ -104,18 +104,34 @@ impl PageButton {
 }
 
 impl PageFrame {
+    /// Whether the viewer gets this button.
+    pub(super) fn offers(&self, button: &PageButton) -> bool {
+        let changes_names = matches!(button.route, PageRoute::Add | PageRoute::Name);
+        self.is_for_owner() && !(changes_names && self.has_fixed_names)
+    }
+
     /// A row of buttons, of which the first is the most important. Only a user who is logged in
     /// gets it.
     pub fn buttons(&self, buttons: &[PageButton]) -> Markup {
+        self.button_row(buttons, true)
+    }
+
+    /// The same if the most important button of the page is in another place.
+    pub(super) fn secondary_buttons(&self, buttons: &[PageButton]) -> Markup {
+        self.button_row(buttons, false)
+    }
+
+    fn button_row(&self, buttons: &[PageButton], has_primary: bool) -> Markup {
         let leads_elsewhere =
             |button: &&PageButton| button.request != Request::Link || button.route != self.route;
-        let buttons = buttons.iter().filter(leads_elsewhere).collect_vec();
+        let offered = buttons.iter().filter(|button| self.offers(button));
+        let buttons = offered.filter(leads_elsewhere).collect_vec();
 
         html! {
-            @if self.is_for_owner() && !buttons.is_empty() {
+            @if !buttons.is_empty() {
                 div.buttons {
                     @for (index, button) in buttons.into_iter().enumerate() {
-                        (self.button(button, index == 0))
+                        (self.button(button, has_primary && index == 0))
                     }
                 }
             }

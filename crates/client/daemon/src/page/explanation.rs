@@ -12,14 +12,20 @@ impl PageFrame {
     /// The cause, the advice, the button and the details. `fallback` applies if the hint has no
     /// action.
     pub fn explanation(&self, explanation: &Explanation, fallback: Option<&HintAction>) -> Markup {
-        let Explanation { cause, short_cause, hint } = explanation;
-        let sentence = short_cause.as_ref().unwrap_or(cause);
+        html! { (paragraph(main_sentence(explanation))) (self.solution(explanation, fallback)) }
+    }
 
+    /// The same without the cause, which the caller has shown.
+    pub(super) fn solution(
+        &self,
+        explanation: &Explanation,
+        fallback: Option<&HintAction>,
+    ) -> Markup {
+        let Explanation { cause, hint, .. } = explanation;
         let hint = hint.clone().unwrap_or_default();
-        let full_cause = if sentence == cause { "" } else { cause };
+        let full_cause = if main_sentence(explanation) == cause { "" } else { cause };
 
         html! {
-            (paragraph(sentence))
             (self.steps(&hint, fallback))
             (details(&[full_cause, hint.details()]))
         }
@@ -32,12 +38,17 @@ impl PageFrame {
 
     fn steps(&self, hint: &Hint, fallback: Option<&HintAction>) -> Markup {
         match hint.action().or(fallback).and_then(PageButton::of) {
-            Some(button) if self.is_for_owner() => {
+            Some(button) if self.offers(&button) => {
                 html! { (paragraph(hint.advice())) (self.buttons(&[button])) }
             }
             _ => paragraph(hint.steps()),
         }
     }
+}
+
+/// The cause without technical details.
+pub(super) fn main_sentence(explanation: &Explanation) -> &str {
+    explanation.short_cause.as_ref().unwrap_or(&explanation.cause)
 }
 
 /// Folds these sentences away, unless all are empty.

@@ -14,7 +14,8 @@ use ring::digest;
 use std::sync::LazyLock;
 
 pub(super) const STYLE: &str = include_str!("style.css");
-pub(super) const SCRIPT: &str = concat!(include_str!("forms.js"), include_str!("live.js"));
+pub(super) const SCRIPT: &str =
+    concat!(include_str!("forms.js"), include_str!("times.js"), include_str!("live.js"));
 
 /// The name of the form field with the token of the session.
 pub const TOKEN_FIELD: &str = "form_token";
@@ -60,6 +61,8 @@ pub struct PageFrame {
     pub confirmation: Option<Markup>,
     /// Whether the browser has connected over HTTPS or to localhost.
     pub is_secure: bool,
+    /// Whether the names come from a variable or from arguments, so that no form can change them.
+    pub has_fixed_names: bool,
 }
 
 /// The part of a page that differs from the others.

@@ -5,7 +5,8 @@ use crate::page::{PageContent, capitalize, prose, section, text, time, value};
 use dynflare_core::quantity::{format_rounded_duration, pluralize};
 use dynflare_messages::event_kind::HistoryEventKind;
 use dynflare_messages::record::RecordIdentity;
-use dynflare_report::history_event::HistoryEvent;
+use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails};
+use dynflare_report::words::join_and;
 use itertools::Itertools as _;
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
@@ -127,7 +128,7 @@ fn group_events(events: Vec<&HistoryEvent>) -> Vec<Entry<'_>> {
         |event: &HistoryEvent| event.details.is_options() && task_times.contains(&event.at);
 
     for event in events.into_iter().filter(|event| !repeats_task(event)) {
-        let sentence = event.details.sentence_with_arrow(event.at, "→");
+        let sentence = describe(event);
         let name = event.record.as_ref().map(|record| record.name.as_str());
         let earlier = last_with_sentence.get(&sentence).map(|index| &mut entries[*index]);
 
@@ -149,6 +150,18 @@ fn group_events(events: Vec<&HistoryEvent>) -> Vec<Entry<'_>> {
 
     entries.reverse();
     entries
+}
+
+/// The sentence of an event. In a log, the record's type comes before "created", but not here.
+fn describe(event: &HistoryEvent) -> String {
+    match &event.details {
+        HistoryEventDetails::Changed { from: Some(from), to }
+            if from.is_empty() && !to.is_empty() =>
+        {
+            format!("created the record for {}", join_and(to))
+        }
+        details => details.sentence_with_arrow(event.at, "→"),
+    }
 }
 
 fn format_names(names: &BTreeSet<&str>) -> String {

@@ -41,6 +41,11 @@ impl StatusIcon {
     pub fn with_text(self, text: &str) -> Markup {
         html! { span.state.(self) { (self.render()) (text) } }
     }
+
+    /// The same for a text with code or links.
+    pub(super) fn with_markup(self, content: &Markup) -> Markup {
+        html! { span.state.(self) { (self.render()) span { (content) } } }
+    }
 }
 
 /// The flame next to the name of the product.

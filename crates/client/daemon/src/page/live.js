@@ -39,6 +39,7 @@
         const fresh = new DOMParser().parseFromString(await response.text(), "text/html");
         // After the end of the session, this is the login.
         if (response.redirected) { location.reload(); break; }
+        showLocalTimes(fresh);
         document.title = fresh.title;
         update(document.querySelector("link[rel=icon]"), fresh.querySelector("link[rel=icon]"));
         const content = fresh.getElementById("content");

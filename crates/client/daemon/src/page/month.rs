@@ -1,5 +1,5 @@
-//! A picture of the last 30 days: a strip with one segment for each address, and marks for reported
-//! problems.
+//! A picture of the last 30 days, or of a shorter history: a strip with one segment for each
+//! address, and marks for reported problems.
 //!
 //! It only shows what the history and the status know. Dynflare does not record when it runs, so
 //! this is no uptime, and nothing in it is green.
@@ -12,15 +12,48 @@ use itertools::Itertools as _;
 use maud::{Markup, html};
 use std::ops::Range;
 
-/// The time that the picture shows, in seconds.
-const MONTH: u64 = 30 * 24 * 3600;
+const DAY: u64 = 24 * 3600;
 
-/// The shortest time that is still visible on a phone. Anything shorter is drawn this wide.
-const VISIBLE_TIME: u64 = MONTH / 120;
+/// The longest time that the picture shows, in seconds.
+const MONTH: u64 = 30 * DAY;
+
+/// How much of the picture's width is still visible on a phone, as a divisor.
+const VISIBLE_PARTS: u64 = 120;
 
 /// The maximum number of strips for one family. Only names with their own sources or uplinks need
 /// more than one.
 const MAX_STRIPS: usize = 3;
+
+/// The time that the picture shows. It ends now.
+#[derive(Clone, Copy)]
+struct Scale {
+    days: u64,
+}
+
+impl Scale {
+    /// The whole days that are needed to show something of this age, in seconds.
+    fn for_age(age: u64) -> Self {
+        Self { days: age.div_ceil(DAY).max(1) }
+    }
+
+    fn seconds(self) -> u64 {
+        self.days * DAY
+    }
+
+    /// The shortest time that is visible. Anything shorter is drawn this wide.
+    fn visible_time(self) -> u64 {
+        self.seconds() / VISIBLE_PARTS
+    }
+
+    fn percentage(self, seconds: u64) -> String {
+        let hundredths = seconds * 10_000 / self.seconds();
+        format!("{}.{:02}%", hundredths / 100, hundredths % 100)
+    }
+
+    fn label(self) -> String {
+        if self.days == 1 { "24 hours".to_owned() } else { format!("{} days", self.days) }
+    }
+}
 
 /// The time during which an address was published.
 #[derive(Clone, Debug)]
@@ -45,22 +78,28 @@ pub(super) fn render_month(page: PageContent<'_>) -> Markup {
         return html! {};
     }
 
+    let segments = families.iter().flat_map(|(_, segments)| segments);
+    let times = segments.map(|segment| &segment.time).chain(&problems);
+    let scale = Scale::for_age(times.map(|time| page.now - time.start).max().unwrap_or(MONTH));
+
     // Older events are missing on a new machine, and if there are too many.
     let first_event = page.events.first().map(|event| event.at).filter(|at| *at > month.start);
     let picture = html! {
         div.card.panel.month {
             @for (family, segments) in &families {
-                @for strip in arrange(segments) { (render_strip(page, family, &strip)) }
+                @for strip in arrange(segments, scale) {
+                    (render_strip(page, scale, family, &strip))
+                }
             }
-            (render_problems(page, &problems))
-            p.axis aria-hidden="true" { span { "30 days ago" } span { "now" } }
+            (render_problems(page, scale, &problems))
+            p.axis aria-hidden="true" { span { (scale.label()) " ago" } span { "now" } }
             p.quiet {
                 (summary)
                 @if let Some(at) = first_event { " The history begins at " (time(page, at)) "." }
             }
         }
     };
-    section("month", "Last 30 days", &picture)
+    section("month", &format!("Last {}", scale.label()), &picture)
 }
 
 /// The addresses of this month, oldest first.
@@ -103,14 +142,14 @@ fn find_segments(
 }
 
 /// Distributes the segments of one family over strips, so that none covers another.
-fn arrange(segments: &[Segment]) -> Vec<Vec<Segment>> {
+fn arrange(segments: &[Segment], scale: Scale) -> Vec<Vec<Segment>> {
     let mut strips: Vec<Vec<Segment>> = Vec::new();
     for segment in segments {
         let has_room = |strip: &Vec<Segment>| {
             strip.last().is_some_and(|last| !last.is_current && last.time.end <= segment.time.start)
         };
         match strips.iter().position(has_room) {
-            Some(index) => append(&mut strips[index], segment.clone()),
+            Some(index) => append(&mut strips[index], segment.clone(), scale),
             None if strips.len() < MAX_STRIPS => strips.push(vec![segment.clone()]),
             None => {}
         }
@@ -119,9 +158,10 @@ fn arrange(segments: &[Segment]) -> Vec<Vec<Segment>> {
 }
 
 /// Adds a segment, or joins it with the previous one if both are too short to be seen.
-fn append(strip: &mut Vec<Segment>, segment: Segment) {
+fn append(strip: &mut Vec<Segment>, segment: Segment, scale: Scale) {
+    let visible_time = scale.visible_time();
     match strip.last_mut() {
-        Some(last) if !segment.is_current && segment.time.end - last.time.start < VISIBLE_TIME => {
+        Some(last) if !segment.is_current && segment.time.end - last.time.start < visible_time => {
             last.time.end = segment.time.end;
             last.count += 1;
         }
@@ -169,7 +209,7 @@ fn clamp(time: &Range<u64>, month: &Range<u64>) -> Range<u64> {
     start..time.end.clamp(start, month.end)
 }
 
-fn render_strip(page: PageContent<'_>, family: &str, segments: &[Segment]) -> Markup {
+fn render_strip(page: PageContent<'_>, scale: Scale, family: &str, segments: &[Segment]) -> Markup {
     let shapes = html! {
         @for (index, segment) in segments.iter().enumerate() {
             @let class = if index % 2 == 0 { "even" } else { "odd" };
@@ -177,23 +217,25 @@ fn render_strip(page: PageContent<'_>, family: &str, segments: &[Segment]) -> Ma
                 1 => text(&segment.address),
                 count => format!("{count} addresses"),
             };
-            (render_shape(page, class, &segment.time, &label))
+            (render_shape(page, scale, class, &segment.time, &label))
         }
     };
     render_row(family, "strip", &shapes)
 }
 
-fn render_problems(page: PageContent<'_>, problems: &[Range<u64>]) -> Markup {
+fn render_problems(page: PageContent<'_>, scale: Scale, problems: &[Range<u64>]) -> Markup {
     // Marks that would touch each other become one, which limits the size of the page.
     let join = |first: Range<u64>, second: Range<u64>| {
-        if second.start < first.start + VISIBLE_TIME {
+        if second.start < first.start + scale.visible_time() {
             Ok(first.start..second.end)
         } else {
             Err((first, second))
         }
     };
     let marks = problems.iter().cloned().coalesce(join);
-    let shapes = html! { @for time in marks { (render_shape(page, "mark", &time, "Problem")) } };
+    let shapes = html! {
+        @for time in marks { (render_shape(page, scale, "mark", &time, "Problem")) }
+    };
 
     html! { @if !problems.is_empty() { (render_row("Problems", "marks", &shapes)) } }
 }
@@ -205,24 +247,27 @@ fn render_row(label: &str, class: &str, shapes: &Markup) -> Markup {
 
 /// A rectangle with a tooltip. The content security policy forbids styles in attributes, so this is
 /// SVG.
-fn render_shape(page: PageContent<'_>, class: &str, time: &Range<u64>, label: &str) -> Markup {
+fn render_shape(
+    page: PageContent<'_>,
+    scale: Scale,
+    class: &str,
+    time: &Range<u64>,
+    label: &str,
+) -> Markup {
     let duration = time.end - time.start;
-    let width = duration.max(VISIBLE_TIME);
+    let width = duration.max(scale.visible_time());
     let age = (page.now - time.start).max(width);
+    let left = scale.percentage(scale.seconds() - age);
 
     html! {
-        rect class=(class) x=(percentage(MONTH - age)) width=(percentage(width)) height="100%" {
+        rect class=(class) x=(left) width=(scale.percentage(width)) height="100%" {
             title {
                 (label) ": " (page.clock.format_minute(time.start))
+                " " (page.clock.format_zone(time.start))
                 @if duration > 0 { ", " (format_rounded_duration(duration)) }
             }
         }
     }
-}
-
-fn percentage(seconds: u64) -> String {
-    let hundredths = seconds * 10_000 / MONTH;
-    format!("{}.{:02}%", hundredths / 100, hundredths % 100)
 }
 
 /// The picture in words: `The address has changed 3 times. Dynflare has reported 1 problem.`

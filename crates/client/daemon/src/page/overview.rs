@@ -5,7 +5,8 @@ use crate::page::problems::PageProblem;
 use crate::page::vote::Vote;
 use crate::page::{PageButton, PageContent, ago, capitalize, detection, records, text, value};
 use dynflare_core::quantity::pluralize;
-use dynflare_report::address_notes::text::with_count;
+use dynflare_report::address_notes::text::count_clauses;
+use dynflare_report::history_event::StoredBallot;
 use dynflare_report::status::{
     AddressStatus, AddressVerdict, DaemonStatus, RecordCondition, RecordState,
 };
@@ -65,23 +66,25 @@ pub(super) fn render_overview(
         return render_start(page);
     }
     let (icon, summary) = summarize(page.status, state, problems);
-    let summary = with_count(&summary, &page.status.other_addresses);
+    let counts = count_clauses(&page.status.other_addresses).join("; ");
+    let buttons = [PageButton::add_name(), PageButton::check_now(!problems.is_empty())];
     html! {
         section.card.overview #overview aria-labelledby="overview-title" {
             (render_addresses(page))
             div {
                 p { (icon.with_text(&summary)) }
+                @if !counts.is_empty() { p.quiet { (counts) } }
                 @if state == OverallStatus::AddressGone { p.quiet { "Its record stays for now, \
                     because the address may return." } }
                 p.quiet { (render_checks(page)) }
                 @if let Some(lease) = &page.status.lease {
                     p.quiet { (capitalize(&text(&lease.description()))) }
                 }
-                (
-                    page.frame.buttons(
-                        &[PageButton::add_name(), PageButton::check_now(!problems.is_empty())]
-                    )
-                )
+                @if problems.is_empty() {
+                    (page.frame.buttons(&buttons))
+                } @else {
+                    (page.frame.secondary_buttons(&buttons))
+                }
             }
         }
     }
@@ -180,6 +183,9 @@ fn summarize(
     };
     let not_up_to_date = |number| names(number, "is not up to date", "are not up to date");
     match (problems.first(), waiting, total) {
+        _ if failing > 0 && is_offline(status) => {
+            (StatusIcon::Bad, "No Internet connection".to_owned())
+        }
         _ if failing > 0 && is_only_address_unknown(status) => {
             (StatusIcon::Bad, names(failing, "cannot be checked", "cannot be checked"))
         }
@@ -198,6 +204,13 @@ fn summarize(
         }
         (None, ..) => (StatusIcon::Waiting, not_up_to_date(waiting)),
     }
+}
+
+/// Whether no connection works. If one IP version or uplink does, the Internet is reachable.
+fn is_offline(status: &DaemonStatus) -> bool {
+    let has_answer = |address: &AddressStatus| address.ballots.iter().any(StoredBallot::is_opinion);
+    status.addresses.iter().any(|address| address.line_down)
+        && !status.addresses.iter().any(has_answer)
 }
 
 /// Whether the address is unknown for all records with a problem. They may well be up to date.

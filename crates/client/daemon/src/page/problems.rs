@@ -1,7 +1,8 @@
 //! The problems, each with its solution.
 
+use crate::page::explanation::main_sentence;
 use crate::page::icon::StatusIcon;
-use crate::page::{PageContent, ago, capitalize, detection, records, section, text};
+use crate::page::{PageContent, ago, capitalize, detection, prose, records, section, text};
 use dynflare_messages::explanation::Explanation;
 use dynflare_messages::hint::{Hint, HintAction};
 use dynflare_report::status::text::next_step;
@@ -94,17 +95,14 @@ pub(super) fn render_problems(page: PageContent<'_>, problems: &[PageProblem<'_>
 
 fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>) -> Markup {
     let records = &problem.records;
-    let title = if records.is_empty() {
-        problem.title.clone()
-    } else {
-        records::list_names(records.iter().copied())
-    };
     let since =
         records.iter().filter(|record| record.warnings.is_empty()).map(|record| record.since).min();
     let (hint, next) = next_step(records, problem.explanation.hint.clone(), page.now);
     let explanation = Explanation { hint, ..problem.explanation.clone() };
 
     let fallback = match problem.explanation.hint {
+        // The page asks for a name then.
+        _ if page.status.records.is_empty() => None,
         _ if records.is_empty() => Some(HintAction::Diagnose),
         Some(_) => Some(HintAction::TryAgain),
         // The advice is to wait, so a button would contradict it.
@@ -113,8 +111,15 @@ fn render_problem(page: PageContent<'_>, problem: &PageProblem<'_>) -> Markup {
 
     html! {
         article.problem {
-            h3 { (StatusIcon::Bad.with_text(&title)) }
-            (page.frame.explanation(&explanation, fallback.as_ref()))
+            @if records.is_empty() {
+                h3 { (StatusIcon::Bad.with_text(&problem.title)) }
+                (page.frame.explanation(&explanation, fallback.as_ref()))
+            } @else {
+                @let cause = prose(&capitalize(main_sentence(&explanation)));
+                h3 { (StatusIcon::Bad.with_markup(&cause)) }
+                p.quiet.affected { (records::list_names(records.iter().copied())) }
+                (page.frame.solution(&explanation, fallback.as_ref()))
+            }
             @if let Some(since) = since {
                 p.quiet {
                     "Started " (ago(page, since))

@@ -26,6 +26,7 @@ impl Daemon {
     pub(super) fn problems(&self) -> Vec<DaemonProblem> {
         let restart_hint = Installation::current().restart_hint();
         let mut problems = self.silent_platforms();
+        problems.extend(self.settings.has_lost_config().then(DaemonProblem::lost_config));
         if let Some(reason) = &self.settings.restart_reason {
             let title = "a part of the configuration is not active";
             problems.push(DaemonProblem::new(title, reason, Some(restart_hint)));

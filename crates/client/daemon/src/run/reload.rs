@@ -57,7 +57,9 @@ impl Daemon {
                 self.compare_state_with_config();
                 self.sentinel = Arc::new(sentinel(&self.settings, &self.setup));
                 self.detect_for_first_screen();
-                self.log_lifecycle("the configuration was reloaded".to_owned());
+                if !self.dependencies.host.borrow().is_changing_config() {
+                    self.log_lifecycle("the configuration was reloaded".to_owned());
+                }
                 DaemonEvent::Loaded(Ok(Box::new(translate::scheduler_settings(
                     &self.settings,
                     &self.setup,

@@ -78,6 +78,9 @@ pub trait PageTasks: std::fmt::Debug + Send + Sync {
     /// Applies new settings.
     fn reconfigure(&self, settings: &Settings);
 
+    /// Whether a task is running.
+    fn is_busy(&self) -> bool;
+
     /// Like [`HttpService::max_form_size`].
     fn max_form_size(&self, path: &str) -> Option<usize>;
 

@@ -1,12 +1,9 @@
 //! The hints of the notes. Each says first how to delete the address, and then how to keep it.
 
-use dynflare_config::record::complete_notation;
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::record::RecordType;
-use dynflare_core::record_notation::split_options;
 use dynflare_messages::shell::{CommandReader, quote};
-use itertools::Itertools;
 
 const DELETE: &str = "delete it at the provider";
 const IGNORE: &str = "if you need it, ignore this note";
@@ -17,9 +14,6 @@ const OTHER_FAMILY_URL: &str = "https://github.com/dynflare/dynflare/blob/main/d
 
 /// The marks for an address of another machine. This instance can only have one of them itself.
 const OTHER_MARKS: [&str; 2] = ["dynflare:other", "dynflare:manual"];
-
-/// The options that an A record cannot have.
-const IPV6_OPTIONS: [&str; 2] = ["host_id=", "prefix_len="];
 
 /// The hint for an address next to the managed one. `owner` is this instance's mark, if the
 /// provider has marks.
@@ -115,7 +109,7 @@ pub fn for_skipped_record(record: &RecordSettings, settings: &Settings) -> Strin
     let step = match settings.records_origin {
         Origin::File { .. } | Origin::Default => set_step(record, staying, settings),
         Origin::Variable(_) | Origin::Argument(_) => {
-            format!("write the record as `{}`", with_only_type(record, staying))
+            format!("write the record as `{}`", record.with_only_type(staying))
         }
     };
     format!("{DELETE}; to keep it, {step}")
@@ -130,7 +124,7 @@ pub(super) fn for_missing_family(
     let step = match settings.records_origin {
         Origin::File { .. } | Origin::Default => set_step(record, record.key().rtype, settings),
         Origin::Variable(_) | Origin::Argument(_) => {
-            format!("add the record `{}?paused=true`", notation(record, missing))
+            format!("add the record `{}?paused=true`", record.notation(missing))
         }
     };
     format!("{DELETE}; to keep it, {step}")
@@ -139,20 +133,4 @@ pub(super) fn for_missing_family(
 fn set_step(record: &RecordSettings, staying: RecordType, settings: &Settings) -> String {
     let name = quote(record.name().as_str());
     command_step(&format!("set {name} type={staying} --keep-records"), settings)
-}
-
-/// The text of a record with its options, for one type.
-fn with_only_type(record: &RecordSettings, rtype: RecordType) -> String {
-    let is_possible = |option: &&str| {
-        let needs_ipv6 = IPV6_OPTIONS.iter().any(|key| option.starts_with(key));
-        !option.is_empty() && (rtype == RecordType::Aaaa || !needs_ipv6)
-    };
-    let options = split_options(&record.text).1.split('&').filter(is_possible).join("&");
-
-    let head = notation(record, rtype);
-    if options.is_empty() { head } else { format!("{head}?{options}") }
-}
-
-fn notation(record: &RecordSettings, rtype: RecordType) -> String {
-    complete_notation(&record.account, record.zone.as_ref(), &[rtype], record.name())
 }

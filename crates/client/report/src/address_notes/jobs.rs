@@ -7,6 +7,7 @@ use dynflare_config::record::RecordDefinition;
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::{RecordJob, SavedState};
+use dynflare_messages::container;
 use std::path::Path;
 
 /// The job that has this record. `None` if an argument only selects it from the configuration.
@@ -42,6 +43,9 @@ pub(super) fn is_other(job: &RecordJob, settings: &Settings) -> bool {
 
 /// Whether another job may update a record that these settings lack.
 pub fn may_have_other_job(key: &AccountRrSetKey, state: &SavedState, settings: &Settings) -> bool {
+    if container::has_daemon() {
+        return false;
+    }
     matches!(settings.records_origin, Origin::Variable(_))
         || state.job(key).is_none_or(|job| is_other(job, settings))
 }

@@ -92,18 +92,23 @@ fn describe(name: &str, rtype: &str, values: &str, effect: &str) -> String {
 
 /// Adds to a headline how many names have other addresses, and what is no longer updated.
 pub fn with_count(headline: &str, notes: &[AddressNote]) -> String {
+    std::iter::once(headline.to_owned()).chain(count_clauses(notes)).join("; ")
+}
+
+/// These numbers alone.
+pub fn count_clauses(notes: &[AddressNote]) -> Vec<String> {
     let (removed, mut others): (Vec<_>, Vec<_>) =
         notes.iter().partition(|note| note.kind == AddressNoteKind::Removed);
     others.retain(|note| note.is_address());
 
-    let mut clauses = vec![headline.to_owned()];
+    let mut clauses = Vec::new();
     match count_names(&others) {
         0 => {}
         1 => clauses.push("1 name has other addresses".to_owned()),
         names => clauses.push(format!("{names} names have other addresses")),
     }
     clauses.extend(removed_clause(&removed));
-    clauses.join("; ")
+    clauses
 }
 
 fn removed_clause(removed: &[&AddressNote]) -> Option<String> {

@@ -119,6 +119,11 @@ fn judge_missing_listener(target: &ServiceTarget, port: &PortFacts, place: &str)
     }
 
     let Some(other) = port.elsewhere else {
+        if container::is_engine_address(port.device.ip()) {
+            let message = "this container seems to have its own network, so it cannot see the app";
+            return LinkOutcome::not_tested(message).with_hint(container::USE_HOST_NETWORK);
+        }
+
         let protocol = if target.protocol == PortProtocol::Udp { "/udp" } else { "" };
         let place = if container::current().is_some() {
             "outside this container"

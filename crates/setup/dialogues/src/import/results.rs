@@ -9,6 +9,7 @@ use dynflare_command::options::OutputFormat;
 use dynflare_command::output::Output;
 use dynflare_config::Diagnostic;
 use dynflare_import::{ExtractedSecret, ImportFinding, ImportFindingKind, ImportedConfig};
+use dynflare_messages::container;
 use dynflare_messages::shell::quote_path;
 use itertools::Itertools as _;
 use serde_json::{Value, json};
@@ -135,7 +136,10 @@ fn print_next_hint(imported: &ImportedConfig, arguments: &ImportArgs, output: &O
         return;
     }
     output.hint(&check_advice(path));
-    if cfg!(unix) {
+    if let Some(host) = container::host() {
+        let command = host.start_command(&quote_path(path));
+        output.hint(&format!("to start Dynflare, run `{command}`; then stop the other client"));
+    } else if cfg!(unix) {
         output.hint(&format!("to start the service, run `sudo dynflare service install {config}`"));
     }
 }

@@ -1,8 +1,9 @@
 //! Creates the configuration of a daemon that has none, for new containers: an empty one if the
 //! page has a password, or with the setup in the browser.
 //!
-//! Both must be requested with a variable. A daemon that has run before does neither: if its
-//! configuration is missing, the user has to restore it.
+//! Both must be requested with a variable. A daemon that has run before does neither, because its
+//! names may have been lost by accident. In a container, it opens the page, and stays unhealthy
+//! until the user adds a name there. Elsewhere, it does not start.
 
 use crate::init::Args;
 use crate::init::choices::NOTHING_WRITTEN;
@@ -10,9 +11,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::Invocation;
 use dynflare_command::output::Output;
 use dynflare_command::runtime::block_on;
-use dynflare_config::{
-    self as config, Environment, Installation, SETUP_LISTEN, default_config_paths,
-};
+use dynflare_config::{self as config, Environment, SETUP_LISTEN, default_config_paths};
 use dynflare_edit::EditError;
 use dynflare_edit::draft::{ConfigDraft, has_records_argument, has_records_variable};
 use dynflare_engine::config_lock::ConfigLock;
@@ -21,7 +20,7 @@ use dynflare_install::generate::SelectedConfig;
 use dynflare_messages::container;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// A configuration that must be created.
 struct Request {
@@ -77,10 +76,9 @@ fn find_request(
 
     let has_records =
         has_records_variable(environment) || has_records_argument(&invocation.arguments);
-    let paths = match SelectedConfig::find(invocation, environment) {
-        Some(selected) => vec![selected.path],
-        None => default_config_paths(environment),
-    };
+    let selected = SelectedConfig::find(invocation, environment).map(|selected| selected.path);
+    let paths =
+        selected.clone().map_or_else(|| default_config_paths(environment), |path| vec![path]);
     // A file that cannot be accessed counts as existing.
     let is_missing = |path: &PathBuf| {
         path.symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound)
@@ -93,12 +91,8 @@ fn find_request(
         Err(EditError::usage("cannot create a configuration", cause, Some(hint)))
     };
 
-    // The image has none of these directories, so an existing one was mounted for the
-    // configuration.
-    let is_mounted = |path: &&PathBuf| {
-        Installation::current().container().is_some() && path.parent().is_some_and(Path::is_dir)
-    };
-    let Some(path) = paths.iter().find(is_mounted).or(paths.first()).cloned() else {
+    let waits_on_page = container::current().is_some() && has_password && selected.is_none();
+    let Some(path) = selected.or_else(|| config::path_for_daemon(environment)) else {
         return fail(
             "there is no directory for the configuration",
             "set DYNFLARE_CONFIG to the path of the new file",
@@ -107,12 +101,16 @@ fn find_request(
 
     let (state_dir, _) = config::state_dir(environment, &invocation.arguments);
     if let Some(directory) = state_dir.value.filter(|directory| state_file::exists(directory)) {
+        if waits_on_page {
+            return Ok(None);
+        }
+
         let cause = format!(
             "{} is missing, but Dynflare has already run with the state in {}",
             path.display(),
             directory.display()
         );
-        return fail(&cause, missing_config_hint());
+        return fail(&cause, "restore the configuration, or create a new one with `dynflare init`");
     }
 
     match address.map(str::parse::<SocketAddr>).transpose() {
@@ -121,12 +119,5 @@ fn find_request(
             &format!("${SETUP_LISTEN} is not an address with a port"),
             "write it like 127.0.0.1:9154, or 0.0.0.0:9154 for all networks",
         ),
-    }
-}
-
-fn missing_config_hint() -> &'static str {
-    match Installation::current().container() {
-        Some(_) => container::NEW_CONFIG,
-        None => "restore the configuration, or create a new one with `dynflare init`",
     }
 }

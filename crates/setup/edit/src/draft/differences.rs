@@ -27,8 +27,11 @@ impl ConfigDraft {
 
             new.remove(&["records"]);
             old.remove(&["records"]);
-            if self.is_new() && new.keys(&[]) == ["version"] {
-                new = ConfigEditor::default();
+            if self.is_new() {
+                text += &self.take_variables(&mut new);
+                if new.keys(&[]) == ["version"] {
+                    return text.trim_end().to_owned();
+                }
             }
         }
 

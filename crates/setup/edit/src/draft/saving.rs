@@ -9,6 +9,7 @@ use dynflare_engine::config_lock::ConfigLock;
 use dynflare_messages::problem::Problem;
 #[cfg(unix)]
 use dynflare_messages::shell::chmod_command;
+use dynflare_messages::shell::quote_path;
 use dynflare_net::error::os_error_text;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -127,6 +128,9 @@ impl ConfigDraft {
 
         let by_hand = "make this change where the configuration comes from";
         let hint = match remedy {
+            _ if shows_differences && self.has_only_variables() => {
+                "set these variables:".to_owned()
+            }
             Some(remedy) if shows_differences => format!("{remedy}; or {by_hand}:"),
             Some(remedy) => remedy,
             None if shows_differences => format!("{by_hand}:"),
@@ -142,14 +146,23 @@ impl ConfigDraft {
     fn remedy(&self, obstacle: Obstacle<'_>) -> Option<String> {
         let remedy = match (Installation::current().container(), obstacle) {
             (Some(container), Obstacle::File { path, kind: ErrorKind::PermissionDenied }) => {
-                return Some(container.file_hint(path));
+                // The start of the container has already advised a command for the whole volume.
+                let (state_dir, _) = config::state_dir(&self.environment, &self.arguments);
+                return Some(match state_dir.value.filter(|volume| path.starts_with(volume)) {
+                    Some(volume) => container.access_hint(path, &quote_path(&volume)),
+                    None => container.file_hint(path),
+                });
             }
             (Some(_), Obstacle::File { .. }) => {
                 "mount a volume or a folder there: no single file, and without `:ro`"
             }
+            (Some(_), Obstacle::Variables) if self.is_for_browser => {
+                "change RECORDS in your Compose file; or remove RECORDS there, and add your names \
+                 on this page"
+            }
             (Some(_), Obstacle::Variables) => {
-                "to make changes with commands or in a browser, set DYNFLARE_PAGE_PASSWORD in \
-                 place of RECORDS, and run `docker compose run --rm dynflare init`"
+                "change RECORDS in your Compose file; or set DYNFLARE_PAGE_PASSWORD in its place, \
+                 and add your names in a browser"
             }
             (None, _) if self.is_for_browser && self.is_of_service() => {
                 "let the service save changes with `sudo dynflare service install`"

@@ -51,10 +51,11 @@ fn shapes(picture: &str) -> Vec<String> {
 }
 
 #[test]
-fn each_address_has_a_segment_and_the_time_before_the_oldest_event_is_blank() {
+fn each_address_has_a_segment_and_a_short_history_fills_the_picture() {
     let picture = picture(&changes([NOW - 15 * DAY, NOW - 3 * DAY]));
 
-    assert_eq!(shapes(&picture), ["even 50.00% 40.00%", "odd 90.00% 10.00%"]);
+    assert_eq!(shapes(&picture), ["even 0.00% 80.00%", "odd 80.00% 20.00%"]);
+    assert!(picture.contains("Last 15 days") && picture.contains("15 days ago"), "{picture}");
     assert!(picture.contains("changed once. The history begins at "), "{picture}");
 }
 
@@ -81,7 +82,7 @@ fn a_failure_and_its_recovery_are_one_mark() {
     ];
 
     let picture = picture(&events);
-    assert_eq!(shapes(&picture), ["mark 80.00% 10.00%"]);
+    assert_eq!(shapes(&picture), ["mark 0.00% 50.00%"]);
     assert!(picture.contains(">Dynflare has reported 1 problem. "), "{picture}");
 }
 

@@ -1,0 +1,126 @@
+//! How a command reaches Dynflare from the host of its container.
+//!
+//! Our image has no shell, so the reader of a log, a notification or the page always types on the
+//! host, where `dynflare login` is "command not found". Such a command needs `docker exec` while
+//! the container runs, and a new container if this one has ended.
+
+use crate::shell::quote;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The name of the image and of the Compose service in the manual.
+const NAME: &str = "dynflare";
+
+/// Where a command sees the host's current folder, unless the user has chosen another place.
+const WORK_FOLDER: &str = "/work";
+
+/// What a new container with the daemon needs in addition to the configuration.
+const DAEMON_OPTIONS: &str =
+    "--detach --name dynflare --restart unless-stopped --volume dynflare:/var/lib/dynflare";
+
+/// The commands that make no sense in a container, or that start a further daemon.
+const UNCHANGED_COMMANDS: [&str; 3] = ["completions", "run", "service"];
+
+/// What the host needs to know about this container.
+#[derive(Debug)]
+pub struct HostCommands {
+    /// `docker` or `podman`.
+    pub(super) program: &'static str,
+    /// The ID works whatever the container is called.
+    pub(super) id: String,
+    /// Without root, the container's root is the user who runs the engine.
+    pub(super) is_rootless: bool,
+    /// The working directory, if the user has set one. The host's folder is then mounted there.
+    pub(super) work_folder: Option<String>,
+    /// Whether the container still runs when the user reads the message.
+    pub(super) keeps_running: AtomicBool,
+}
+
+impl HostCommands {
+    /// The complete command for these arguments of Dynflare. `None` if the command stays as it is.
+    /// A command that `reads_pipe` cannot have a terminal.
+    pub fn command_line(&self, arguments: &str, reads_pipe: bool) -> Option<String> {
+        let Self { program, id, .. } = self;
+        let words: Vec<&str> = arguments.split(' ').collect();
+        let starts_server = words[0] == "serve" && words.get(1) != Some(&"account");
+        if starts_server || UNCHANGED_COMMANDS.contains(&words[0]) {
+            return None;
+        }
+
+        let input = if reads_pipe { "-i" } else { "-it" };
+        let names_host_file = matches!(words[..], ["import", file, ..] if file != "-");
+        let start = if self.keeps_running() && !names_host_file {
+            format!("{program} exec {input} {id}")
+        } else if names_host_file || self.work_folder.is_some() {
+            format!("{program} run --rm {input} {}", self.folder_options())
+        } else {
+            format!("{program} compose run --rm{}", if reads_pipe { " -T" } else { "" })
+        };
+        Some(format!("{start} {NAME} {arguments}"))
+    }
+
+    /// The command that starts the daemon with a new configuration at this quoted path.
+    pub fn start_command(&self, config: &str) -> String {
+        let program = self.program;
+        if self.keeps_running() {
+            format!("{program} restart {}", self.id)
+        } else if self.work_folder.is_some() {
+            let options = self.folder_options();
+            format!("{program} run {DAEMON_OPTIONS} {options} {NAME} run --config {config}")
+        } else {
+            format!("{program} compose up --detach")
+        }
+    }
+
+    pub(super) fn keeps_running(&self) -> bool {
+        self.keeps_running.load(Ordering::Relaxed)
+    }
+
+    /// The options with which a new container can use the files in the host's current folder.
+    fn folder_options(&self) -> String {
+        let user = if self.is_rootless { "0:0" } else { "\"$(id -u):$(id -g)\"" };
+        let folder = quote(self.work_folder.as_deref().unwrap_or(WORK_FOLDER));
+        format!("--network host --user {user} --volume \"$PWD\":{folder} --workdir {folder}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const IN_FOLDER: &str =
+        "--network host --user \"$(id -u):$(id -g)\" --volume \"$PWD\":/work --workdir /work";
+
+    fn host(keeps_running: bool, work_folder: Option<&str>) -> HostCommands {
+        HostCommands {
+            program: "docker",
+            id: "0123456789ab".into(),
+            is_rootless: false,
+            work_folder: work_folder.map(str::to_owned),
+            keeps_running: keeps_running.into(),
+        }
+    }
+
+    #[test]
+    fn a_command_enters_the_running_container_or_starts_a_new_one() {
+        let new_container = format!("docker run --rm -it {IN_FOLDER}");
+        for (host, arguments, reads_pipe, start) in [
+            (host(true, None), "login duckdns", false, "docker exec -it 0123456789ab"),
+            (host(true, None), "import -", true, "docker exec -i 0123456789ab"),
+            (host(true, None), "serve account add nas", false, "docker exec -it 0123456789ab"),
+            (host(true, None), "import FILE", false, &new_container),
+            (host(false, None), "init", false, "docker compose run --rm"),
+            (host(false, None), "import -", true, "docker compose run --rm -T"),
+            (host(false, Some("/work")), "plan --config a.toml", false, &new_container),
+        ] {
+            let expected = format!("{start} dynflare {arguments}");
+            assert_eq!(host.command_line(arguments, reads_pipe), Some(expected));
+        }
+    }
+
+    #[test]
+    fn a_command_that_starts_a_daemon_stays_as_it_is() {
+        for arguments in ["run", "serve", "serve --echo", "service install"] {
+            assert_eq!(host(true, None).command_line(arguments, false), None);
+        }
+    }
+}

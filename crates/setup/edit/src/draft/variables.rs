@@ -1,0 +1,69 @@
+//! The advice for a configuration that only consists of variables, as many containers have.
+//!
+//! No command can change such a configuration, and a file in the container would not help. So the
+//! user learns which variable to set. Secrets appear as `…`.
+
+use crate::EditError;
+use crate::config_keys::is_reference;
+use crate::draft::ConfigDraft;
+use dynflare_config::ConfigEditor;
+use dynflare_provider::registry::{AccountField, FieldVisibility, ProviderInfo};
+use dynflare_report::words::join_and;
+use std::fmt::Write as _;
+
+/// How to add a notification target.
+pub const NOTIFY_STEP: &str = "put the target's URL into the variable DYNFLARE_NOTIFY, as in \
+                               `DYNFLARE_NOTIFY=ntfy://TOPIC`; separate several URLs with spaces";
+
+/// How to replace the credentials of a provider's account.
+pub fn credentials_step(info: &ProviderInfo) -> String {
+    let names: Vec<String> =
+        info.setup_fields().iter().filter_map(|field| variable_of(field, info)).collect();
+    format!("put the new credentials into {}", join_and(&names))
+}
+
+fn variable_of(field: &AccountField, info: &ProviderInfo) -> Option<String> {
+    field.variables(info.id).into_iter().next()
+}
+
+impl ConfigDraft {
+    /// Whether a variable has the records, and there is no file.
+    pub fn has_only_variables(&self) -> bool {
+        self.records_variable.is_some() && self.is_new()
+    }
+
+    /// Fails with this step if the configuration only consists of variables.
+    pub fn check_has_file(&self, step: &str) -> Result<(), EditError> {
+        if !self.has_only_variables() {
+            return Ok(());
+        }
+        Err(EditError::failed("cannot change the configuration", "it is in variables", Some(step)))
+    }
+
+    /// Takes the tables out of `file` that variables can replace, and returns a line for each of
+    /// those variables.
+    pub(super) fn take_variables(&self, file: &mut ConfigEditor) -> String {
+        let mut lines = String::new();
+        for account in self.file.keys(&["providers"]) {
+            // Only the account with the provider's name has variables.
+            let Some(info) = self.provider_of(account).filter(|info| info.id == account) else {
+                continue;
+            };
+
+            for field in info.fields {
+                let Some(value) = self.account_setting(account, field.key) else { continue };
+                let Some(variable) = variable_of(field, info) else { continue };
+                let is_plain = field.visibility == FieldVisibility::Plain && !is_reference(value);
+                let _ = writeln!(lines, "    {variable}={}", if is_plain { value } else { "…" });
+                file.remove(&["providers", account, field.key]);
+            }
+            if file.keys(&["providers", account]).is_empty() {
+                file.remove(&["providers", account]);
+            }
+        }
+        if file.keys(&["providers"]).is_empty() {
+            file.remove(&["providers"]);
+        }
+        lines
+    }
+}
