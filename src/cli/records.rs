@@ -43,9 +43,8 @@ pub(super) async fn run(settings: &Settings, output: &Output) -> Exit {
     }
 
     let mut settings = settings.clone();
-    let grace = settings.service_grace();
     // `plan` reports the problems.
-    let _problems = settings.set_services(&saved_state.services.requests(grace));
+    let _problems = settings.set_services(&saved_state);
     let settings = &settings;
 
     let listing =

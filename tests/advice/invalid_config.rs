@@ -72,6 +72,11 @@ async fn a_missing_token_file_is_reported_without_reading_any_secret() {
     assert_lacks(&screen, "up to date");
     assert_eq!(code, 0);
 
+    // A later run shows that the crontab has the token.
+    tokio::time::sleep(Duration::from_millis(1100)).await;
+    assert_eq!(user.type_in(&format!("CLOUDFLARE_API_TOKEN={TOKEN} dynflare")).await.1, 0);
+    assert_lacks(&user.read("status").await, "is missing");
+
     // Only the job has these secrets, and `status` starts no program.
     let trace = user.path("started");
     let program = format!("cmd:touch {}", trace.display());

@@ -2,6 +2,7 @@
 
 mod fake_docker;
 mod moved;
+mod nginx;
 mod restarts;
 mod taken_names;
 

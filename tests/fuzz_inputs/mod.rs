@@ -41,6 +41,7 @@ targets! {
     nameserver => dynflare_authoritative_dns::fuzzing::answer,
     nat_pmp => fuzzing::nat_pmp,
     netlink => fuzzing::netlink,
+    nginx => fuzzing::nginx,
     pcp => fuzzing::pcp,
     proxy => fuzzing::proxy,
     record => fuzzing::record,

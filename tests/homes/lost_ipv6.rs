@@ -56,7 +56,7 @@ fn each_loss_is_reported_once(operation: Operation) {
     }
 
     let message = home.provider.alarm_messages()[0].to_string();
-    assert!(message.contains("no IPv6 address any more"), "{message}");
+    assert!(message.contains("the published IPv6 address is probably outdated"), "{message}");
     assert!(message.contains(&format!("set {NAME} type=A")), "{message}");
     assert!(home.cron_runs.iter().all(|run| run.code == 0), "{}", home.log());
     assert!(!home.provider.pings().contains(&false));
@@ -93,4 +93,13 @@ async fn the_error_of_a_separate_entry_names_the_command_that_makes_ipv6_optiona
     assert_eq!(set.code, 0, "{}", set.text);
     home.provider.publish(&home.lab);
     home.expect_run(HOUR, 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn add_does_not_warn_about_a_record_that_has_never_existed() {
+    let Some(mut home) = Home::new(OnlyIpv4, Direct, Cron) else { return };
+    home.add_name();
+
+    let added = home.run(&["add", NAME, "--type", "A"]);
+    assert!(added.code == 0 && !added.has_warning(), "{}", added.text);
 }

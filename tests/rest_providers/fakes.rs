@@ -61,7 +61,7 @@ mod ns1;
 mod oci;
 mod opnsense;
 mod ovh;
-mod pihole;
+pub(crate) mod pihole;
 mod plesk;
 mod porkbun;
 mod powerdns;

@@ -20,6 +20,7 @@ mod limits;
 mod mistakes;
 mod overload;
 mod peers;
+mod public_and_local;
 mod real_replies;
 mod recorded;
 mod request_counts;

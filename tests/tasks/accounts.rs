@@ -442,7 +442,8 @@ async fn both_types_join_separate_entries_with_the_same_options() {
         let entry = |types| format!("\"cloudflare:example.org:{types}:home?ttl=120\",");
         home.edit("\"home.example.org\",", &format!("{}\n{}", entry("AAAA"), entry("A")));
 
-        home.type_in(&format!("{command} --yes")).await.exits(0);
+        let ran = home.type_in(&format!("{command} --yes")).await.exits(0);
+        assert_says(&ran, "were joined");
         let text = home.read("dynflare.toml");
         assert!(text.contains(&format!("{} # my router", entry("A+AAAA"))), "{text}");
         assert_eq!(text.matches(":home").count(), 1, "{text}");
@@ -459,11 +460,11 @@ async fn add_asks_before_it_gives_up_a_record_at_a_write_only_provider() {
 
     let steps = [("This stops the updates of a record. Continue? [y/N]: ", "")];
     let Some((shown, code, _)) = talk("dumb", &home.words(&add), &steps).await else { return };
-    assert!(shown.contains("router.example.com A is no longer updated"), "{shown}");
+    assert!(shown.contains("router.example.com A will no longer be updated"), "{shown}");
     assert_eq!((code, home.read("dynflare.toml")), (1, before), "{shown}");
 
     // A script only gets the warning.
-    assert_says(&home.run(&add).await.exits(0), "warning: router.example.com A is no longer");
+    assert_says(&home.run(&add).await.exits(0), "warning: router.example.com A will no longer");
 }
 
 #[tokio::test]

@@ -12,6 +12,10 @@
 //! After a restart, a platform lists only the services that it has loaded so far. A name that it
 //! has not listed since then stays unknown while its group is empty. Otherwise, its grace period is
 //! longer by the time that a start may take.
+//!
+//! A container can make its name private with a label, while a reverse proxy lists the same name.
+//! The label disappears when the container stops, and the name would get the public address. So a
+//! container's `source` and `proxied` are kept as long as another platform has the name.
 
 use crate::map_changes::apply_changes;
 use crate::name::DomainName;
@@ -31,6 +35,12 @@ mod tests;
 const START_PERIODS: u64 = 6;
 const SHORTEST_START: u64 = 30;
 const LONGEST_START: u64 = 60 * 60;
+
+/// The first word in the identifiers of the platforms with containers.
+const CONTAINER_PLATFORM: &str = "docker";
+
+/// The options of a container that decide whether the public address is visible.
+const LASTING_OPTIONS: [&str; 2] = ["proxied", "source"];
 
 /// A name that a service requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -187,6 +197,12 @@ impl SavedServiceName {
     }
 }
 
+/// Whether an entry is that of a container with options that outlast it.
+fn has_lasting_options(key: &ServiceNameKey, saved: &SavedServiceName) -> bool {
+    is_of_platform(&key.group, CONTAINER_PLATFORM)
+        && LASTING_OPTIONS.iter().any(|option| saved.options.contains_key(*option))
+}
+
 /// The identifier of a group.
 fn group_id(platform: &str, part: &str) -> String {
     if part.is_empty() { platform.to_owned() } else { [platform, part].join(" ") }
@@ -222,9 +238,18 @@ impl ServiceNames {
                 }
             }
         }
+        let in_use = self.names_in_use(grace);
         for (key, saved) in
             self.0.iter_mut().filter(|(key, _)| is_of_platform(&key.group, platform))
         {
+            // Only the options of this entry still matter, and a new time would have to be saved.
+            if has_lasting_options(key, saved)
+                && saved.need(grace) == ServiceNeed::Ended
+                && in_use.contains(&key.name)
+            {
+                continue;
+            }
+
             saved.note_process(&answer.process, grace);
             let names = requested.get(&key.group);
             let is_starting = saved.restarted && names.is_none_or(BTreeMap::is_empty);
@@ -269,13 +294,43 @@ impl ServiceNames {
         self.entries(name).map(|saved| saved.period(grace)).max().unwrap_or(grace)
     }
 
+    /// The names with a service that has not ended.
+    fn names_in_use(&self, grace: u64) -> BTreeSet<DomainName> {
+        let in_use = self.0.iter().filter(|(_, saved)| saved.need(grace) != ServiceNeed::Ended);
+        in_use.map(|(key, _)| key.name.clone()).collect()
+    }
+
     /// Removes the entries of ended services whose name another service uses.
     fn forget_replaced(&mut self, grace: u64) {
-        let is_ended = |saved: &SavedServiceName| saved.need(grace) == ServiceNeed::Ended;
-        let in_use =
-            self.0.iter().filter(|(_, saved)| !is_ended(saved)).map(|(key, _)| key.name.clone());
-        let in_use: BTreeSet<DomainName> = in_use.collect();
-        self.0.retain(|key, saved| !is_ended(saved) || !in_use.contains(&key.name));
+        let in_use = self.names_in_use(grace);
+        self.0.retain(|key, saved| {
+            saved.need(grace) != ServiceNeed::Ended
+                || !in_use.contains(&key.name)
+                || has_lasting_options(key, saved)
+        });
+    }
+
+    /// The entries of stopped containers whose options still apply, by name.
+    fn stopped_with_options(&self) -> BTreeMap<&DomainName, &SavedServiceName> {
+        let is_stopped = |(key, saved): &(&ServiceNameKey, &SavedServiceName)| {
+            saved.absence.is_some() && has_lasting_options(key, saved)
+        };
+        let mut stopped: BTreeMap<_, _> =
+            self.0.iter().filter(is_stopped).map(|(key, saved)| (&key.name, saved)).collect();
+
+        // The options apply while a service runs, unless one has options of its own.
+        stopped.retain(|name, _| {
+            let running = || self.entries(name).filter(|saved| saved.absence.is_none());
+            running().next().is_some() && running().all(|saved| saved.options.is_empty())
+        });
+        stopped
+    }
+
+    /// The stopped containers whose `source` or `proxied` still applies to a name.
+    #[doc(hidden)]
+    pub fn stopped_containers(&self) -> BTreeMap<&DomainName, &str> {
+        let stopped = self.stopped_with_options().into_iter();
+        stopped.map(|(name, saved)| (name, saved.service.as_str())).collect()
     }
 
     /// What happens to the records of each name. Of several services, a running one counts, and
@@ -289,6 +344,13 @@ impl ServiceNames {
                 let (service, options) = (saved.service.clone(), saved.options.clone());
                 requests
                     .insert(key.name.clone(), ServiceRequest { service, options, need: rank.0 });
+            }
+        }
+
+        for (name, stopped) in self.stopped_with_options() {
+            if let Some(request) = requests.get_mut(name) {
+                request.options.clone_from(&stopped.options);
+                request.options.retain(|key, _| LASTING_OPTIONS.contains(&key.as_str()));
             }
         }
         requests

@@ -3,12 +3,12 @@
 
 use super::{API, GUIDE, HOME, Host, TOKEN, block, recommended, with_variables};
 use dynflare_testkit::cloudflare::FakePermissions;
+use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
 use dynflare_testkit::lab::LabHost;
-use serde_json::Value;
 use std::sync::{Arc, Mutex};
 
-const MIGRATION_GUIDE: &str = include_str!("../../../docs/guide/migration.md");
+const MIGRATION_GUIDE: &str = include_str!("../../../docs/guide/migrate.md");
 
 const CONTAINER: &str = "my-dynflare-1";
 const WEBHOOK: &str = "198.51.100.21";
@@ -75,10 +75,8 @@ async fn the_commands_for_a_container_with_the_page_work_on_the_host() {
     let _webhook = TestHttpServer::http_on(
         listener,
         handler(move |request| {
-            let message: Value = serde_json::from_slice(request.body()).unwrap_or_default();
-            if let Some(hint) = message["hint"].as_str() {
-                hint.clone_into(&mut received.lock().expect("the mutex is not poisoned"));
-            }
+            let message = String::from_utf8_lossy(request.body());
+            received.lock().expect("the mutex is not poisoned").extend([&message, "\n"]);
             async { reply(200, "") }
         }),
     );
@@ -99,12 +97,15 @@ async fn the_commands_for_a_container_with_the_page_work_on_the_host() {
     // From a notification, in Docker's own network.
     host.up(&in_own_network(&renamed(&recommended())));
     host.wait_for_log("first check");
-    host.docker.succeed(&format!("docker exec {CONTAINER} dynflare notify add json://{WEBHOOK}"));
+    host.docker
+        .succeed(&format!("docker exec {CONTAINER} dynflare notify add generic+http://{WEBHOOK}/"));
     let third = host.revoke(&second, 51);
     host.wait_for_log("failing for");
     let hint = || alarm.lock().expect("the mutex is not poisoned").clone();
+    let deadline = LoopDeadline::start();
     while !hint().contains("login") {
-        host.wait_for_log("failing for");
+        deadline.check();
+        std::thread::sleep(std::time::Duration::from_millis(100));
     }
     host.paste(&copy(&hint(), "login"), &third);
     host.wait_for_record("home", "11.22.33.51");

@@ -223,8 +223,9 @@ pub async fn run(
         None => (LastRun::default(), reason),
     };
 
-    let missing_secret =
-        |file: &Path| config_problem::find_missing_secret(file, environment, config_arguments);
+    let missing_secret = |file: &Path| {
+        config_problem::find_missing_secret(file, environment, config_arguments, last_run.at)
+    };
     let problem = match (config::config_path(environment, config_arguments), &last_run.job_file) {
         _ if has_hidden_daemon => None,
         // The runs do not read this file.

@@ -6,6 +6,10 @@
 //! an example that was checked with the configuration, and
 //! [`Settings::set_services`](crate::Settings::set_services) replaces its name.
 
+mod nginx_folder;
+
+pub use nginx_folder::NginxFolder;
+
 use crate::cluster::{ClusterSettings, SERVICE_ACCOUNT, cluster};
 use crate::diagnostic::Diagnostic;
 use crate::environment::Environment;
@@ -14,6 +18,7 @@ use crate::layers::Layers;
 use crate::names;
 use crate::origin::{ConfigInput, ConfigLocation};
 use crate::record::RecordSettings;
+use crate::relative_path::{beside_config, expand_home};
 use crate::table::ConfigTable;
 use crate::value::{LocatedValue, TableEntry};
 use dynflare_core::desired::TakeoverPolicy;
@@ -21,7 +26,9 @@ use dynflare_core::name::DomainName;
 use dynflare_net::base_url::{BaseUrl, BaseUrlError};
 use dynflare_net::resource::Resource;
 use dynflare_net::streamed_response::ServerAddress;
-use dynflare_provider::registry::ProviderInfo;
+use dynflare_provider::registry::{self, ProviderInfo};
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -50,13 +57,17 @@ declare_keys! {
     domains: Vec<LocatedValue> {
         parse: LocatedValue::items,
         description: "domains in which services may have records, such as `example.org`; if you \
-                      have several accounts, write `ACCOUNT:example.org`; required",
+                      have several accounts, write `ACCOUNT:example.org`, and list a domain once \
+                      for each account that gets its names; an entry takes the options `source`, \
+                      `proxied`, `ttl`, `confirm` and `enforce`, as in `example.org?proxied=true`; \
+                      required",
     }
     exclude: Vec<LocatedValue> {
         parse: LocatedValue::items,
         description: "names that get no record although a service has them, such as \
                       `admin.example.org`; `*.vpn.example.org` stands for all names below \
-                      `vpn.example.org`",
+                      `vpn.example.org`, and `ACCOUNT:admin.example.org` only applies to one \
+                      account",
     }
     grace: Duration {
         parse: |value| value.duration(Duration::ZERO..=Duration::from_secs(7 * 24 * 60 * 60)),
@@ -69,6 +80,12 @@ declare_keys! {
         default: "false",
         description: "`true`: Ingresses, routes of the Gateway API and annotated Services of the \
                       cluster in which Dynflare runs get records",
+    }
+    nginx: Vec<PathBuf> {
+        parse: |value| parse_folder(value, reader.environment),
+        description: "folder with the configuration of nginx, such as `/etc/nginx`, `data/nginx` \
+                      of Nginx Proxy Manager, or `config/nginx` of SWAG: the names in \
+                      `server_name` get records",
     }
     take_over: bool {
         parse: LocatedValue::boolean,
@@ -88,10 +105,10 @@ declare_keys! {
 pub struct DiscoverySettings {
     /// The platforms that report services.
     pub platforms: Vec<PlatformSettings>,
-    /// The domains in which services may request names.
+    /// The domains in which services may request names, once for each of their accounts.
     pub(super) domains: Vec<DiscoveryDomain>,
-    /// The names that get no records. A wildcard stands for all names below its parent.
-    pub(super) excluded: Vec<DomainName>,
+    /// The names that get no records.
+    pub(super) excluded: Vec<ExcludedName>,
     /// Whether services may take names that lead elsewhere.
     pub takeover: TakeoverPolicy,
     /// How long a service must have stopped before its record is deleted, in seconds.
@@ -107,6 +124,8 @@ pub enum PlatformSettings {
     Docker(ServerAddress),
     /// The API server of the cluster in which this process runs, or why it cannot be used.
     Kubernetes(Result<ClusterSettings, String>),
+    /// The configuration files of nginx.
+    Nginx(NginxFolder),
     /// Traefik's API.
     Traefik(ServerAddress),
 }
@@ -119,6 +138,7 @@ impl PlatformSettings {
             Self::Caddy(server) => format!("caddy {server}"),
             Self::Docker(server) => format!("docker {server}"),
             Self::Kubernetes(_) => "kubernetes".to_owned(),
+            Self::Nginx(folder) => format!("nginx {}", folder.path.display()),
             Self::Traefik(server) => format!("traefik {server}"),
         }
     }
@@ -138,20 +158,42 @@ impl PlatformSettings {
                 host.into_iter().chain([Resource::File(SERVICE_ACCOUNT.into())]).collect()
             }
             Self::Kubernetes(Err(_)) => Vec::new(),
+            Self::Nginx(folder) => folder.readable_paths().map(Resource::File).collect(),
         }
     }
 }
 
-/// A domain in which services may request names.
+/// An entry of `domains`: a domain in which services may request names, at one account.
 #[derive(Clone, Debug)]
 pub(super) struct DiscoveryDomain {
     pub(super) name: DomainName,
-    /// The provider of its account, if it is known.
+    pub(super) account: String,
+    /// The provider of the account, if it is known.
     pub(super) provider: Option<&'static ProviderInfo>,
+    /// The options of the entry that its records get, as they are written.
+    pub(super) options: BTreeMap<String, String>,
     /// The records of an example name, one for each type.
     pub(super) examples: Vec<RecordSettings>,
     /// Whether records can and may be deleted.
     pub(super) can_delete: bool,
+}
+
+/// An entry of `exclude`.
+#[derive(Clone, Debug)]
+pub(super) struct ExcludedName {
+    /// `None` stands for all accounts.
+    pub(super) account: Option<String>,
+    /// A wildcard stands for all names below its parent.
+    pub(super) name: DomainName,
+}
+
+impl ExcludedName {
+    fn covers(&self, name: &DomainName) -> bool {
+        match self.name.parent().filter(|_| self.name.is_wildcard()) {
+            Some(parent) => name.is_within(&parent) && *name != parent,
+            None => *name == self.name,
+        }
+    }
 }
 
 /// The first label of the example name in each domain.
@@ -161,36 +203,50 @@ impl DiscoverySettings {
     /// Parses a name as written by a user. `None` if it is outside of the domains.
     pub fn parse_name(&self, text: &str) -> Result<Option<DomainName>, String> {
         let name = names::parse_absolute(text)?;
-        Ok(self.domain_of(&name).is_some().then_some(name))
+        Ok(self.has_domain_of(&name).then_some(name))
     }
 
-    /// Whether `exclude` contains a name.
+    /// Whether `exclude` contains a name for all accounts.
     pub fn is_excluded(&self, name: &DomainName) -> bool {
-        self.excluded.iter().any(|excluded| {
-            if excluded.is_wildcard()
-                && let Some(parent) = excluded.parent()
-            {
-                name.is_within(&parent) && *name != parent
-            } else {
-                name == excluded
-            }
-        })
+        self.excluded.iter().any(|excluded| excluded.account.is_none() && excluded.covers(name))
+    }
+
+    /// Whether `exclude` contains a name for this account in particular.
+    pub(super) fn is_excluded_at(&self, account: &str, name: &DomainName) -> bool {
+        let applies = |excluded: &ExcludedName| excluded.account.as_deref() == Some(account);
+        self.excluded.iter().any(|excluded| applies(excluded) && excluded.covers(name))
     }
 
     /// The domains, for messages.
     pub fn domain_names(&self) -> Vec<&str> {
-        self.domains.iter().map(|domain| domain.name.as_str()).collect()
+        self.domains.iter().map(|domain| domain.name.as_str()).unique().collect()
     }
 
-    /// Whether the records of a name can and may be deleted.
+    /// Whether a record of a name can and may be deleted.
     pub fn can_delete(&self, name: &DomainName) -> bool {
-        self.domain_of(name).is_some_and(|domain| domain.can_delete)
+        self.entries_for(name).iter().any(|domain| domain.can_delete)
     }
 
-    /// The longest domain that contains a name.
-    pub(super) fn domain_of(&self, name: &DomainName) -> Option<&DiscoveryDomain> {
-        let domain = name.longest_zone(self.domains.iter().map(|domain| &domain.name))?;
-        self.domains.iter().find(|other| other.name == *domain)
+    /// Whether the user has taken this account out of the entries for a name. An account that
+    /// `is_known` no longer may also have been renamed; its provider then still has an entry.
+    pub fn has_dropped_account(&self, account: &str, is_known: bool, name: &DomainName) -> bool {
+        let entries = self.entries_for(name);
+        let has_entry = entries.iter().any(|entry| [account, ""].contains(&&*entry.account));
+        let has_provider =
+            |id| entries.iter().any(|entry| entry.provider.is_none_or(|info| info.id == id));
+
+        !has_entry
+            && (is_known || registry::find(account).is_some_and(|info| !has_provider(info.id)))
+    }
+
+    pub(super) fn has_domain_of(&self, name: &DomainName) -> bool {
+        self.domains.iter().any(|domain| name.is_within(&domain.name))
+    }
+
+    /// The entries with the longest domain that contains a name.
+    pub(super) fn entries_for(&self, name: &DomainName) -> Vec<&DiscoveryDomain> {
+        let longest = name.longest_zone(self.domains.iter().map(|domain| &domain.name));
+        self.domains.iter().filter(|domain| Some(&domain.name) == longest).collect()
     }
 }
 
@@ -219,8 +275,12 @@ pub(super) fn read_variables(environment: &Environment, layers: &mut Layers) {
 }
 
 impl DiscoveryValues {
-    /// The platforms that are turned on.
-    pub(super) fn platforms(&self, environment: &Environment) -> Vec<PlatformSettings> {
+    /// The platforms that are turned on. `domains` are those of the valid entries.
+    pub(super) fn platforms(
+        &self,
+        domains: &[DomainName],
+        environment: &Environment,
+    ) -> Vec<PlatformSettings> {
         let mut platforms = Vec::new();
         for servers in [&self.caddy, &self.docker, &self.traefik].into_iter().flatten() {
             platforms.extend_from_slice(servers);
@@ -228,8 +288,35 @@ impl DiscoveryValues {
         if self.kubernetes.value {
             platforms.push(PlatformSettings::Kubernetes(cluster(environment)));
         }
+        for path in self.nginx.iter().flatten() {
+            let folder = NginxFolder { path: path.clone(), domains: domains.to_vec() };
+            platforms.push(PlatformSettings::Nginx(folder));
+        }
         platforms
     }
+}
+
+/// Parses the folder of a platform. `false` results in none.
+fn parse_folder(
+    value: &LocatedValue,
+    environment: &Environment,
+) -> Result<Vec<PathBuf>, Diagnostic> {
+    let hint = "write the path of the folder, such as `/etc/nginx`";
+    match value.boolean() {
+        Ok(false) => return Ok(Vec::new()),
+        Ok(true) => return Err(value.error("Dynflare does not guess the folder").with_hint(hint)),
+        Err(_) => {}
+    }
+
+    let text = value.trimmed_text()?;
+    let is_path = !text.is_empty() && !text.contains("://");
+    let Some(path) = expand_home(text, environment).filter(|_| is_path) else {
+        return Err(value.error("this is not the path of a folder").with_hint(hint));
+    };
+
+    // The path is part of the saved state, so it must not depend on how Dynflare was started.
+    let path = beside_config(path, &value.location);
+    Ok(vec![std::path::absolute(&path).unwrap_or(path).components().collect()])
 }
 
 /// Parses the address of a platform. `false` results in no platform.

@@ -3,6 +3,7 @@
 use crate::converters::Converters;
 use crate::diagnostic::Diagnostic;
 use crate::origin::ConfigLocation;
+use crate::secret::MissingFile;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_net::secret::Secret;
 use parking_lot::Mutex;
@@ -24,8 +25,8 @@ pub struct Environment {
     pub(super) started_programs: Arc<Mutex<BTreeSet<String>>>,
     /// The secrets that root has read before it became the service's user, by their references.
     pub(super) secrets_of_root: Option<BTreeMap<String, Result<Secret, Diagnostic>>>,
-    /// If this is set, no secret is read. It collects the errors about files that do not exist.
-    pub(super) missing_secret_files: Option<Arc<Mutex<Vec<Diagnostic>>>>,
+    /// If this is set, no secret is read. It collects the files that do not exist.
+    pub(super) missing_secret_files: Option<Arc<Mutex<Vec<MissingFile>>>>,
     /// What reads the formats of other programs, if this build can.
     pub(super) converters: Option<Converters>,
 }

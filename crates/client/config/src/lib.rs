@@ -90,7 +90,7 @@ pub use default_paths::{
     is_service_running,
 };
 pub use diagnostic::{ColourMode, ConfigNotice, Diagnostic};
-pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, PlatformSettings};
+pub use discovery::{DISCOVERY_KEYS, DiscoverySettings, NginxFolder, PlatformSettings};
 pub use dynflare_provider::AccountSettings;
 #[cfg(any(feature = "serve", feature = "setup"))]
 pub use editor::ConfigEditor;
@@ -115,6 +115,7 @@ pub use origin::{Origin, Setting};
 pub use page_address::PageAddress;
 pub use provider_support::supports_option;
 pub use record::RecordSettings;
+pub use secret::MissingFile;
 pub use secret::{
     credential_name, is_readable_by_all, secret_from_argument, secret_from_prompt_answer,
     secret_from_variables,

@@ -10,6 +10,7 @@ use crate::origin::{ConfigInput, Setting};
 use crate::paths::{self, NamedFile};
 use crate::proxies;
 use crate::reader::{ConfigReader, SecretAccess};
+use crate::secret::MissingFile;
 use crate::settings::Settings;
 use crate::{file, pasted, variables};
 use dynflare_messages::shell::quote_path;
@@ -55,13 +56,13 @@ pub fn load(
     Ok((settings, notes))
 }
 
-/// The errors about those of these secrets whose files do not exist. No secret is read, and no
+/// Those files of these secrets that do not exist. No secret is read, and no
 /// program is started.
 pub fn missing_secret_files(
     environment: &Environment,
     arguments: &ConfigArguments,
     secrets: SecretsToRead,
-) -> Vec<Diagnostic> {
+) -> Vec<MissingFile> {
     let errors = Arc::default();
     let missing_secret_files = Some(Arc::clone(&errors));
 

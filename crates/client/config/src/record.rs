@@ -56,6 +56,8 @@ pub struct RecordSettings {
     pub policy: RecordPolicy,
     /// The service that requests the name. `None` for a configured record.
     pub service: Option<ServiceRequest>,
+    /// The stopped container whose labels still apply to it, such as `container web`.
+    pub stopped_container: Option<String>,
     /// Whether the configuration or the command line has its settings.
     pub definition: RecordDefinition,
     /// Whether the record is left as it is.
@@ -276,6 +278,7 @@ pub(super) fn parse_record_settings(
             Ok(template) => records.push(RecordSettings {
                 policy: RecordPolicy::default(),
                 service: None,
+                stopped_container: None,
                 definition: RecordDefinition::Configured,
                 is_paused: options.paused == Some(true),
                 is_compared_with_dns: true,

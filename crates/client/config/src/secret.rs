@@ -127,6 +127,15 @@ pub fn secret_from_variables(
     Some(result.map(|(secret, _)| (secret, variable)))
 }
 
+/// The file of a secret that does not exist.
+#[derive(Clone, Debug)]
+pub struct MissingFile {
+    /// Where it should be.
+    pub path: PathBuf,
+    /// The error that a run gets.
+    pub error: Diagnostic,
+}
+
 impl SecretReference {
     /// A secret or a reference in the usual format.
     pub(super) fn new(
@@ -267,7 +276,7 @@ impl SecretReference {
         }
 
         if let Some(errors) = &environment.missing_secret_files {
-            errors.lock().extend(self.missing_file_error(environment));
+            errors.lock().extend(self.missing_file(environment));
             return Ok(Secret::new(PLACEHOLDER));
         }
 
@@ -288,8 +297,8 @@ impl SecretReference {
         self.read_file(&path, environment, notes)
     }
 
-    /// The error if the configuration file refers to a file that certainly does not exist.
-    fn missing_file_error(&self, environment: &Environment) -> Option<Diagnostic> {
+    /// The file to which the configuration file refers, if it certainly does not exist.
+    fn missing_file(&self, environment: &Environment) -> Option<MissingFile> {
         let Some(("file", target)) = self.target() else { return None };
         // With `sudo`, the home directory is not that of the user's cron job.
         let has_other_home = target.starts_with('~') && environment.get("SUDO_USER").is_some();
@@ -301,7 +310,8 @@ impl SecretReference {
         if path.try_exists().unwrap_or(true) {
             return None;
         }
-        self.read_file(&path, environment, &mut Vec::new()).err()
+        let error = self.read_file(&path, environment, &mut Vec::new()).err()?;
+        Some(MissingFile { path, error })
     }
 
     fn read_variable(&self, target: &str, environment: &Environment) -> Result<Secret, Diagnostic> {

@@ -1,4 +1,7 @@
 //! The records of the names that services request.
+//!
+//! A domain can have several accounts, such as Cloudflare for visitors and Pi-hole for the home
+//! network. Each gets the name independently of the others, with the options of its own entry.
 
 use crate::diagnostic::Diagnostic;
 use crate::discovery::{DiscoveryDomain, PlatformSettings};
@@ -9,7 +12,9 @@ use crate::settings::Settings;
 use crate::value::{LocatedValue, TableEntry};
 use dynflare_core::name::DomainName;
 use dynflare_core::record_policy::CleanupPolicy;
+use dynflare_core::saved_state::SavedState;
 use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
+use dynflare_provider::registry::ProviderInfo;
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,38 +32,57 @@ impl Settings {
         let platforms = self.platforms().iter().map(PlatformSettings::id).collect_vec();
         let configured = self.configured_names();
         names.retain(&platforms, |name, is_running| {
-            let domain = self.discovery.as_ref().and_then(|discovery| discovery.domain_of(name));
-            domain.is_some() && (is_running || !configured.contains(name))
+            self.discovery.as_ref().is_some_and(|discovery| discovery.has_domain_of(name))
+                && (is_running || !configured.contains(name))
         });
     }
 
-    /// Replaces the records of services. Those of stopped services are paused, because another
-    /// machine may use their names now. Returns a message for each invalid option, which is
-    /// ignored. A name with an invalid `source` gets no record.
-    pub fn set_services(&mut self, requests: &BTreeMap<DomainName, ServiceRequest>) -> Vec<String> {
+    /// Replaces the records of services with those that the state requests. Those of stopped
+    /// services are paused, because another machine may use their names now. Returns a message for
+    /// each invalid option, which is ignored. A name with an invalid `source` gets no record.
+    pub fn set_services(&mut self, state: &SavedState) -> Vec<String> {
+        self.set_requests(&state.services.requests(self.service_grace()), state)
+    }
+
+    pub(super) fn set_requests(
+        &mut self,
+        requests: &BTreeMap<DomainName, ServiceRequest>,
+        state: &SavedState,
+    ) -> Vec<String> {
         self.records.retain(|record| record.service.is_none());
         self.paused.retain(|record| record.service.is_none());
         self.refused_service_names.clear();
         let Some(discovery) = &self.discovery else { return Vec::new() };
         let configured = self.configured_names();
+        let stopped_containers = state.services.stopped_containers();
 
         let mut records = Vec::new();
         let mut problems = Vec::new();
         let mut refused = Vec::new();
-        for (name, request) in requests.iter().filter(|(name, _)| !configured.contains(name)) {
-            let Some(domain) = discovery.domain_of(name) else { continue };
-            let options = domain.valid_options(name, request, &mut problems);
-            let request = ServiceRequest { options, ..request.clone() };
-            match self.service_records(domain, name, &request) {
-                Ok(created) => records.extend(created),
-                Err(errors) => {
-                    let messages = service_messages(&request, &errors);
-                    if request.need == ServiceNeed::Running {
-                        refused.push(format!("{name} of {}", messages.join("; ")));
-                    }
-                    problems.extend(messages);
-                }
+        for (name, request) in requests {
+            if configured.contains(name) {
+                continue;
             }
+            let (entries, excluded): (Vec<_>, Vec<_>) = discovery
+                .entries_for(name)
+                .into_iter()
+                .partition(|entry| !discovery.is_excluded_at(&entry.account, name));
+
+            let mut found = self.records_at(&entries, name, request);
+            for entry in excluded {
+                found.records.extend(entry.records_to_delete(name, request, state));
+            }
+            for record in &mut found.records {
+                record.stopped_container = stopped_containers.get(name).map(ToString::to_string);
+            }
+
+            let errors = service_messages(request, &found.name_errors);
+            if !errors.is_empty() && request.need == ServiceNeed::Running {
+                refused.push(format!("{name} of {}", errors.join("; ")));
+            }
+            problems.extend(errors);
+            problems.extend(service_messages(request, &found.label_errors));
+            records.extend(found.records);
         }
 
         self.refused_service_names = refused;
@@ -76,50 +100,111 @@ impl Settings {
         problems
     }
 
-    /// Creates the records of a name, with their sources.
-    fn service_records(
+    /// Creates the records of a name at the accounts of these entries. If one account can use a
+    /// label or a wildcard, the others skip it silently: Pi-hole has no proxy and no wildcards.
+    fn records_at(
         &self,
-        domain: &DiscoveryDomain,
+        entries: &[&DiscoveryDomain],
         name: &DomainName,
         request: &ServiceRequest,
-    ) -> Result<Vec<RecordSettings>, Vec<Diagnostic>> {
-        let mut records = domain.records(name, request)?;
-        // Without its source, a name that is meant for a private network would get the public
-        // address.
-        let errors = self.record_sources.assign(&mut records);
-        if errors.is_empty() { Ok(records) } else { Err(errors) }
+    ) -> NameRecords {
+        let mut found = NameRecords::default();
+        let mut used_labels = BTreeSet::new();
+        let mut unused_labels = Vec::new();
+        let mut wildcard_errors = Vec::new();
+
+        for entry in entries {
+            let (options, invalid) = entry.sort_labels(name, request);
+            used_labels.extend(options.keys().cloned());
+            unused_labels.extend(invalid);
+
+            match entry.records(name, &ServiceRequest { options, ..request.clone() }) {
+                // Without its source, a name that is meant for a private network would get the
+                // public address.
+                Ok(mut records) => match self.record_sources.assign(&mut records) {
+                    errors if errors.is_empty() => found.records.extend(records),
+                    errors => found.name_errors.extend(errors),
+                },
+                Err(errors) if name.is_wildcard() => wildcard_errors.extend(errors),
+                Err(errors) => found.name_errors.extend(errors),
+            }
+        }
+
+        unused_labels.retain(|(key, _)| !used_labels.contains(key));
+        found.label_errors = unused_labels.into_iter().flat_map(|(_, errors)| errors).collect();
+        if found.records.is_empty() {
+            found.name_errors.extend(wildcard_errors);
+        }
+        found
     }
 }
 
+/// The records of one name at all accounts, and what could not be used.
+#[derive(Default)]
+struct NameRecords {
+    records: Vec<RecordSettings>,
+    /// Why an account gets no record.
+    name_errors: Vec<Diagnostic>,
+    /// Why labels are ignored.
+    label_errors: Vec<Diagnostic>,
+}
+
+/// A label that an account cannot use, with the reasons.
+type InvalidLabel = (String, Vec<Diagnostic>);
+
 /// The messages of the errors, each with the name of the service.
 fn service_messages(request: &ServiceRequest, errors: &[Diagnostic]) -> Vec<String> {
-    errors.iter().map(|error| format!("{}: {}", request.service, error.message())).collect()
+    errors
+        .iter()
+        .map(|error| format!("{}: {}", request.service, error.message()))
+        .unique()
+        .collect()
 }
 
 impl DiscoveryDomain {
-    /// The options of a name that are valid. Adds a message for each of the others. If the name
-    /// itself is invalid, there are no options.
-    fn valid_options(
+    /// Sorts the labels of a service into those that apply at this account, and the invalid ones.
+    /// If the name itself is invalid, there are neither.
+    fn sort_labels(
         &self,
         name: &DomainName,
         request: &ServiceRequest,
-        problems: &mut Vec<String>,
-    ) -> BTreeMap<String, String> {
+    ) -> (BTreeMap<String, String>, Vec<InvalidLabel>) {
         let try_options =
             |options| self.records(name, &ServiceRequest { options, ..request.clone() });
-        if try_options(BTreeMap::new()).is_err() {
-            return BTreeMap::new();
+        let (mut valid, mut invalid) = (BTreeMap::new(), Vec::new());
+        if request.options.is_empty() || try_options(BTreeMap::new()).is_err() {
+            return (valid, invalid);
         }
 
-        let mut valid = BTreeMap::new();
+        // A label is meant for visitors, and the home network always gets the entry's address.
+        let keeps_source = self.provider.is_some_and(ProviderInfo::is_resolver)
+            && self.options.contains_key("source");
         for (key, value) in &request.options {
-            if let Err(errors) = try_options(BTreeMap::from([(key.clone(), value.clone())])) {
-                problems.extend(service_messages(request, &errors));
-            } else {
-                valid.insert(key.clone(), value.clone());
+            if key == "source" && keeps_source {
+                continue;
+            }
+            match try_options(BTreeMap::from([(key.clone(), value.clone())])) {
+                Ok(_) => drop(valid.insert(key.clone(), value.clone())),
+                Err(errors) => invalid.push((key.clone(), errors)),
             }
         }
-        valid
+        (valid, invalid)
+    }
+
+    /// The records that Dynflare has written before the user excluded the name at this account.
+    /// They would otherwise keep a private name public.
+    fn records_to_delete(
+        &self,
+        name: &DomainName,
+        request: &ServiceRequest,
+        state: &SavedState,
+    ) -> Vec<RecordSettings> {
+        let service = request.service.clone();
+        let ended = ServiceRequest { service, options: BTreeMap::new(), need: ServiceNeed::Ended };
+
+        let mut records = self.records(name, &ended).unwrap_or_default();
+        records.retain(|record| !state.managed_values(&record.account_rrset_key()).is_empty());
+        records
     }
 
     /// Creates the records of a name.
@@ -138,7 +223,7 @@ impl DiscoveryDomain {
             value: text(value),
         };
         let options = request.options.iter().map(entry).collect_vec();
-        let record = self.record_text(example, name);
+        let record = self.record_text(example, name, request);
         let parsed =
             record::parse_record_settings(&text(&record), &options, example.template.owner())?;
 
@@ -162,6 +247,9 @@ impl DiscoveryDomain {
                 record.policy.on_no_address = CleanupPolicy::Delete;
                 record.policy.grace = 0;
             }
+            if need != ServiceNeed::Ended && !request.options.contains_key("source") {
+                record.source.clone_from(&example.source);
+            }
             record.service = Some(ServiceRequest { need, ..request.clone() });
 
             let errors =
@@ -174,16 +262,25 @@ impl DiscoveryDomain {
         Ok(records)
     }
 
-    /// The name as a record, in the form of the example.
-    fn record_text(&self, example: &RecordSettings, name: &DomainName) -> String {
-        match &example.zone {
-            None => format!("{}:{name}", example.account),
+    /// The name as a record in the form of the example, with the options that no label overrides.
+    fn record_text(
+        &self,
+        example: &RecordSettings,
+        name: &DomainName,
+        request: &ServiceRequest,
+    ) -> String {
+        let head = match &example.zone {
+            None => format!("{}:{name}", self.account),
             Some(zone) => {
                 let types =
                     self.examples.iter().map(|example| example.key().rtype.as_str()).join("+");
                 let host = name.relative_to(zone).unwrap_or("@");
-                format!("{}:{zone}:{types}:{host}", example.account)
+                format!("{}:{zone}:{types}:{host}", self.account)
             }
-        }
+        };
+
+        let options = self.options.iter().filter(|(key, _)| !request.options.contains_key(*key));
+        let options = options.map(|(key, value)| format!("{key}={value}")).join("&");
+        if options.is_empty() { head } else { format!("{head}?{options}") }
     }
 }

@@ -9,6 +9,7 @@ use tempfile::TempDir;
 
 mod cloudflare;
 mod discovery;
+mod discovery_accounts;
 mod encodings;
 mod large;
 mod lease;
@@ -618,4 +619,29 @@ fn sorts_errors_by_layer_and_converts_them_to_json() {
         errors[3].to_json().to_string(),
         r#"{"column":1,"hint":null,"label":null,"line":1,"message":"`rule`: expected `majority` or `plurality`, found `best`","origin":"--rule","severity":"error","text":"best"}"#
     );
+}
+
+#[test]
+fn an_aaaa_record_of_a_variable_knows_the_value_for_only_ipv4() {
+    use dynflare_messages::record::Ipv6Remedy;
+
+    let entry = "cloudflare:auto:A:home.example.org?ttl=60";
+    for (records, step) in [
+        ("home.example.org?ttl=60", format!("set `RECORDS={entry}`")),
+        (
+            "home.example.org?ttl=60,b.example.org",
+            format!("write each name in RECORDS like `{entry}`"),
+        ),
+    ] {
+        let environment = Environment::default()
+            .with("RECORDS", records)
+            .with("CLOUDFLARE_API_TOKEN", &"0".repeat(40));
+        let file = (std::path::Path::new("dynflare.toml"), "version = 1");
+        let loaded =
+            crate::load_text(&environment, &ConfigArguments::default(), file, SecretsToRead::Run);
+
+        let records = loaded.expect("a valid configuration").0.records;
+        assert_eq!(records[0].ipv6_remedy, None);
+        assert_eq!(records[1].ipv6_remedy, Some(Ipv6Remedy::ChangeVariable(step)));
+    }
 }

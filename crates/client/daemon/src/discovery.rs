@@ -15,6 +15,7 @@ mod caddy;
 mod docker;
 mod kubernetes;
 pub mod labels;
+pub mod nginx;
 mod silent_platform;
 mod single_run;
 mod traefik;
@@ -101,9 +102,9 @@ impl ServiceListing {
     /// Whether a restart of the platform before this connection would have gone unnoticed.
     pub(crate) fn can_hide_restart(&self, platform: &PlatformSettings) -> bool {
         match platform {
-            PlatformSettings::Caddy(_) | PlatformSettings::Traefik(_) => {
-                self.process.start.is_none()
-            }
+            PlatformSettings::Caddy(_)
+            | PlatformSettings::Nginx(_)
+            | PlatformSettings::Traefik(_) => self.process.start.is_none(),
             // systemd keeps the socket while Docker restarts.
             PlatformSettings::Docker(_) => true,
             // The API server lists the objects in its database, which also contains this program's
@@ -145,6 +146,7 @@ pub(crate) fn open(
         PlatformSettings::Kubernetes(cluster) => {
             Box::new(kubernetes::Kubernetes::new(network, cluster)?)
         }
+        PlatformSettings::Nginx(folder) => Box::new(nginx::Nginx::new(folder)),
         PlatformSettings::Traefik(server) => Box::new(traefik::Traefik(api(server))),
     })
 }

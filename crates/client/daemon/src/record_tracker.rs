@@ -91,6 +91,7 @@ fn unchecked_status(record: &RecordSettings, state: RecordState, now: u64) -> Re
         service: record.service.as_ref().map(|request| ServiceStatus {
             title: request.service.clone(),
             running: request.need == ServiceNeed::Running,
+            stopped_container: record.stopped_container.clone(),
         }),
         since: now,
         ..RecordStatus::default()

@@ -89,6 +89,8 @@ pub enum TriggerKind {
     Kick,
     /// The objects of a Kubernetes cluster.
     Kubernetes,
+    /// The files of nginx.
+    Nginx,
     /// The clocks.
     Resume,
     /// Announcements and UPnP events of the router.
@@ -102,7 +104,7 @@ pub enum TriggerKind {
 impl TriggerKind {
     /// Whether it reports services, and not changes of the network or of this process.
     pub fn is_platform(self) -> bool {
-        matches!(self, Self::Caddy | Self::Docker | Self::Kubernetes | Self::Traefik)
+        matches!(self, Self::Caddy | Self::Docker | Self::Kubernetes | Self::Nginx | Self::Traefik)
     }
 }
 

@@ -347,6 +347,11 @@ impl ProviderInfo {
         self.publication == PublicationKind::PublicZone
     }
 
+    /// Whether it answers queries in the own network, as Pi-hole does.
+    pub fn is_resolver(&self) -> bool {
+        self.publication == PublicationKind::Resolver
+    }
+
     /// Whether it writes DNS records.
     pub fn has_dns_records(&self) -> bool {
         self.publication != PublicationKind::NoDns

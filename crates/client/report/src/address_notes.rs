@@ -206,10 +206,18 @@ impl<'a> ConfiguredKeys<'a> {
     /// Whether neither the configuration, nor another job, nor a choice of the user covers a
     /// record.
     fn is_unclaimed(&self, key: &AccountRrSetKey) -> bool {
-        !self.listed.contains(&key.key)
-            && !self.app_names.contains(&key.key.name)
+        let is_listed = self.listed.contains(&key.key) || self.app_names.contains(&key.key.name);
+        (!is_listed || self.is_at_dropped_account(key))
             && !self.state.is_kept(key)
             && !self.is_of_other_job(key)
+    }
+
+    /// Whether an app still has this name, but `domains` no longer has this account for it.
+    fn is_at_dropped_account(&self, AccountRrSetKey { account, key }: &AccountRrSetKey) -> bool {
+        let Some(discovery) = &self.settings.discovery else { return false };
+        let is_known = self.accounts.contains(account.as_str());
+        self.app_names.contains(&key.name)
+            && discovery.has_dropped_account(account, is_known, &key.name)
     }
 
     fn is_of_other_job(&self, key: &AccountRrSetKey) -> bool {
@@ -234,12 +242,15 @@ impl<'a> ConfiguredKeys<'a> {
         let entries = self.state.entries().chain(self.state.dropped_records());
         let unlisted = entries.filter(|(key, entry)| {
             let was_written = entry.written.is_some() && !entry.published.is_empty();
-            was_written && !self.has_arguments() && !self.listed.contains(&key.key)
+            let is_unlisted = !self.listed.contains(&key.key) || self.is_at_dropped_account(key);
+            was_written && !self.has_arguments() && is_unlisted
         });
 
         // The state also has the values from before an account was renamed.
         let newest_first = unlisted.sorted_by_key(|(_, entry)| Reverse(entry.written));
-        newest_first.unique_by(|(key, _)| &key.key).filter(|(key, _)| self.is_unclaimed(key))
+        let identity =
+            |(key, _): &(&'a AccountRrSetKey, _)| (&key.key, self.is_at_dropped_account(key));
+        newest_first.unique_by(identity).filter(|(key, _)| self.is_unclaimed(key))
     }
 
     /// The address records that the configuration leaves out, each with that of the other family.

@@ -496,6 +496,9 @@ pub struct ServiceStatus {
     pub title: String,
     /// Whether it is running. Otherwise, the record will be deleted.
     pub running: bool,
+    /// The stopped container whose labels `source` and `proxied` still apply.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stopped_container: Option<String>,
 }
 
 impl RecordStatus {

@@ -1,7 +1,7 @@
 //! Warnings about records whose update did not fail. Every command, the status page, the history
 //! and the notifications show them in these words.
 
-use crate::cause::{address_warning, find_dead_line, no_address};
+use crate::cause::{absence_reason, address_warning};
 use crate::dns_text::{DifferingRecord, explain_difference};
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::words::{join_and, options_cause};
@@ -78,21 +78,25 @@ fn revealed_address_warning(event: &RecordEvent) -> Option<Explanation> {
     let cause =
         format!("the name leaves Cloudflare's proxy for {wildcard}, so its address becomes public");
     let step = match &event.service {
-        Some(request) => format!("add the label `dynflare.proxied=true` to {}", request.service),
+        Some(_) => option_step_for_app("proxied"),
         None => "give the name the option `proxied=true`".to_owned(),
     };
     Some(Explanation::new(cause, format!("to keep it hidden, {step}")))
 }
 
+/// How to turn on an option for the name of an app. The sites of a reverse proxy have no labels.
+fn option_step_for_app(key: &str) -> String {
+    format!(
+        "write `?{key}=true` after the domain in `domains`, or give the app's container the label \
+         `dynflare.{key}=true`"
+    )
+}
+
 /// The notification about a record that keeps an address of a family that is gone. Its cause does
 /// not contain that address, so that all names share one message.
 pub fn outdated_warning(event: &RecordEvent, family: Family) -> Explanation {
-    let cause = if let Some(dead_line) = find_dead_line(event, family) {
-        format!("{}, so the published address may be outdated", dead_line.cause)
-    } else {
-        let loss = no_address(event.named_source.as_deref(), family);
-        format!("{loss} any more, so the published one is outdated")
-    };
+    let reason = absence_reason(event, family);
+    let cause = format!("the published {family} address is probably outdated: {reason}");
 
     let other = family.other();
     let step = if event.service.is_some() || !event.is_address() {
@@ -182,10 +186,7 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
     let keys = options.iter().map(|(key, _)| format!("`{key}`")).collect_vec();
     let to_apply = |step: &str| format!("to apply the configuration, {step}");
     let apply: Hint = match (&event.service, &event.record_text) {
-        (Some(request), _) => {
-            to_apply(&format!("add the label `dynflare.enforce=true` to {}", request.service))
-                .into()
-        }
+        (Some(_), _) => to_apply(&option_step_for_app("enforce")).into(),
         (None, Some(text)) => {
             let selector = format!("{}:{}", event.account, event.key.name);
             let name = shell::quote(&selector);

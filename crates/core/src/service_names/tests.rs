@@ -266,3 +266,35 @@ fn a_name_stays_but_is_not_confirmed_while_its_service_is_unknown() {
         assert!(!names.is_confirmed(&name(WEB)));
     }
 }
+
+#[test]
+fn the_source_of_a_stopped_container_applies_while_a_proxy_lists_its_name() {
+    const DOCKER: &str = "docker /run/docker.sock";
+    let pairs = |pairs: &[(&str, &str)]| -> BTreeMap<String, String> {
+        pairs.iter().map(|(key, value)| ((*key).to_string(), (*value).to_string())).collect()
+    };
+    let options =
+        |names: &ServiceNames| names.requests(GRACE)[&name("a.example.org")].options.clone();
+
+    let mut names = ServiceNames::default();
+    let mut labelled = list(&["a.example.org"]);
+    labelled.names[0].options = pairs(&[("source", "interface:vpn0"), ("ttl", "60")]);
+    names.note_lists(DOCKER, &[labelled], 0, GRACE);
+    repeat(&mut names, "caddy", &["a.example.org"], 0..=0);
+    assert!(names.stopped_containers().is_empty());
+
+    for minutes in [1..=1, 2..=60] {
+        repeat(&mut names, DOCKER, &[], minutes);
+        assert_eq!(options(&names), pairs(&[("source", "interface:vpn0")]));
+        assert_eq!(names.stopped_containers().len(), 1);
+    }
+
+    // The state is not written again and again.
+    let saved = names.clone();
+    repeat(&mut names, DOCKER, &[], 61..=62);
+    assert_eq!(names, saved);
+
+    repeat(&mut names, DOCKER, &["a.example.org"], 63..=63);
+    repeat(&mut names, DOCKER, &[], 64..=64);
+    assert_eq!(options(&names), pairs(&[]));
+}

@@ -291,11 +291,17 @@ impl Facts<'_> {
             return None;
         }
 
+        // A machine without IPv6 has no AAAA record to give up.
+        let was_skipped = self.state.details(key).is_some_and(|details| details.skipped);
+        if was_skipped && self.state.managed_values(key).is_empty() {
+            return None;
+        }
+
         let is_at_risk = may_be_deleted(key, &self.edit.draft);
         let risk = if is_at_risk { ", and the provider may delete it" } else { "" };
         Some(NameConcern {
             kind: ConcernKind::GivesUpRecord,
-            message: format!("{name} {rtype} is no longer updated{risk}"),
+            message: format!("{name} {rtype} will no longer be updated{risk}"),
             hint: Some(
                 "to update both IPv4 and IPv6, add the name with the type A+AAAA".to_owned(),
             ),

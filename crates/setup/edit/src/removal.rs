@@ -99,7 +99,13 @@ fn select<'s>(
         } else {
             let mut known = earlier.get(&selector.name).cloned().unwrap_or_default();
             known.retain(|key| selector.matches(&RecordIdentity::from(key)));
-            if known.is_empty() || entries.is_requested_by_service(&selector.name) {
+            if let Some(discovery) = &settings.discovery
+                && entries.is_requested_by_service(&selector.name)
+            {
+                known
+                    .retain(|key| discovery.has_dropped_account(&key.account, true, &key.key.name));
+            }
+            if known.is_empty() {
                 return Err(entries.missing_error(word, "remove"));
             }
             selection.leftover_labels.push(word.clone());

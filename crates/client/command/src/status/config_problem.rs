@@ -1,7 +1,9 @@
 //! Whether the errors of a configuration also stop the runs from cron, which can have other
 //! variables, options and rights than `status`.
 
-use dynflare_config::{self as config, ConfigArguments, Diagnostic, Environment, SecretsToRead};
+use dynflare_config::{
+    self as config, ConfigArguments, Diagnostic, Environment, MissingFile, SecretsToRead,
+};
 use dynflare_report::status::DaemonProblem;
 use std::fs::File;
 use std::path::Path;
@@ -31,8 +33,7 @@ pub(super) fn find(
     }
 
     // A later run proves that it has had the missing settings.
-    let changed = file.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
-    if changed.as_secs() <= last_run? {
+    if last_change(file)? <= last_run? {
         return None;
     }
     let title = "the changed configuration only works with further variables or options";
@@ -49,6 +50,7 @@ pub(super) fn find_missing_secret(
     file: &Path,
     environment: &Environment,
     arguments: &ConfigArguments,
+    last_run: Option<u64>,
 ) -> Option<DaemonProblem> {
     if !file.is_file() {
         return None;
@@ -56,9 +58,16 @@ pub(super) fn find_missing_secret(
     let mut arguments = arguments.clone();
     arguments.set_config(Some(file.to_owned()));
 
+    // Removing a file changes its folder. A later run proves that the crontab supplies the secret.
+    let is_needed = |missing: &&MissingFile| {
+        let removed = std::path::absolute(&missing.path).ok();
+        let removed = removed.and_then(|path| path.ancestors().find_map(last_change));
+        removed.is_none_or(|removed| last_run.is_none_or(|run| run <= removed))
+    };
     let problem = |secrets, title| {
-        let errors = config::missing_secret_files(environment, &arguments, secrets);
-        errors.first().map(|error| DaemonProblem::new(title, error.sentence(), error.hint()))
+        let files = config::missing_secret_files(environment, &arguments, secrets);
+        let error = &files.iter().find(is_needed)?.error;
+        Some(DaemonProblem::new(title, error.sentence(), error.hint()))
     };
     if let Some(problem) = problem(SecretsToRead::ReadRecords, "the file of a secret is missing") {
         return Some(DaemonProblem { is_failure: true, ..problem });
@@ -67,4 +76,9 @@ pub(super) fn find_missing_secret(
     // A run still updates the records without such a target.
     let problem = problem(SecretsToRead::Notifications, "a notification target cannot be used")?;
     Some(DaemonProblem { is_warning: true, ..problem })
+}
+
+/// When a file or a folder was last changed, in seconds since 1970-01-01 UTC.
+fn last_change(path: &Path) -> Option<u64> {
+    Some(path.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok()?.as_secs())
 }

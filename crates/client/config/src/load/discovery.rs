@@ -4,9 +4,11 @@
 use crate::diagnostic::Diagnostic;
 use crate::discovery::{
     DISCOVERY_KEYS, DiscoveryDomain, DiscoverySettings, DiscoveryValues, EXAMPLE_LABEL,
+    ExcludedName,
 };
 use crate::key::key_names;
 use crate::load::SecretsToRead;
+use crate::options::OPTIONS;
 use crate::provider_support::requires_zone;
 use crate::reader::ConfigReader;
 use crate::record::{self, RecordSettings};
@@ -15,8 +17,19 @@ use crate::{names, record_policy};
 use dynflare_core::desired::{OwnerMark, TakeoverPolicy};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
-use dynflare_provider::registry::AdapterKind;
+use dynflare_core::record_notation::split_options;
+use dynflare_net::suggest::quoted_list;
+use dynflare_provider::registry::{AdapterKind, ProviderInfo};
 use itertools::Itertools;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The options of an entry that become options of its records. Labels can override them.
+const RECORD_OPTIONS: [&str; 5] = ["confirm", "enforce", "proxied", "source", "ttl"];
+
+/// The options that take effect through the policy of the entry's examples.
+const POLICY_OPTIONS: [&str; 3] = ["on_no_address", "on_stop", "refresh_after"];
+
+const PLATFORM_KEYS: [&str; 5] = ["caddy", "docker", "kubernetes", "nginx", "traefik"];
 
 impl ConfigReader<'_> {
     /// Reads the table, if there is one. Its domains are still missing: the records of an example
@@ -33,15 +46,14 @@ impl ConfigReader<'_> {
         let start = self.diagnostics.len();
         let values = DiscoveryValues::read(table, self);
         let errors = self.diagnostics.split_off(start);
-        let platforms = values.platforms(self.environment);
-        let domains = values.domains.unwrap_or_default();
+        let domains = values.domains.clone().unwrap_or_default();
 
         // An invalid value may be the reason why something is missing.
         let is_platform_invalid = |key| {
             errors.iter().any(|error| error.location.as_ref() == Some(table.location_of(key)))
         };
-        if platforms.is_empty()
-            && !["caddy", "docker", "kubernetes", "traefik"].into_iter().any(is_platform_invalid)
+        if values.platforms(&[], self.environment).is_empty()
+            && !PLATFORM_KEYS.into_iter().any(is_platform_invalid)
         {
             let message = "`[discovery]` has no platform whose services get records";
             self.add(
@@ -69,6 +81,7 @@ impl ConfigReader<'_> {
         for domain in domains {
             examples.extend(self.examples(&domain, owner, takeover, secrets).unwrap_or_default());
         }
+        self.remove_repeated_entries(&mut examples);
 
         let mut excluded = Vec::new();
         // Without examples, the domains are invalid.
@@ -78,6 +91,10 @@ impl ConfigReader<'_> {
             }
         }
 
+        self.remove_resolvers_without_source(&mut examples);
+
+        let names = examples.iter().filter_map(RecordSettings::example_domain).unique();
+        let platforms = values.platforms(&names.collect_vec(), self.environment);
         let grace = values.grace.value.as_secs();
         Some((
             DiscoverySettings { platforms, domains: Vec::new(), excluded, takeover, grace },
@@ -93,30 +110,32 @@ impl ConfigReader<'_> {
         takeover: TakeoverPolicy,
         secrets: SecretsToRead,
     ) -> Option<Vec<RecordSettings>> {
-        let text = self.report_key("domains", item.text())?.trim().trim_start_matches("*.");
+        let (text, options) = split_options(self.report_key("domains", item.text())?.trim());
         let (account, domain) = text.rsplit_once(':').unwrap_or(("", text));
+        let domain = domain.trim_start_matches("*.");
         let separator = if account.is_empty() { "" } else { ":" };
-        let name = format!("{EXAMPLE_LABEL}.{domain}");
+        let head = format!("{account}{separator}{EXAMPLE_LABEL}.{domain}");
 
         let location = item.location.clone().into_indivisible();
-        let parse = |text: String| {
+        let parse = |head: &str, options: &str| {
+            let text =
+                if options.is_empty() { head.to_owned() } else { format!("{head}?{options}") };
             let value = LocatedValue::new_untyped(text, location.clone());
-            let mut examples = record::parse_record_settings(&value, &[], owner).ok()?;
+            let mut examples = record::parse_record_settings(&value, &[], owner)?;
             for example in &mut examples {
                 example.is_example = true;
             }
-            Some(examples)
+            Ok::<_, Vec<Diagnostic>>(examples)
         };
 
-        let mut examples = match parse(format!("{account}{separator}{name}")) {
-            Some(examples) if domain.contains('.') => examples,
-            _ => {
-                let message =
-                    format!("`domains`: `{domain}` is not a domain such as `example.org`");
-                self.add(item.error(message));
-                return None;
-            }
-        };
+        if parse(&head, "").is_err() || !domain.contains('.') {
+            self.add(
+                item.error(format!("`domains`: `{domain}` is not a domain such as `example.org`")),
+            );
+            return None;
+        }
+        let options = self.usable_options(options, item);
+        let mut examples = parse(&head, &options).map_err(|errors| self.add_all(errors)).ok()?;
 
         self.complete_names(&mut examples, secrets.requires_records());
         let first = examples.first()?;
@@ -135,15 +154,85 @@ impl ConfigReader<'_> {
                 let types =
                     record::ADDRESS_TYPES.into_iter().filter(|rtype| info.is_default_type(*rtype));
                 let types = types.map(RecordType::as_str).join("+");
-                let record = format!("{}:{domain}:{types}:{EXAMPLE_LABEL}", first.account);
-                examples = parse(record).unwrap_or_default();
+                let head = format!("{}:{domain}:{types}:{EXAMPLE_LABEL}", first.account);
+                examples = parse(&head, &options).map_err(|errors| self.add_all(errors)).ok()?;
             }
         }
         self.check_records(&mut examples);
         Some(examples)
     }
 
-    /// The domains of the checked examples.
+    /// The options of an entry without those that only a configured record can have. Each of these
+    /// gets a note. An unknown option stays, so that it gets its usual error.
+    fn usable_options(&mut self, options: &str, item: &LocatedValue) -> String {
+        let is_for_other_records = |option: &&str| {
+            let key = option.split('=').next().unwrap_or_default();
+            OPTIONS.iter().any(|known| known.key == key)
+                && !RECORD_OPTIONS.contains(&key)
+                && !POLICY_OPTIONS.contains(&key)
+        };
+        let (ignored, usable): (Vec<_>, Vec<_>) =
+            options.split('&').partition(is_for_other_records);
+
+        for key in ignored.iter().filter_map(|option| option.split('=').next()) {
+            let message =
+                format!("`domains`: the option `{key}` has no effect on the names of apps");
+            let hint = format!("an entry takes {}", quoted_list(RECORD_OPTIONS));
+            self.add_note(message, &item.location, hint);
+        }
+        usable.join("&")
+    }
+
+    /// Keeps the first entry for each domain and account.
+    fn remove_repeated_entries(&mut self, examples: &mut Vec<RecordSettings>) {
+        let mut first_entries = BTreeMap::new();
+        for example in examples.iter() {
+            let entry = (example.account.clone(), example.name().clone());
+            first_entries.entry(entry).or_insert_with(|| example.location.clone());
+        }
+
+        let is_repeated = |example: &mut RecordSettings| {
+            first_entries[&(example.account.clone(), example.name().clone())] != example.location
+        };
+        let repeated = examples.extract_if(.., is_repeated).collect_vec();
+        for example in repeated.iter().dedup_by(|one, other| one.location == other.location) {
+            let message = format!(
+                "`domains`: {} is listed twice for `{}`, so this entry is ignored",
+                example.shown_name(),
+                example.account
+            );
+            self.add_note(message, &example.location, "put all options into the first entry");
+        }
+    }
+
+    /// A resolver such as Pi-hole would only repeat the public address of the domain's other
+    /// account, and would hide Cloudflare's proxy from the home network.
+    fn remove_resolvers_without_source(&mut self, examples: &mut Vec<RecordSettings>) {
+        let layers = self.layers;
+        let is_resolver = |example: &RecordSettings| {
+            layers.provider(&example.account).is_some_and(ProviderInfo::is_resolver)
+        };
+        let public = examples.iter().filter(|example| !is_resolver(example));
+        let public: BTreeSet<DomainName> = public.map(|example| example.name().clone()).collect();
+
+        let is_unused = |example: &mut RecordSettings| {
+            is_resolver(example)
+                && example.source_name().is_none()
+                && public.contains(example.name())
+        };
+        let unused = examples.extract_if(.., is_unused).collect_vec();
+        for example in unused.iter().dedup_by(|one, other| one.location == other.location) {
+            let message = format!(
+                "`domains`: `{}` gets no records, because it shares its domain and has no `source`",
+                example.account
+            );
+            let hint = "add the address of your web server in the home network, as in \
+                        `?source=192.168.1.2`";
+            self.add_note(message, &example.location, hint);
+        }
+    }
+
+    /// The entries of the checked examples.
     pub(super) fn discovery_domains(
         &self,
         examples: Vec<RecordSettings>,
@@ -152,7 +241,10 @@ impl ConfigReader<'_> {
         let mut domains: Vec<DiscoveryDomain> = Vec::new();
         for example in examples {
             let Some(name) = example.name().parent() else { continue };
-            if let Some(domain) = domains.iter_mut().find(|domain| domain.name == name) {
+            let is_same = |domain: &&mut DiscoveryDomain| {
+                domain.name == name && domain.account == example.account
+            };
+            if let Some(domain) = domains.iter_mut().find(is_same) {
                 domain.examples.push(example);
                 continue;
             }
@@ -163,23 +255,54 @@ impl ConfigReader<'_> {
             let can_delete = max_deletions > 0
                 && is_readable
                 && record_policy::can_delete(&example, self.layers);
-            domains.push(DiscoveryDomain { name, provider, examples: vec![example], can_delete });
+
+            let options = record::option_pairs(split_options(&example.text).1)
+                .filter(|(key, _)| RECORD_OPTIONS.contains(key))
+                .map(|(key, value)| (key.to_owned(), value.to_owned()))
+                .collect();
+            let account = example.account.clone();
+            let examples = vec![example];
+            domains.push(DiscoveryDomain {
+                name,
+                account,
+                provider,
+                options,
+                examples,
+                can_delete,
+            });
         }
         domains
     }
 }
 
-/// Parses a name in `exclude`. It must be in the domain of one of the examples.
+/// Parses an entry of `exclude`. Its name must be in the domain of one of the examples, at its
+/// account if it names one.
 fn parse_excluded(
     item: &LocatedValue,
     examples: &[RecordSettings],
-) -> Result<DomainName, Diagnostic> {
-    let error = |message| item.error(message);
-    let name = names::parse_absolute(item.trimmed_text()?).map_err(error)?;
-    let mut domains = examples.iter().filter_map(|example| example.name().parent());
-    if domains.any(|domain| name.is_within(&domain)) {
-        return Ok(name);
+) -> Result<ExcludedName, Diagnostic> {
+    let text = item.trimmed_text()?;
+    let (account, name) =
+        text.split_once(':').map_or((None, text), |(account, name)| (Some(account), name));
+    let name = names::parse_absolute(name).map_err(|message| item.error(message))?;
+
+    let contains_name = |example: &&RecordSettings| {
+        example.example_domain().is_some_and(|domain| name.is_within(&domain))
+    };
+    let accounts = examples.iter().filter(contains_name).map(|example| example.account.as_str());
+    let accounts = accounts.unique().collect_vec();
+
+    if accounts.is_empty() {
+        let error = item.error(format!("`{name}` is not in `domains`"));
+        return Err(error.with_hint("write the complete host name of the router or site"));
     }
-    Err(error(format!("`{name}` is not in `domains`"))
-        .with_hint("write the complete host name of the router or site"))
+    // A command that needs no account does not choose the default one.
+    if let Some(account) = account
+        && !accounts.contains(&account)
+        && !accounts.contains(&"")
+    {
+        let error = item.error(format!("`domains` has no entry for `{name}` at `{account}`"));
+        return Err(error.with_hint(format!("its accounts are {}", quoted_list(accounts))));
+    }
+    Ok(ExcludedName { account: account.map(str::to_owned), name })
 }

@@ -1,6 +1,7 @@
 //! Tests of `[discovery]`, from the configuration to the records of services.
 
 use super::*;
+use dynflare_core::saved_state::SavedState;
 
 use dynflare_core::name::DomainName;
 use dynflare_core::record_policy::CleanupPolicy;
@@ -39,7 +40,8 @@ fn records(
     text: &str,
     request: ServiceRequest,
 ) -> (Vec<RecordSettings>, Vec<String>) {
-    let problems = settings.set_services(&BTreeMap::from([(name(text), request)]));
+    let problems =
+        settings.set_requests(&BTreeMap::from([(name(text), request)]), &SavedState::default());
     let records =
         settings.all_records().filter(|record| record.service.is_some()).cloned().collect();
     (records, problems)
@@ -61,7 +63,10 @@ fn a_service_gets_records_like_a_configured_name() {
         ["web.example.org A", "web.example.org AAAA"].map(|key| ("cloudflare", key.to_owned()));
     assert_eq!(found, expected);
     assert_eq!((records[0].attributes.ttl, records[0].attributes.proxied), (Some(300), Some(true)));
-    assert!(settings.set_services(&BTreeMap::new()).is_empty() && settings.records.is_empty());
+    assert!(
+        settings.set_requests(&BTreeMap::new(), &SavedState::default()).is_empty()
+            && settings.records.is_empty()
+    );
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use crate::{ConfigArguments, ConfigNotice, Environment, SecretsToRead, Settings, load_text};
 use dynflare_core::name::DomainName;
+use dynflare_core::saved_state::SavedState;
 use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -110,7 +111,8 @@ fn with_label(source: &str, need: ServiceNeed) -> (Settings, Vec<String>) {
     let options = BTreeMap::from([("source".to_owned(), source.to_owned())]);
     let request = ServiceRequest { service: "container web".to_owned(), options, need };
     let name = DomainName::parse("web.example.org").expect("a name");
-    let problems = settings.set_services(&BTreeMap::from([(name, request)]));
+    let problems =
+        settings.set_requests(&BTreeMap::from([(name, request)]), &SavedState::default());
     (settings, problems)
 }
 

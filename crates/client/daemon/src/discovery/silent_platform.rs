@@ -1,7 +1,7 @@
 //! Describes a platform that does not answer. Its services may request any names, so this is a
 //! failure.
 
-use dynflare_config::PlatformSettings;
+use dynflare_config::{Installation, InstallationKind, PlatformSettings};
 use dynflare_net::resource::Resource;
 use dynflare_report::status::DaemonProblem;
 use std::path::Path;
@@ -11,15 +11,37 @@ const HIDDEN_GROUP: u32 = 65534;
 
 /// The problem of a platform that has failed for this reason.
 pub(crate) fn silent_platform(platform: &PlatformSettings, reason: &str) -> DaemonProblem {
-    let id = platform.id();
-    let name = id.split(' ').next().unwrap_or_default();
-    let title = format!("cannot ask {name} for services, so their records are kept");
-
-    let hint = match platform.resources().first() {
-        Some(Resource::Socket(path)) => socket_hint(path),
-        _ => format!("check that {name} is running, and its address in `[discovery]`"),
+    let (title, hint) = if let PlatformSettings::Nginx(folder) = platform {
+        let title = "cannot read the sites of nginx, so their records are kept";
+        (title.to_owned(), folder_hint(&folder.path).to_owned())
+    } else {
+        let id = platform.id();
+        let name = id.split(' ').next().unwrap_or_default();
+        let hint = match platform.resources().first() {
+            Some(Resource::Socket(path)) => socket_hint(path),
+            _ => format!("check that {name} is running, and its address in `[discovery]`"),
+        };
+        (format!("cannot ask {name} for services, so their records are kept"), hint)
     };
     DaemonProblem { is_failure: true, ..DaemonProblem::new(title, reason, Some(&hint)) }
+}
+
+fn folder_hint(folder: &Path) -> &'static str {
+    let is_in_home = ["/home", "/root"].iter().any(|home| folder.starts_with(home));
+    match Installation::current().kind {
+        InstallationKind::Container(_) => {
+            "correct the file, or check the mount and its permissions; absolute links, as in \
+             Debian's /etc/nginx, only work if the folder is mounted at its original path"
+        }
+        InstallationKind::Service if is_in_home => {
+            "the service cannot see home directories; move the folder, or run `sudo systemctl edit \
+             dynflare`, and add `ProtectHome=read-only` below `[Service]`"
+        }
+        InstallationKind::Service | InstallationKind::User => {
+            "correct the file, or check `nginx` in `[discovery]`, and that Dynflare's user may read \
+             the path"
+        }
+    }
 }
 
 fn socket_hint(path: &Path) -> String {

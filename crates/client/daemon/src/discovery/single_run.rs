@@ -3,6 +3,7 @@
 use crate::discovery::{ServiceListing, note_listings, open, silent_platform};
 use dynflare_config::{DiscoverySettings, Settings};
 use dynflare_core::saved_state::SavedState;
+use dynflare_core::service_names::ServiceNeed;
 use dynflare_net::Network;
 use dynflare_report::status::DaemonProblem;
 use std::collections::BTreeSet;
@@ -46,13 +47,13 @@ pub async fn find_services(
     let listings: Vec<_> =
         listings.iter().map(|(id, listing)| (id.as_str(), listing, now)).collect();
     problems.notes.extend(note_listings(settings, state, &listings));
-    problems.notes.extend(settings.set_services(&state.services.requests(discovery.grace)));
+    problems.notes.extend(settings.set_services(state));
     problems
 }
 
 /// Forgets the names of services that have ended, after a round has deleted their records. Records
 /// that existed before are kept, so `is_done` also counts: whether a record, by its position in the
-/// settings, is as desired. Returns whether any name was forgotten.
+/// settings, is as desired. Returns whether the records of services have changed.
 pub fn forget_deleted_names(
     settings: &Settings,
     state: &mut SavedState,
@@ -61,16 +62,24 @@ pub fn forget_deleted_names(
     let Some(DiscoverySettings { grace, .. }) = settings.discovery else { return false };
     let before = state.services.clone();
     state.forget_ended_services(grace);
-    let ended = settings.records.iter().enumerate().filter(|(_, record)| record.has_ended());
+    let requests = state.services.requests(grace);
+
     let mut done = BTreeSet::new();
     let mut open = BTreeSet::new();
-    for (index, record) in ended {
-        let names = if is_done(index) { &mut done } else { &mut open };
-        names.insert(record.name());
+    let mut has_deleted_excluded = false;
+    for (index, record) in settings.records.iter().enumerate().filter(|(_, one)| one.has_ended()) {
+        // The service still has the name, which the user has excluded at this account.
+        if requests.get(record.name()).is_some_and(|request| request.need != ServiceNeed::Ended) {
+            has_deleted_excluded |= state.managed_values(&record.account_rrset_key()).is_empty();
+        } else if is_done(index) {
+            done.insert(record.name());
+        } else {
+            open.insert(record.name());
+        }
     }
 
     for name in done.difference(&open) {
         state.services.forget_ended(name, grace);
     }
-    state.services != before
+    state.services != before || has_deleted_excluded
 }

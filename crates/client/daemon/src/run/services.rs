@@ -23,7 +23,7 @@ pub(super) fn restore(settings: &mut Settings, state: &mut SavedState) {
     // Services may have started since then.
     state.services.note_interruption(grace);
     // The first report of the platform repeats the problems.
-    let _reported_later = settings.set_services(&state.services.requests(grace));
+    let _reported_later = settings.set_services(state);
 }
 
 /// Notes the last answers of the configured platforms, and forgets those of others. Returns a
@@ -92,8 +92,7 @@ impl Daemon {
     /// Adds the records of the services to the configuration.
     pub(super) fn add_services(&mut self, settings: &mut Settings) {
         settings.retain_service_names(&mut self.state.lock().services);
-        let problems =
-            settings.set_services(&self.service_requests(settings)).into_iter().collect();
+        let problems = settings.set_services(&self.state.lock()).into_iter().collect();
         self.log_new_problems(&problems, &self.option_problems);
         self.option_problems = problems;
     }

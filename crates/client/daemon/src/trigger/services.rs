@@ -51,6 +51,7 @@ impl TriggerKind {
             PlatformSettings::Caddy(_) => Self::Caddy,
             PlatformSettings::Docker(_) => Self::Docker,
             PlatformSettings::Kubernetes(_) => Self::Kubernetes,
+            PlatformSettings::Nginx(_) => Self::Nginx,
             PlatformSettings::Traefik(_) => Self::Traefik,
         }
     }

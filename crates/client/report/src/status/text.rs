@@ -408,9 +408,19 @@ fn values_text(record: &RecordStatus) -> String {
 
 /// Adds the service that requests the name to the state of a record.
 fn with_service(state: String, record: &RecordStatus) -> String {
-    let Some(ServiceStatus { title, running }) = &record.service else { return state };
+    let Some(ServiceStatus { title, running, stopped_container }) = &record.service else {
+        return state;
+    };
     let title = clean(title);
-    let service = if *running { title } else { format!("no longer requested by {title}") };
+    let service = match stopped_container {
+        _ if !running => format!("no longer requested by {title}"),
+        Some(container) => format!(
+            "{title}, with the labels of the stopped {}; to drop them, start it with only \
+             `dynflare.name`",
+            clean(container)
+        ),
+        None => title,
+    };
     if state.is_empty() { service } else { format!("{state} · {service}") }
 }
 

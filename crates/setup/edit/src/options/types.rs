@@ -92,6 +92,7 @@ pub(super) fn join_types(
         let (kept, other) = if needs_ipv6_entry { (ipv6, ipv4) } else { (ipv4, ipv6) };
         heads.extend(kept.edits(EntryEdit::of_head(kept.head_with_types(&ADDRESS_TYPES))));
         removed.extend(entry_texts(other.record));
+        edit.note(format!("the entries of {} for A and AAAA were joined", ipv4.label));
     }
 
     if heads.is_empty() {

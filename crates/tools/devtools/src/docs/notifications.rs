@@ -41,7 +41,8 @@ By default, a target receives all events. To select some of them, set `on`. `cha
 changed options, such as the TTL. If you only want the changes of A records or of AAAA records, \
 write `changed-ipv4` or `changed-ipv6` instead. `refused` includes warnings, for example if the \
 address alternates, or if an option differs at the provider. If the machine loses IPv6 while a name \
-still has an AAAA record, you get one such warning after `no_address_grace`.
+still has an AAAA record, you get one such warning at the first check after \
+`no_address_grace`.
 ";
 
 const DELIVERY: &str = "

@@ -179,7 +179,7 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
         if let Some(covering_listing) =
             service_checks::read_covering_records(self.zone, &decisions).await
         {
-            let configured = service_checks::configured_names(&self.zone.context.round);
+            let configured = service_checks::configured_names(self.zone);
             for (pending, decision) in records.iter().zip(&mut decisions) {
                 let Ok(RecordDecision::NeedsCoveringRecords(keys)) = decision else { continue };
                 *decision = service_checks::covering_records(&covering_listing, keys).and_then(

@@ -1,6 +1,5 @@
 //! Reads the records that show whether the new name of a service already leads elsewhere.
 
-use crate::round::input::Round;
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use dynflare_core::decision::RecordDecision;
@@ -27,9 +26,12 @@ pub(super) async fn read_covering_records(
     Some(zone.read(all_keys.into_iter().collect()).await)
 }
 
-/// The names of the records in the configuration.
-pub(super) fn configured_names(round: &Round) -> BTreeSet<&DomainName> {
-    let templates = round.records.iter().map(|managed| &managed.template);
+/// The names that the configuration has at this account. A wildcard that Dynflare updates at
+/// Cloudflare says nothing about the one with the same name at a local resolver.
+pub(super) fn configured_names<'z>(zone: &ReadableZone<'z>) -> BTreeSet<&'z DomainName> {
+    let records = zone.context.round.records.iter();
+    let of_account = records.filter(|managed| managed.account == zone.account);
+    let templates = of_account.map(|managed| &managed.template);
     templates
         .filter(|template| !template.is_for_service())
         .map(|template| &template.key().name)

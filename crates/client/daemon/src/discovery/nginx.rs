@@ -1,0 +1,158 @@
+//! nginx, Nginx Proxy Manager and SWAG: the names of their sites, read from the configuration files.
+//!
+//! nginx has no API, so the folder is polled. A file is only read again after it has changed. Any
+//! file that cannot be read is a failure, because its sites would otherwise lose their records.
+
+mod server_names;
+mod tokens;
+
+use crate::discovery::{Service, ServiceGroup, ServiceListing, ServicePlatform};
+use async_trait::async_trait;
+use dynflare_config::NginxFolder;
+use dynflare_core::name::DomainName;
+use dynflare_core::quantity::format_size;
+use dynflare_core::service_names::PlatformProcess;
+use dynflare_net::error::os_error_text;
+use parking_lot::Mutex;
+use server_names::server_names;
+use std::collections::{BTreeSet, HashMap};
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read as _};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+/// The maximum size of a file in bytes. Lists of blocked bots and countries have a few megabytes.
+const MAX_FILE_SIZE: u64 = 16 * 1024 * 1024;
+
+/// Some file systems only store whole seconds, so a file this new can change again unnoticed.
+const TIME_RESOLUTION: Duration = Duration::from_secs(2);
+
+/// The reader of a folder.
+pub(super) struct Nginx(Arc<Mutex<FolderReader>>);
+
+struct FolderReader {
+    folder: NginxFolder,
+    /// The files of the last poll.
+    known: HashMap<PathBuf, SiteFile>,
+}
+
+struct SiteFile {
+    /// The size and the time of the last change. `None` if that time is too recent to rely on.
+    version: Option<(u64, SystemTime)>,
+    /// The names in the allowed domains.
+    names: Vec<String>,
+}
+
+impl Nginx {
+    pub(super) fn new(folder: &NginxFolder) -> Self {
+        Self(Arc::new(Mutex::new(FolderReader { folder: folder.clone(), known: HashMap::new() })))
+    }
+}
+
+#[async_trait]
+impl ServicePlatform for Nginx {
+    async fn list(&mut self) -> Result<ServiceListing, String> {
+        // The folder can be on a network drive.
+        let reader = Arc::clone(&self.0);
+        let names = tokio::task::spawn_blocking(move || reader.lock().read_names()).await;
+        let names = names.map_err(|_| "an internal error interrupted it".to_owned())??;
+
+        // Without any name, the files may be about to be written again.
+        let process = PlatformProcess { start: None, may_have_restarted: names.is_empty() };
+        let mut groups = Vec::new();
+        if !names.is_empty() {
+            let service = Service { title: "nginx".to_owned(), names, ..Service::default() };
+            groups.push(ServiceGroup { part: String::new(), services: vec![service] });
+        }
+        Ok(ServiceListing::complete(groups, process))
+    }
+}
+
+impl FolderReader {
+    /// The names of all sites, sorted.
+    fn read_names(&mut self) -> Result<Vec<String>, String> {
+        let mut previous = std::mem::take(&mut self.known);
+        for path in self.folder.files()? {
+            match self.read_file(&path, previous.remove(&path)) {
+                Ok(Some(file)) => drop(self.known.insert(path, file)),
+                Ok(None) => {}
+                // The site was removed since the folder was listed.
+                Err(error) if error.kind() == ErrorKind::NotFound && !path.is_symlink() => {}
+                Err(error) => return Err(describe_error(&path, &error)),
+            }
+        }
+
+        let names: BTreeSet<&String> = self.known.values().flat_map(|file| &file.names).collect();
+        Ok(names.into_iter().cloned().collect())
+    }
+
+    /// `None` for a folder or a pipe.
+    fn read_file(&self, path: &Path, previous: Option<SiteFile>) -> io::Result<Option<SiteFile>> {
+        let metadata = fs::metadata(path)?;
+        if !metadata.is_file() {
+            return Ok(None);
+        }
+        if metadata.len() > MAX_FILE_SIZE {
+            return Err(io::Error::other(format!(
+                "it is larger than {}",
+                format_size(MAX_FILE_SIZE)
+            )));
+        }
+
+        let is_settled = |time: &SystemTime| time.elapsed().is_ok_and(|age| age > TIME_RESOLUTION);
+        let version =
+            metadata.modified().ok().filter(is_settled).map(|time| (metadata.len(), time));
+        if version.is_some() && previous.as_ref().is_some_and(|file| file.version == version) {
+            return Ok(previous);
+        }
+
+        let mut text = Vec::new();
+        File::open(path)?.take(MAX_FILE_SIZE).read_to_end(&mut text)?;
+        let written = server_names(&text).map_err(io::Error::other)?;
+        let names = written.iter().flat_map(|name| hostnames(name, &self.folder.domains)).collect();
+        Ok(Some(SiteFile { version, names }))
+    }
+}
+
+fn describe_error(path: &Path, error: &io::Error) -> String {
+    match fs::read_link(path) {
+        Ok(target) if error.kind() == ErrorKind::NotFound => {
+            format!("{} is a link to {}, which does not exist", path.display(), target.display())
+        }
+        _ => format!("cannot read {}: {}", path.display(), os_error_text(error)),
+    }
+}
+
+/// The hostnames in these domains for which a value of `server_name` stands
+/// (<https://nginx.org/en/docs/http/server_names.html>).
+fn hostnames(written: &str, domains: &[DomainName]) -> Vec<String> {
+    let name = written.to_ascii_lowercase();
+    if name.starts_with('~') || name.contains('$') {
+        return Vec::new();
+    }
+
+    let mut names = if let Some(parent) = name.strip_prefix('.') {
+        vec![parent.to_owned(), format!("*.{parent}")]
+    } else if let Some(label) = name.strip_suffix(".*") {
+        // SWAG writes `app.*`. In contrast, `www.example.*` already contains a domain.
+        let domain = domains.first().filter(|_| !label.contains('.'));
+        Vec::from_iter(domain.map(|domain| format!("{label}.{domain}")))
+    } else {
+        vec![name]
+    };
+
+    let is_allowed = |name: DomainName| domains.iter().any(|domain| name.is_within(domain));
+    names.retain(|name| DomainName::parse(name).is_ok_and(is_allowed));
+    names
+}
+
+/// The entry point of the fuzz target.
+#[doc(hidden)]
+pub fn fuzz(text: &[u8]) {
+    let names = server_names(text).unwrap_or_default();
+    assert!(names.len() <= text.len(), "more names than bytes");
+}
+
+#[cfg(test)]
+mod tests;

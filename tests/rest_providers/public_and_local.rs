@@ -1,0 +1,193 @@
+//! One daemon with one state gives the sites of Nginx Proxy Manager their public address at
+//! Cloudflare, and their LAN address at Pi-hole.
+
+use crate::fakes::pihole::PiHole;
+use crate::running_fake::{Trouble, With, World};
+use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
+use dynflare_testkit::deadline::LoopDeadline;
+use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
+use dynflare_testkit::folder::Folder;
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use std::fs;
+use std::process::Stdio;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::process::{Child, Command};
+
+const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
+const BOTH: &str = "cloudflare:example.org?proxied=true,pihole:example.org?source=lan";
+
+struct Home {
+    cloudflare: FakeCloudflare,
+    is_cloudflare_down: Arc<AtomicBool>,
+    pihole: World,
+    echo: FakeEcho,
+    folder: Folder,
+    _api: TestHttpServer,
+}
+
+impl Home {
+    async fn new() -> Self {
+        let cloudflare = FakeCloudflare::new();
+        cloudflare.add_token(TOKEN, FakePermissions::all());
+        cloudflare.add_zone(FakeZone::new("example.org"));
+
+        let is_cloudflare_down = Arc::new(AtomicBool::new(false));
+        let (fake, is_down) = (cloudflare.clone(), Arc::clone(&is_cloudflare_down));
+        let (working, broken) = (fake.handler(), handler(|_| async { reply(503, "") }));
+        let api = TestHttpServer::http(handler(move |request| {
+            if is_down.load(Ordering::Relaxed) { broken(request) } else { working(request) }
+        }))
+        .await;
+
+        let pihole = World::new(&PiHole).await;
+        let echo = FakeEcho::http(EchoAnswer::address("203.0.113.1")).await;
+        let folder = Folder::new();
+        let config = format!(
+            "version = 1\nconfirm = false\npool = [\"echo\"]\npanel = 1\nquorum = 1\n\
+             allow = [\"203.0.113.0/24\"]\n\
+             sources.echo.spec = \"url:{}/\"\nsources.lan.spec = \"file:{}\"\n\
+             providers.cloudflare = {{ base_url = \"{}/client/v4\", token = \"{TOKEN}\" }}\n\
+             providers.pihole = {{ base_url = \"{}\", server = \"pi.hole\", password = \"s3cr3t-password\" }}\n\
+             discovery = {{ nginx = \"nginx\", grace = \"2s\" }}\n",
+            echo.base(),
+            folder.file("lan", "192.168.1.1").display(),
+            api.base(),
+            pihole.base()
+        );
+        folder.file("dynflare.toml", &config);
+
+        fs::create_dir_all(folder.path().join("nginx/proxy_host")).expect("a new folder");
+        for site in ["cloud", "admin"] {
+            let text = format!("server {{ server_name {site}.example.org; }}");
+            folder.file(&format!("nginx/proxy_host/{site}.conf"), &text);
+        }
+        Self { cloudflare, is_cloudflare_down, pihole, echo, folder, _api: api }
+    }
+
+    fn command(&self, arguments: &str, domains: &str, exclude: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
+        command.args(arguments.split(' ')).env_clear().stdin(Stdio::null()).kill_on_drop(true);
+        command.env("DYNFLARE_CONFIG", self.folder.path().join("dynflare.toml"));
+        command.env("STATE_DIRECTORY", self.folder.path().join("state"));
+        command
+            .env("DYNFLARE_DISCOVERY_DOMAINS", domains)
+            .env("DYNFLARE_DISCOVERY_EXCLUDE", exclude);
+        command
+    }
+
+    fn start(&self, exclude: &str) -> Child {
+        let mut command = self.command("run", BOTH, exclude);
+        command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("the program starts")
+    }
+
+    async fn run(&self, arguments: &str, domains: &str) -> String {
+        let output = self.command(arguments, domains, "").output().await.expect("it starts");
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    }
+
+    async fn change_addresses(&self, public: u8, local: u8) {
+        self.echo.set_answer(EchoAnswer::address(&format!("203.0.113.{public}")));
+        self.folder.file("lan", &format!("192.168.1.{local}"));
+        self.run("kick", BOTH).await;
+    }
+
+    /// The addresses of a site at Cloudflare and at Pi-hole.
+    fn addresses(&self, site: &str) -> [String; 2] {
+        let name = format!("{site}.example.org");
+        [self.cloudflare.contents("example.org", &name, "A"), self.pihole.values(&name, "A")]
+            .map(|values| values.join(" "))
+    }
+
+    async fn wait_for(&self, site: &str, expected: [&str; 2]) {
+        let deadline = LoopDeadline::start();
+        while self.addresses(site) != expected {
+            deadline.check();
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+
+    async fn wait_for_status(&self, wanted: &str) -> String {
+        let deadline = LoopDeadline::start();
+        loop {
+            let status = self.run("status", BOTH).await;
+            if status.contains(wanted) {
+                return status;
+            }
+            deadline.check();
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+
+    fn assert_no_address_has_crossed(&self) {
+        assert!(!format!("{:?}", self.cloudflare.log()).contains("192.168."));
+        let state = self.pihole.state.lock().expect("the mutex is not poisoned");
+        assert!(state.asked.iter().all(|(asked, _)| !asked.target.contains("203.0.113.")));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_account_gets_its_own_address_through_a_day() {
+    let home = Home::new().await;
+    let mut daemon = home.start("");
+    home.wait_for("cloud", ["203.0.113.1", "192.168.1.1"]).await;
+    home.wait_for("admin", ["203.0.113.1", "192.168.1.1"]).await;
+    assert!(home.cloudflare.records("example.org").iter().all(|record| record.proxied));
+
+    let status = home.wait_for_status("up to date").await;
+    for row in [["cloudflare", "203.0.113.1"], ["pihole", "192.168.1.1"]] {
+        let is_row = |line: &str| row.iter().chain(&["cloud."]).all(|cell| line.contains(cell));
+        assert!(status.lines().any(is_row), "{status}");
+    }
+
+    // Each address changes during an outage of the other account.
+    home.pihole.trouble(With::Everything, Trouble::Broken);
+    home.change_addresses(2, 2).await;
+    home.wait_for("cloud", ["203.0.113.2", "192.168.1.1"]).await;
+    home.pihole.at_peace();
+    home.is_cloudflare_down.store(true, Ordering::Relaxed);
+    home.change_addresses(3, 2).await;
+    home.wait_for("cloud", ["203.0.113.2", "192.168.1.2"]).await;
+    home.is_cloudflare_down.store(false, Ordering::Relaxed);
+    home.wait_for("admin", ["203.0.113.3", "192.168.1.2"]).await;
+    home.wait_for("cloud", ["203.0.113.3", "192.168.1.2"]).await;
+
+    // After a restart with an empty mount, the records stay and follow their addresses.
+    daemon.kill().await.expect("the daemon runs");
+    let [sites, hidden] = ["nginx/proxy_host", "hidden"].map(|name| home.folder.path().join(name));
+    fs::rename(&sites, &hidden).expect("an own folder");
+    let mut daemon = home.start("");
+    home.wait_for_status("has no configuration of nginx").await;
+    home.change_addresses(3, 3).await;
+    tokio::time::sleep(Duration::from_secs(4)).await;
+    home.wait_for("admin", ["203.0.113.3", "192.168.1.3"]).await;
+    fs::rename(&hidden, &sites).expect("an own folder");
+
+    // One app becomes private.
+    daemon.kill().await.expect("the daemon runs");
+    let _daemon = home.start("cloudflare:admin.example.org");
+    home.wait_for("admin", ["", "192.168.1.3"]).await;
+    home.wait_for("cloud", ["203.0.113.3", "192.168.1.3"]).await;
+    let deadline = LoopDeadline::start();
+    while home.run("status", BOTH).await.matches("admin.").count() != 1 {
+        deadline.check();
+    }
+    home.assert_no_address_has_crossed();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_records_of_a_removed_entry_get_a_note_whose_command_works() {
+    let home = Home::new().await;
+    let plan = home.run("plan", BOTH).await;
+    assert!(plan.contains("cloud.example.org A at pihole: create 192.168.1.1"), "{plan}");
+    assert!(plan.contains("cloud.example.org A at cloudflare: create 203.0.113.1"), "{plan}");
+    home.run("update", BOTH).await;
+
+    let public = "cloudflare:example.org?proxied=true";
+    let plan = home.run("plan", public).await;
+    assert!(plan.contains("remove cloud.example.org:A --delete-records"), "{plan}");
+
+    let removed = home.run("remove cloud.example.org:A --delete-records --yes", public).await;
+    assert_eq!(home.addresses("cloud"), ["203.0.113.1", ""], "{removed}");
+}
