@@ -480,7 +480,7 @@ async fn a_container_without_its_variables_waits_on_the_page_and_is_unhealthy() 
     assert!(page.contains("Which name should point"), "{page}");
     let targets = host.request(&format!("{url}/notifications"), &[]);
     assert!(targets.contains("Add a name first") && !targets.contains("Test and save"));
-    let files = docker.succeed("docker run --rm --volumes-from dynflare busybox ls -R /var/lib");
+    let files = docker.succeed("docker cp dynflare:/var/lib/dynflare - | tar -t");
     assert!(!files.contains("dynflare.toml"), "{files}");
     assert_eq!(host.cloudflare.writes().len(), writes);
 

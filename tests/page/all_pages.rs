@@ -86,7 +86,7 @@ async fn every_page_fits_and_an_expired_token_has_its_button() {
 
         home.lab.cloudflare.remove_token(ORG_TOKEN);
         (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
-        activate(browser, "Check now", "The check ").await;
+        activate(browser, "Check now", "Last check").await;
         reload_until(browser, "Replace the credentials").await;
         browser.reload().await;
         assert_eq!(browser.text("article.problem").await.len(), 1);

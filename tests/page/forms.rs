@@ -65,7 +65,8 @@ async fn with_an_expired_token_a_check_gets_no_tick_and_a_new_name_leads_to_the_
     let page = log_in(&mut visitor).await;
 
     let checked = visitor.submit(&page, "/check", "").await;
-    assert!(checked.body.contains("role=\"status\"><p>The check "), "{checked:?}");
+    assert!(checked.body.contains("token has expired"), "{checked:?}");
+    assert!(!checked.body.contains("class=\"confirmation\""), "{checked:?}");
 
     let result = visitor.submit(&page, "/add", "names=app.example.org").await;
     assert!(result.body.contains("href=\"credentials?account=cloudflare\""), "{result:?}");

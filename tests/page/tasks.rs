@@ -312,6 +312,8 @@ async fn change_accounts(browser: &mut Browser, home: &Home, width: u64) {
     browser.evaluate("document.querySelector('[name=notify][value=ntfy]').focus()").await;
     browser.press("Space").await;
     fill(browser, "ntfy.topic", "secret-topic").await;
+    browser.press("Tab").await;
+    browser.press("Enter").await;
     fill(browser, "ntfy.base_url", server.base()).await;
     fill(browser, "label", "My phone").await;
     inspect(browser, "tasks-notifications", width).await;

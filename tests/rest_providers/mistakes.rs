@@ -37,7 +37,7 @@ async fn a_refusal_names_the_usual_mistake() {
     let namesilo =
         "<namesilo><reply><code>113</code><detail>Not from your IP</detail></reply></namesilo>";
     for (id, status, body, cause, hint) in [
-        ("godaddy", 401, r#"{"name":"UNAUTHORIZED"}"#, "lack a scope", "wait a minute"),
+        ("godaddy", 401, r#"{"name":"UNAUTHORIZED"}"#, "lack a scope", "create a new"),
         (
             "hetzner-cloud",
             401,

@@ -8,11 +8,12 @@ use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use std::fs;
+use std::fs::{self, File};
+use std::path::PathBuf;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::process::{Child, Command};
 
 const TOKEN: &str = "cfut_loopbackTokenOfTheTests0123456789abcdefghijklmno";
@@ -79,7 +80,13 @@ impl Home {
 
     fn start(&self, exclude: &str) -> Child {
         let mut command = self.command("run", BOTH, exclude);
-        command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("the program starts")
+        let log =
+            || File::options().create(true).append(true).open(self.log_path()).expect("a file");
+        command.stdout(log()).stderr(log()).spawn().expect("the program starts")
+    }
+
+    fn log_path(&self) -> PathBuf {
+        self.folder.path().join("log")
     }
 
     async fn run(&self, arguments: &str, domains: &str) -> String {
@@ -101,9 +108,10 @@ impl Home {
     }
 
     async fn wait_for(&self, site: &str, expected: [&str; 2]) {
-        let deadline = LoopDeadline::start();
+        let end = Instant::now() + Duration::from_secs(60);
         while self.addresses(site) != expected {
-            deadline.check();
+            let log = fs::read_to_string(self.log_path()).unwrap_or_default();
+            assert!(Instant::now() < end, "{site} does not get {expected:?}:\n{log}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }

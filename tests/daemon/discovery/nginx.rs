@@ -117,17 +117,12 @@ async fn the_records_are_those_of_the_sites_that_nginx_serves() {
 async fn a_site_has_a_record_while_it_is_enabled_and_a_broken_folder_deletes_nothing() {
     let nginx = NginxFolder::new();
     nginx.enable("blog", "server_name blog.example.org;");
-    let mut daemon = daemon(lab().await, &nginx.setting());
+    let daemon = daemon(lab().await, &nginx.setting());
     reaches(&daemon.lab, &["blog.example.org"]).await;
 
     nginx.enable("shop", "server_name shop.example.org;");
     reaches(&daemon.lab, &["blog.example.org", "shop.example.org"]).await;
     nginx.disable("shop");
-    daemon
-        .says(&format!(
-            "nginx no longer requests shop.example.org; the record is deleted in {GRACE} s"
-        ))
-        .await;
     reaches(&daemon.lab, &["blog.example.org"]).await;
 
     nginx.enable("shop", "server_name shop.example.org;");
@@ -136,7 +131,9 @@ async fn a_site_has_a_record_while_it_is_enabled_and_a_broken_folder_deletes_not
     assert!(status.contains("sites-enabled/blog: a block lacks its `}`"), "{status}");
     tokio::time::sleep(Duration::from_secs(GRACE * 2)).await;
     assert!(names(&daemon.lab).contains(&"blog.example.org".to_owned()));
-    daemon.stop().await;
+
+    let log = daemon.stop().await;
+    assert!(log.contains("no longer requests shop.example.org; the record is deleted in"), "{log}");
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 const MIGRATION_GUIDE: &str = include_str!("../../../docs/guide/migrate.md");
 
 const CONTAINER: &str = "my-dynflare-1";
-const WEBHOOK: &str = "198.51.100.21";
+const WEBHOOK: &str = "198.51.100.30";
 const ADDRESS: &str = "11.22.33.44";
 
 fn renamed(file: &str) -> String {
@@ -130,7 +130,6 @@ async fn the_commands_for_a_container_with_variables_work_on_the_host() {
         let records = format!("{name}.example.org\n      DYNFLARE_LISTEN: 0.0.0.0:9153");
         host.up(&renamed(&with_variables()).replace("home.example.org", &records));
         host.wait_for_record(name, ADDRESS);
-        host.wait_for_log("first check")
     };
 
     // The log offers to delete a name that has left the variable.

@@ -72,16 +72,24 @@ impl Settings {
             for entry in excluded {
                 found.records.extend(entry.records_to_delete(name, request, state));
             }
+            let stopped = stopped_containers.get(name);
             for record in &mut found.records {
-                record.stopped_container = stopped_containers.get(name).map(ToString::to_string);
+                record.stopped_container = stopped.map(ToString::to_string);
             }
 
-            let errors = service_messages(request, &found.name_errors);
+            // The labels are to blame for an error, and not the proxy that lists the name.
+            let service = stopped.map_or_else(
+                || request.service.clone(),
+                |container| {
+                    format!("the stopped {container} (to drop its labels, start it with only `dynflare.name`)")
+                },
+            );
+            let errors = service_messages(&service, &found.name_errors);
             if !errors.is_empty() && request.need == ServiceNeed::Running {
                 refused.push(format!("{name} of {}", errors.join("; ")));
             }
             problems.extend(errors);
-            problems.extend(service_messages(request, &found.label_errors));
+            problems.extend(service_messages(&service, &found.label_errors));
             records.extend(found.records);
         }
 
@@ -153,12 +161,8 @@ struct NameRecords {
 type InvalidLabel = (String, Vec<Diagnostic>);
 
 /// The messages of the errors, each with the name of the service.
-fn service_messages(request: &ServiceRequest, errors: &[Diagnostic]) -> Vec<String> {
-    errors
-        .iter()
-        .map(|error| format!("{}: {}", request.service, error.message()))
-        .unique()
-        .collect()
+fn service_messages(service: &str, errors: &[Diagnostic]) -> Vec<String> {
+    errors.iter().map(|error| format!("{service}: {}", error.message())).unique().collect()
 }
 
 impl DiscoveryDomain {

@@ -8,7 +8,6 @@ use crate::page_task::PageTask;
 use dynflare_daemon::page::{PageRoute, StatusIcon, text};
 use dynflare_edit::accounts::{self, NewAccount};
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_edit::draft::variables::credentials_step;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, login, removal};
 use dynflare_messages::explanation::Explanation;
@@ -63,7 +62,7 @@ pub(super) fn render(
                 (render_state(&records, &page))
                 @if !names.is_empty() { p.quiet { (text(&join_some(&names))) } }
                 @if draft.has_only_variables() {
-                    (layout::note(&format!("to log in again, {}", credentials_step(info))))
+                    (layout::note(&format!("to log in again, {}", draft.credentials_step(info))))
                 } @else if let Some(index) = with_forms.iter().position(|(other, _)| other == account) {
                     (render_form(&page, index, account, info, account == chosen))
                 }

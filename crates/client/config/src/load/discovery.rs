@@ -9,7 +9,7 @@ use crate::discovery::{
 use crate::key::key_names;
 use crate::load::SecretsToRead;
 use crate::options::OPTIONS;
-use crate::provider_support::requires_zone;
+use crate::provider_support::{requires_zone, supports_option};
 use crate::reader::ConfigReader;
 use crate::record::{self, RecordSettings};
 use crate::value::LocatedValue;
@@ -134,7 +134,7 @@ impl ConfigReader<'_> {
             );
             return None;
         }
-        let options = self.usable_options(options, item);
+        let options = self.usable_options(options, item, None);
         let mut examples = parse(&head, &options).map_err(|errors| self.add_all(errors)).ok()?;
 
         self.complete_names(&mut examples, secrets.requires_records());
@@ -155,6 +155,7 @@ impl ConfigReader<'_> {
                     record::ADDRESS_TYPES.into_iter().filter(|rtype| info.is_default_type(*rtype));
                 let types = types.map(RecordType::as_str).join("+");
                 let head = format!("{}:{domain}:{types}:{EXAMPLE_LABEL}", first.account);
+                let options = self.usable_options(&options, item, Some(info));
                 examples = parse(&head, &options).map_err(|errors| self.add_all(errors)).ok()?;
             }
         }
@@ -162,22 +163,27 @@ impl ConfigReader<'_> {
         Some(examples)
     }
 
-    /// The options of an entry without those that only a configured record can have. Each of these
-    /// gets a note. An unknown option stays, so that it gets its usual error.
-    fn usable_options(&mut self, options: &str, item: &LocatedValue) -> String {
-        let is_for_other_records = |option: &&str| {
+    /// The options of an entry without those that only a configured record can have, or that this
+    /// provider lacks. Each of these gets a note. An unknown option stays, so that it gets its usual
+    /// error.
+    fn usable_options(
+        &mut self,
+        options: &str,
+        item: &LocatedValue,
+        provider: Option<&ProviderInfo>,
+    ) -> String {
+        let has_no_effect = |option: &&str| {
             let key = option.split('=').next().unwrap_or_default();
-            OPTIONS.iter().any(|known| known.key == key)
-                && !RECORD_OPTIONS.contains(&key)
-                && !POLICY_OPTIONS.contains(&key)
+            let is_for_apps = RECORD_OPTIONS.contains(&key) || POLICY_OPTIONS.contains(&key);
+            let is_supported = provider.is_none_or(|info| supports_option(info, key));
+            OPTIONS.iter().any(|known| known.key == key) && !(is_for_apps && is_supported)
         };
-        let (ignored, usable): (Vec<_>, Vec<_>) =
-            options.split('&').partition(is_for_other_records);
+        let (ignored, usable): (Vec<_>, Vec<_>) = options.split('&').partition(has_no_effect);
 
         for key in ignored.iter().filter_map(|option| option.split('=').next()) {
-            let message =
-                format!("`domains`: the option `{key}` has no effect on the names of apps");
-            let hint = format!("an entry takes {}", quoted_list(RECORD_OPTIONS));
+            let message = format!("`domains`: the option `{key}` has no effect in this entry");
+            let hint =
+                format!("an entry takes {}, if its provider has them", quoted_list(RECORD_OPTIONS));
             self.add_note(message, &item.location, hint);
         }
         usable.join("&")
@@ -198,7 +204,7 @@ impl ConfigReader<'_> {
         for example in repeated.iter().dedup_by(|one, other| one.location == other.location) {
             let message = format!(
                 "`domains`: {} is listed twice for `{}`, so this entry is ignored",
-                example.shown_name(),
+                example.shown_name().trim_start_matches("*."),
                 example.account
             );
             self.add_note(message, &example.location, "put all options into the first entry");

@@ -113,6 +113,9 @@ fn no_entry_or_option_is_ignored_without_a_note() {
         assert_eq!(records(&mut settings, "app.example.org", &[]), ["cloudflare public false"]);
     }
 
+    let (_, notes) = load("pihole:example.org?ttl=300", "").expect("valid");
+    assert!(notes[0].contains("the option `ttl` has no effect"), "{notes:?}");
+
     let errors = load("cloudflare:example.org?proxyed=true", "").expect_err("a typing error");
     assert!(errors[0].contains("unknown option `proxyed`"), "{errors:?}");
 }

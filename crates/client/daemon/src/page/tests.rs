@@ -313,9 +313,8 @@ fn the_headline_never_contradicts_a_record_or_a_problem() {
 #[test]
 fn records_with_the_same_error_are_one_problem_with_a_solution() {
     let page = shown(&checked(vec![failing("a"), failing("b"), up_to_date("c")]), &[]);
-    let problem = "Problems a.example.org and b.example.org \
-                   The API token was rejected Create a token: https://dash.example.org/tokens \
-                   Started 60 s ago";
+    let problem = "Problems The API token was rejected a.example.org and b.example.org \
+                   Create a token: https://dash.example.org/tokens Started 60 s ago";
     let text = visible_text(&page);
     assert!(text.contains(problem), "{text}");
     assert!(page.contains("<a href=\"https://dash.example.org/tokens\">"), "{page}");
@@ -356,7 +355,7 @@ fn a_warning_is_shown_with_its_solution_and_is_never_green() {
     let page = shown(&checked(vec![RecordStatus { proxied: true, ..warned(false) }]), &[]);
     assert_eq!(headline(&page), ("bad".to_owned(), "Updated with a warning".to_owned()));
     let text = visible_text(&page);
-    assert!(text.contains("a.example.org The proxy is off Turn it on"), "{text}");
+    assert!(text.contains("The proxy is off a.example.org Turn it on"), "{text}");
     assert!(text.contains("203.0.113.7 proxied"), "{text}");
 }
 
@@ -432,7 +431,7 @@ fn a_missing_address_family_is_one_line_without_errors() {
     (status.records[1].right, status.records[1].cause) =
         (false, Some("no service returned an address".into()));
     let text = visible_text(&shown(&status, &[]));
-    assert!(text.contains("Problems a.example.org No service returned"), "{text}");
+    assert!(text.contains("Problems No service returned an address a.example.org"), "{text}");
     assert!(shown_to(PageViewer::Reader, &status, &[], diagnosis_page).contains("service-1"));
 }
 
@@ -457,7 +456,8 @@ fn a_name_is_not_called_outdated_while_its_address_is_unknown() {
     for record in [not_agreed.clone(), failing("a")] {
         let status = DaemonStatus { addresses: vec![unknown.clone()], ..checked(vec![record]) };
         let page = shown(&status, &[]);
-        assert_eq!(headline(&page).1, "The name cannot be checked");
+        assert_eq!(headline(&page).1, "No Internet connection");
+        assert!(!shown_to_owner(&status).contains("class=\"primary\" href=\"add"));
 
         let text = visible_text(&page);
         assert!(text.contains("12 services failed") && !text.contains("No IPv4"), "{text}");
@@ -513,8 +513,7 @@ fn a_problem_whose_texts_only_differ_in_the_name_appears_once() {
     let page = shown(&checked(vec![alias("a", "one"), alias("b", "two")]), &[]);
     assert_eq!(page.matches("<article").count(), 1);
     assert!(
-        visible_text(&page)
-            .contains("a.example.org and b.example.org For example: a.example.org is an alias"),
+        visible_text(&page).contains("Problems For example: a.example.org is an alias"),
         "{page}"
     );
 }
@@ -539,7 +538,7 @@ fn the_action_of_a_hint_decides_about_the_button_whatever_its_words_are() {
             let text = visible_text(&shown_to_owner(&status));
             assert!(
                 text.contains(&format!(
-                    "It failed Be careful {button} Details It failed (HTTP 403)"
+                    "It failed a.example.org Be careful {button} Details It failed (HTTP 403)"
                 )),
                 "{text}"
             );

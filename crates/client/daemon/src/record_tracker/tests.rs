@@ -23,6 +23,16 @@ pub(crate) fn unchanged() -> RecordEvent {
 
 /// The event of an unchanged record at Cloudflare after these looks.
 pub(crate) fn after_looks(state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
+    after_looks_at(1_000, state, looks)
+}
+
+/// The same while the provider still has time to publish the record.
+pub(crate) fn just_after_update(state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
+    after_looks_at(1, state, looks)
+}
+
+/// `now` is the number of seconds since the update.
+fn after_looks_at(now: u64, state: &SavedState, looks: &[DnsAnswers]) -> RecordEvent {
     let event = unchanged();
     let facts = DnsFacts {
         values: &["203.0.113.7".to_owned()],
@@ -32,7 +42,7 @@ pub(crate) fn after_looks(state: &SavedState, looks: &[DnsAnswers]) -> RecordEve
         has_working_ipv4: false,
         publication_time: None,
         written: Some(0),
-        now: 1_000,
+        now,
     };
 
     let dns =

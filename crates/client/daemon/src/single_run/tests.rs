@@ -1,10 +1,9 @@
 //! Which conditions of a record cause a notification. The daemon uses the same recorder.
 
 use super::*;
-use crate::record_tracker::tests::{after_looks, answers, unchanged};
+use crate::record_tracker::tests::{after_looks, answers, just_after_update, unchanged};
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
 use dynflare_core::address::Family;
-use dynflare_core::dns_finding::DnsFinding;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{PlanEffect, Steps};
 use dynflare_core::record_policy::GraceState;
@@ -75,12 +74,7 @@ fn results_for(condition: RecordCondition, state: &SavedState) -> Vec<RecordEven
         }
         RecordCondition::AddressGone => left_over(GraceState::NotYet),
         RecordCondition::EndsSoon => without_address(RecordOutcome::Grace(Family::V4, 600)),
-        RecordCondition::AwaitsDns => {
-            let looks = answers(&["198.51.100.4", "203.0.113.7"]);
-            let event = after_looks(state, &looks[..1]);
-            assert!(matches!(event.dns_finding(), Some(DnsFinding::Publishing { .. })));
-            event
-        }
+        RecordCondition::AwaitsDns => just_after_update(state, &answers(&["198.51.100.4"])),
         RecordCondition::UpToDate => unchanged(),
         RecordCondition::Skipped => without_address(RecordOutcome::Absent(Family::V4)),
         RecordCondition::AwaitsProvider

@@ -7,7 +7,6 @@ use dynflare_config::RecordSelector;
 use dynflare_edit::accounts::NewAccount;
 use dynflare_edit::config_keys::is_reference;
 use dynflare_edit::draft::ConfigDraft;
-use dynflare_edit::draft::variables;
 use dynflare_edit::entries::ConfigEntries;
 use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, login};
@@ -24,7 +23,7 @@ pub(super) async fn prepare(
 ) -> Result<PreparedEdit, EditError> {
     let wanted = answers.account_name.as_deref().or(arguments.account.as_deref());
     let (account, info) = choose_account(&draft, wanted, terminal).await?;
-    draft.check_has_file(&variables::credentials_step(info))?;
+    draft.check_has_file(&draft.credentials_step(info))?;
 
     // A secret in a file of its own can be replaced although the configuration is read-only.
     let has_own_file = |key: &str| {

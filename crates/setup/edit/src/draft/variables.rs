@@ -9,18 +9,12 @@ use crate::draft::ConfigDraft;
 use dynflare_config::ConfigEditor;
 use dynflare_provider::registry::{AccountField, FieldVisibility, ProviderInfo};
 use dynflare_report::words::join_and;
+use itertools::Itertools as _;
 use std::fmt::Write as _;
 
 /// How to add a notification target.
 pub const NOTIFY_STEP: &str = "put the target's URL into the variable DYNFLARE_NOTIFY, as in \
                                `DYNFLARE_NOTIFY=ntfy://TOPIC`; separate several URLs with spaces";
-
-/// How to replace the credentials of a provider's account.
-pub fn credentials_step(info: &ProviderInfo) -> String {
-    let names: Vec<String> =
-        info.setup_fields().iter().filter_map(|field| variable_of(field, info)).collect();
-    format!("put the new credentials into {}", join_and(&names))
-}
 
 fn variable_of(field: &AccountField, info: &ProviderInfo) -> Option<String> {
     field.variables(info.id).into_iter().next()
@@ -30,6 +24,21 @@ impl ConfigDraft {
     /// Whether a variable has the records, and there is no file.
     pub fn has_only_variables(&self) -> bool {
         self.records_variable.is_some() && self.is_new()
+    }
+
+    /// How to replace the credentials of a provider's account. A field can have several variables,
+    /// so this names those that the user has set.
+    pub fn credentials_step(&self, info: &ProviderInfo) -> String {
+        let of_provider = info.env.iter().map(|(name, _)| (*name).to_owned());
+        let of_fields = info.fields.iter().flat_map(|field| field.variables(info.id));
+        let known = of_provider.chain(of_fields).flat_map(|name| [format!("{name}_FILE"), name]);
+
+        let mut names =
+            known.filter(|name| self.environment.get(name).is_some()).unique().collect_vec();
+        if names.is_empty() {
+            names.extend(info.setup_fields().iter().filter_map(|field| variable_of(field, info)));
+        }
+        format!("put the new credentials into {}", join_and(&names))
     }
 
     /// Fails with this step if the configuration only consists of variables.
