@@ -174,5 +174,7 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
 
     host.paste(&copy(&imported, "--detach"), "");
     host.wait_for_record("home", ADDRESS);
+    host.docker.succeed("docker exec dynflare dynflare add nas.example.org");
+    host.docker.wait_for("docker exec dynflare dynflare status", "nas.example.org");
     host.docker.wait_for("docker exec dynflare dynflare status --check; echo code $?", "code 0");
 }

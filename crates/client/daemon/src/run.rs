@@ -523,7 +523,7 @@ impl Daemon {
             };
             // Like an interrupted detection, this is no failure. A round with the new configuration
             // follows.
-            if event.is_superseded {
+            if event.write.is_superseded {
                 endings.insert(record, AttemptOutcome::NotAgreed);
                 continue;
             }
@@ -626,7 +626,7 @@ impl Daemon {
         for (record, mut log_event) in std::mem::take(&mut self.unreported) {
             if let LogEvent::Record(event) | LogEvent::RepeatedProblem(event) = &mut log_event {
                 let next = self.recorder.next_try(record, now);
-                event.next_try = next.map(|at| at.saturating_sub(now.wall).max(1));
+                event.retry.next_try = next.map(|at| at.saturating_sub(now.wall).max(1));
             }
             log_events.push(log_event);
         }

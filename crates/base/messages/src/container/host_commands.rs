@@ -4,7 +4,8 @@
 //! host, where `dynflare login` is "command not found". Such a command needs `docker exec` while
 //! the container runs, and a new container if this one has ended.
 
-use crate::shell::quote;
+use crate::shell::{quote, quote_path};
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The name of the image and of the Compose service in the manual.
@@ -50,6 +51,9 @@ impl HostCommands {
         let names_host_file = matches!(words[..], ["import", file, ..] if file != "-");
         let start = if self.keeps_running() && !names_host_file {
             format!("{program} exec {input} {id}")
+        } else if words[0] == "providers" {
+            // This needs no configuration, so it also works for a user without Compose.
+            format!("{program} run --rm")
         } else if names_host_file || self.work_folder.is_some() {
             format!("{program} run --rm {input} {}", self.folder_options())
         } else {
@@ -58,14 +62,17 @@ impl HostCommands {
         Some(format!("{start} {NAME} {arguments}"))
     }
 
-    /// The command that starts the daemon with a new configuration at this quoted path.
-    pub fn start_command(&self, config: &str) -> String {
+    /// The command that starts the daemon with a new configuration. Unlike an argument, a variable
+    /// also applies to later commands in the container.
+    pub fn start_command(&self, config: &Path) -> String {
         let program = self.program;
         if self.keeps_running() {
             format!("{program} restart {}", self.id)
         } else if self.work_folder.is_some() {
             let options = self.folder_options();
-            format!("{program} run {DAEMON_OPTIONS} {options} {NAME} run --config {config}")
+            let config = quote_path(&std::path::absolute(config).unwrap_or_default());
+            let variable = format!("--env DYNFLARE_CONFIG={config}");
+            format!("{program} run {DAEMON_OPTIONS} {options} {variable} {NAME}")
         } else {
             format!("{program} compose up --detach")
         }
@@ -108,6 +115,7 @@ mod tests {
             (host(true, None), "import -", true, "docker exec -i 0123456789ab"),
             (host(true, None), "serve account add nas", false, "docker exec -it 0123456789ab"),
             (host(true, None), "import FILE", false, &new_container),
+            (host(false, None), "providers", false, "docker run --rm"),
             (host(false, None), "init", false, "docker compose run --rm"),
             (host(false, None), "import -", true, "docker compose run --rm -T"),
             (host(false, Some("/work")), "plan --config a.toml", false, &new_container),

@@ -3,7 +3,7 @@
 
 use crate::page::icon::{favicon, logo};
 use crate::page::{PageRoute, text};
-use domain::utils::base64;
+use dynflare_net::encoding::to_base64;
 use dynflare_net::http_server::{IncomingRequest, ServerResponse, header_values};
 use dynflare_net::own_machine::machine_name;
 use hyper::header::{
@@ -224,5 +224,5 @@ pub fn hidden(name: &str, value: &str) -> Markup {
 /// The hash with which a content security policy allows a style or a script.
 fn policy_hash(text: &str) -> String {
     let hash = digest::digest(&digest::SHA256, text.as_bytes());
-    format!("'sha256-{}'", base64::encode_string(hash.as_ref()))
+    format!("'sha256-{}'", to_base64(hash.as_ref()))
 }

@@ -137,7 +137,7 @@ fn print_next_hint(imported: &ImportedConfig, arguments: &ImportArgs, output: &O
     }
     output.hint(&check_advice(path));
     if let Some(host) = container::host() {
-        let command = host.start_command(&quote_path(path));
+        let command = host.start_command(path);
         output.hint(&format!("to start Dynflare, run `{command}`; then stop the other client"));
     } else if cfg!(unix) {
         output.hint(&format!("to start the service, run `sudo dynflare service install {config}`"));

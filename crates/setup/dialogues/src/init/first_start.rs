@@ -18,6 +18,7 @@ use dynflare_engine::config_lock::ConfigLock;
 use dynflare_engine::state_file;
 use dynflare_install::generate::SelectedConfig;
 use dynflare_messages::container;
+use dynflare_net::atomic_file;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -102,6 +103,10 @@ fn find_request(
     let (state_dir, _) = config::state_dir(environment, &invocation.arguments);
     if let Some(directory) = state_dir.value.filter(|directory| state_file::exists(directory)) {
         if waits_on_page {
+            // The sandbox will not allow new directories. If this fails, the page reports it.
+            if let Some(folder) = path.parent() {
+                atomic_file::make_directory(folder).ok();
+            }
             return Ok(None);
         }
 
