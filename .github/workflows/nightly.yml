@@ -17,6 +17,8 @@ jobs:
         run: |
           rustup toolchain install 1.95.0 --profile minimal --component clippy
           rustup default 1.95.0
+      # Without user namespaces, the tests would run without their closed network.
+      - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - name: fuzz every parser for five minutes
         run: cargo xtask fuzz 300
       - name: build and run the container image
@@ -32,6 +34,8 @@ jobs:
           cargo clippy --locked --no-default-features --features setup -- -D warnings
       - name: build the documentation of the code
         run: cargo doc --locked --workspace --no-deps
+        env:
+          RUSTDOCFLAGS: -D warnings
 
   versions:
     strategy:
@@ -48,6 +52,8 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
+      # Without user namespaces, the tests would run without their closed network.
+      - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: ${{ matrix.command }}
 
   endurance:

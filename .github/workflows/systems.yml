@@ -17,6 +17,9 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
+      # Without user namespaces, the tests would run without their closed network.
+      - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
+        if: runner.os == 'Linux'
       # Runs a complete update with a name server and five sources on this machine. It fails if the update does.
       - run: cargo run --locked --bin dynflare -- demo --once
       - run: cargo test --locked -p dynflare-core -p dynflare-record-data -p dynflare-tls
