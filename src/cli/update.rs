@@ -318,7 +318,7 @@ fn exit_code(
     let is_incomplete =
         !platform_failures.is_empty() && matches!(exit, Exit::Success | Exit::Pending);
     let is_wrong_in_dns =
-        exit == Exit::Success && records.iter().any(|record| record.dns_error().is_some());
+        exit == Exit::Success && records.iter().any(|record| record.dns.error().is_some());
     if is_incomplete || is_wrong_in_dns { Exit::TemporaryFailure } else { exit }
 }
 
@@ -361,7 +361,9 @@ fn save(
     }
 
     let is_new_failure = |record: &RecordEvent| {
-        record.is_write_only && record.outcome.fault().is_some() && !record.was_held
+        record.provider.is_write_only()
+            && record.outcome.fault().is_some()
+            && !record.retry.was_held
     };
     if !state.is_usable() && records.iter().any(is_new_failure) {
         outcome.notes.push(note(
@@ -393,14 +395,14 @@ fn notify(
 /// Whether an outcome starts a wait, ends a saved problem, or is the first to show a difference in
 /// DNS. A daemon would otherwise report something else until its next check.
 fn changes_verdict(record: &RecordEvent, saved: &SavedState) -> bool {
-    if record.wait.is_some() && !record.was_held {
+    if record.retry.wait.is_some() && !record.retry.was_held {
         return true;
     }
 
     let key = record.account_rrset_key();
     let was_wrong = saved.dns_finding(&key).and_then(DnsFinding::difference).is_some();
     let was_failing = saved.troubles.of(&key).is_some();
-    is_up_to_date(record) && (was_failing || was_wrong != record.dns_error().is_some())
+    is_up_to_date(record) && (was_failing || was_wrong != record.dns.error().is_some())
 }
 
 fn is_up_to_date(record: &RecordEvent) -> bool {

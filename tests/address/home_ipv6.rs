@@ -4,6 +4,8 @@
 
 use crate::daemon::networks::{PATIENCE, PROVIDER, SOURCES, TOKEN, World, v4, v6};
 use crate::support::network::{combined_output, dynflare};
+use dynflare_testkit::deadline::LoopDeadline;
+use dynflare_testkit::http_server::TestHttpServer;
 use dynflare_testkit::lab::{LabHost, LabProcess, echo};
 use dynflare_testkit::requirements::installed;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -170,7 +172,7 @@ async fn publishes_the_stable_address_although_services_see_the_temporary_one() 
     home.wait_until_usable(&stable);
     home.wait_until_usable("temporary");
     let hosts = SOURCES.map(|source| format!("[{}]", v6(source)));
-    let _services = hosts
+    let services = hosts
         .each_ref()
         .map(|host| echo(world.lab.listen(LabHost::INTERNET, &format!("{host}:80"))));
     let config = world.config(hosts.each_ref().map(String::as_str), &v4(PROVIDER));
@@ -181,7 +183,18 @@ async fn publishes_the_stable_address_although_services_see_the_temporary_one() 
     let record_requests =
         || world.fake.log().iter().filter(|request| !request.path.contains("/verify")).count();
     let requests = record_requests();
-    std::thread::sleep(Duration::from_secs(12));
+
+    // The sentinel sees the temporary address. If it took that for a change, a check would read the
+    // record before the sentinel asks again.
+    let questions = || services.iter().map(TestHttpServer::connection_count).sum::<usize>();
+    let deadline = LoopDeadline::start();
+    for _ in 0..2 {
+        let before = questions();
+        while questions() == before {
+            deadline.check();
+            std::thread::sleep(Duration::from_millis(100));
+        }
+    }
     assert_eq!(record_requests(), requests, "the sentinel has started a check: {}", daemon.log());
     drop(daemon);
 

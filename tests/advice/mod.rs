@@ -5,5 +5,6 @@ mod mistakes;
 mod outside_text;
 mod pasted_commands;
 mod removed_names;
+mod screens;
 mod unlisted_names;
 mod user;

@@ -11,6 +11,9 @@ use std::path::{Path, PathBuf};
 pub(super) const ADDRESS: &str = "203.0.113.7";
 pub(super) const HOME: &str = "cloudflare:example.org:A:home";
 
+/// The exit codes with which Dynflare ends by itself.
+const EXIT_CODES: [i32; 7] = [0, 1, 2, 3, 4, 5, 75];
+
 const DEFAULT_FILE: &str = ".config/dynflare/dynflare.toml";
 
 /// Where the user keeps the configuration and the state.
@@ -113,6 +116,9 @@ impl User {
         let script = format!("exec < /dev/null; cd /; {line}");
         let words = [shell, &["-c", &script]].concat();
         let (screen, code) = line_at_terminal(80, &words, &variables).await.expect("a terminal");
+
+        // After a crash or a typing error, every check that a text is absent would pass.
+        assert!(EXIT_CODES.contains(&code), "`{line}` has ended with {code}:\n{screen}");
         (plain(&screen), code)
     }
 

@@ -50,7 +50,8 @@ impl Home {
              allow = [\"203.0.113.0/24\"]\n\
              sources.echo.spec = \"url:{}/\"\nsources.lan.spec = \"file:{}\"\n\
              providers.cloudflare = {{ base_url = \"{}/client/v4\", token = \"{TOKEN}\" }}\n\
-             providers.pihole = {{ base_url = \"{}\", server = \"pi.hole\", password = \"s3cr3t-password\" }}\n\
+             providers.pihole = {{ base_url = \"{}\", server = \"pi.hole\", \
+             password = \"s3cr3t-password\" }}\n\
              discovery = {{ nginx = \"nginx\", grace = \"2s\" }}\n",
             echo.base(),
             folder.file("lan", "192.168.1.1").display(),

@@ -25,6 +25,8 @@ use dynflare_engine::detection::DetectionReport;
 use dynflare_engine::event::RecordEvent;
 use dynflare_engine::state::{StateHandle, StateStore};
 use dynflare_net::{Network, NetworkSettings, SocketBinding};
+use dynflare_provider::cloudflare;
+use dynflare_provider::registry::ProviderInfo;
 use dynflare_provider::{
     Adapter, ProviderZone, PushAdapter, RecordAdapter, RecordFilter, RrSetAdapter,
 };
@@ -157,6 +159,10 @@ fn zone_of(at: &DomainName) -> ProviderZone {
 
 #[async_trait]
 impl RecordAdapter for Account {
+    fn info(&self) -> &'static ProviderInfo {
+        &cloudflare::INFO
+    }
+
     async fn preconnect(&self) {}
 
     async fn find_zone(

@@ -589,8 +589,8 @@ async fn sends_the_address_again_if_the_name_servers_return_another_one() {
             assert!(event.desired.is_some() && !event.detections.is_empty());
 
             // Only the first correction gets time to appear.
-            assert_eq!(event.dns_error().is_some(), hour > 1 && is_proven);
-            assert_eq!(event.has_dns_warning(), hour > 1 && !is_proven);
+            assert_eq!(event.dns.error().is_some(), hour > 1 && is_proven);
+            assert_eq!(event.dns.has_warning(), hour > 1 && !is_proven);
             sent.push(calls);
             saved_state = with_dns_state(finished);
         }
@@ -603,7 +603,7 @@ fn with_dns_state(finished: FinishedRound) -> SavedState {
     let FinishedRound { records, mut saved_state, .. } = finished;
     saved_state.note_dns_state(
         &records[0].account_rrset_key(),
-        records[0].dns.clone().expect("a verdict"),
+        records[0].dns.state().cloned().expect("a verdict"),
     );
     saved_state
 }
@@ -634,10 +634,10 @@ async fn a_forced_round_sends_the_address_again_at_most_hourly_unless_dns_has_it
 async fn a_refusal_without_an_end_promises_no_next_attempt() {
     let adapter = Scripted::default().doing(Does::RefusesTheAccount);
     let refused = round(&adapter, &home(), SavedState::default(), NOW).await;
-    assert!(refused.records[0].is_suspended);
+    assert!(refused.records[0].provider.is_suspended());
 
     let later = round(&adapter, &home(), refused.saved_state, NOW + 600).await;
-    assert!(later.records[0].is_suspended);
+    assert!(later.records[0].provider.is_suspended());
 }
 
 #[tokio::test(start_paused = true)]

@@ -175,7 +175,7 @@ impl Home {
 
     fn hint(&self, record: usize) -> String {
         let mut event = self.last.as_ref().expect("a round").records[record].clone();
-        event.record_text = Some(event.key.name.as_str().into());
+        event.entry.text = Some(event.key.name.as_str().into());
         cause::explain(&event, &Cleaner::default()).and_then(|why| why.hint).expect("a hint").into()
     }
 
@@ -474,7 +474,7 @@ async fn an_unclear_correction_that_dns_shows_ends_the_difference() {
 
     home.in_dns = Some(&[NEW]);
     assert_eq!(home.run(&["home A"]).await, [""; 0]);
-    let dns = home.last.expect("a round").records[0].dns.clone().expect("a verdict");
+    let dns = home.last.expect("a round").records[0].dns.state().cloned().expect("a verdict");
     assert_eq!(dns.finding(), Some(&DnsFinding::Agrees));
 }
 

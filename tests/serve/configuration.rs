@@ -181,11 +181,10 @@ fn applies_a_changed_configuration_without_closing_connections() {
     let folder = Folder::new();
     let mut serving = Serving::start(&folder, PLAIN, &["web", "status"]);
     let mut connection = TcpStream::connect(serving.at("web")).expect("the server listens");
-    let nonce = "0".repeat(64);
-    let path = format!("/json?nonce={nonce}");
-    assert!(!ask(&mut connection, &path, "").contains("hmac-sha256"));
-    let key = folder.path().join("key");
-    fs::write(&key, "hmac-sha256:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=").expect("a file");
+    // Until the proxy is trusted, its header has no effect.
+    let answer = ask(&mut connection, "/", "Forwarded: for=203.0.113.9\r\n");
+    assert!(answer.contains("127.0.0.1") && !answer.contains("203.0.113.9"), "{answer}");
+
     // An invalid configuration is reported, and the old one stays in use.
     write_config(&folder, &format!("{PLAIN}nmae = \"x.example.org\"\n"));
     let message = serving.says("the previous one stays active");

@@ -235,9 +235,16 @@ async fn no_names_are_looked_up_for_a_family_without_a_route() {
             "table ip count {{ chain out {{ type filter hook output priority 0; {rules} }}; }}"
         ),
     );
-    std::thread::sleep(Duration::from_secs(13));
-    let counters =
-        combined_output(&lab.run_in(LabHost::HOME, &["nft", "list", "table", "ip", "count"]));
-    assert!(!counters.contains("443 counter packets 0 "), "IPv4 is asked: {counters}");
+    // A lookup of a name would come before the next request over IPv4.
+    let end = Instant::now() + PATIENCE;
+    let counters = loop {
+        let list = lab.run_in(LabHost::HOME, &["nft", "list", "table", "ip", "count"]);
+        let counters = combined_output(&list);
+        if !counters.contains("443 counter packets 0 ") {
+            break counters;
+        }
+        assert!(Instant::now() < end, "IPv4 is not asked: {counters}");
+        std::thread::sleep(Duration::from_millis(200));
+    };
     assert!(counters.contains(&format!("{} counter packets 0 ", LabBind::RESOLVER)), "{counters}");
 }

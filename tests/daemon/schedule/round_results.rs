@@ -76,42 +76,14 @@ pub(crate) fn ended(managed: &ManagedRecord, word: &str) -> RecordEvent {
         }
     };
     RecordEvent {
-        existing: None,
-        non_addresses: Vec::new(),
-        other_addresses: None,
-        record_text: None,
-        is_write_only: false,
-        named_source: None,
-        account: managed.account.clone(),
-        key: managed.template.key().clone(),
         zone: managed.zone.clone(),
-        outcome,
-        notes: Vec::new(),
-        detections: Vec::new(),
         desired: Some(desired),
         knowledge_origin: if word == "as-before" {
             KnowledgeOrigin::EarlierRound
         } else {
             KnowledgeOrigin::Provider
         },
-        service: None,
-        overridden_entry: None,
-        ipv6_remedy: None,
-        had_unclear_write: false,
-        is_superseded: false,
-        is_suspended: false,
-        rejected_credentials: None,
-        is_name_proxied: None,
-        proxied_wildcard: None,
-        dns: None,
-        is_ipv6_refused: false,
-        loses_other_family: false,
-        has_looked_at_dns: false,
-        dns_ttl: None,
-        repeat_obstacle: None,
-        wait: None,
-        was_held: false,
-        next_try: None,
+        ..RecordEvent::new(managed.account.clone(), managed.template.key().clone(), outcome)
     }
 }
 

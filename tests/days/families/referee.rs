@@ -241,7 +241,7 @@ impl FamilyReferee {
         }
     }
 
-    /// The first promise.
+    /// A request only writes a current address, or one that is already there.
     fn judge_write(&mut self, now: Time, record: FamilyRecord, sent: IpAddr) {
         if Some(sent) == record.address || Some(sent) == self.current_address(record) {
             return;
@@ -254,7 +254,8 @@ impl FamilyReferee {
         }
     }
 
-    /// The second promise. It also covers a record that was only removed from the file.
+    /// No record that is updated or paused is lost. This also covers a record that was only removed
+    /// from the file.
     fn judge_loss(&mut self, now: Time, record: FamilyRecord, address: Option<IpAddr>) {
         // Limit: a provider that deletes what is left out also deletes a foreign address.
         let is_foreign = !record.has_accepted_address();
@@ -265,7 +266,7 @@ impl FamilyReferee {
         }
     }
 
-    /// The third promise.
+    /// A report only calls a record up to date if it has the current address.
     fn judge_success(&mut self, now: Time, record: FamilyRecord, entry: &Value, origin: &str) {
         let reported = entry["values"][0].as_str().and_then(|value| value.parse().ok());
         let expected = self.current_address(record).or(reported);
@@ -278,7 +279,7 @@ impl FamilyReferee {
         }
     }
 
-    /// The fourth promise.
+    /// No warning names a record that was deleted more than an hour ago.
     fn judge_warning(&mut self, now: Time, record: FamilyRecord, origin: &str) {
         let Some(deleted) = record.deleted else { return };
 
@@ -292,7 +293,7 @@ impl FamilyReferee {
         }
     }
 
-    /// The fifth promise.
+    /// A name gets at most three needless requests in an hour.
     fn judge_needless_request(&mut self, now: Time, name: Name) {
         self.needless_requests.retain(|(_, at)| now < at + HOUR);
         self.needless_requests.push((name, now));

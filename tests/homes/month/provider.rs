@@ -10,6 +10,8 @@ use dynflare_core::name::DomainName;
 use dynflare_core::plan::{RecordChange, RrSetReplacement};
 use dynflare_core::record::{Record, RecordAttributes, RrSet, RrSetKey};
 use dynflare_net::BoxFuture;
+use dynflare_provider::cloudflare;
+use dynflare_provider::registry::ProviderInfo;
 use dynflare_provider::{Adapter, ProviderZone, RecordAdapter, RecordFilter, RrSetAdapter};
 use std::collections::BTreeMap;
 use std::future::ready;
@@ -75,6 +77,10 @@ impl Home {
 
 #[async_trait]
 impl RecordAdapter for Home {
+    fn info(&self) -> &'static ProviderInfo {
+        &cloudflare::INFO
+    }
+
     async fn preconnect(&self) {}
 
     async fn find_zone(

@@ -1,5 +1,5 @@
-//! The output of `--debug` for each provider: it shows the exchange, but no configured secret and no
-//! session that the server has issued.
+//! The output of `--debug` for each provider: it shows the exchange, but no configured secret and
+//! no session that the server has issued.
 
 use super::{ADDRESS, Place, Setup, describe, invented_values, values_of_fake};
 use crate::fake::{Fake, Reply};

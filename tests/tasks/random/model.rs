@@ -1,4 +1,8 @@
-//! What the file, DNS and the status must contain, according to what the tasks have reported.
+//! The random test runs tasks such as `add` and `remove` while things go wrong, so it cannot know
+//! in advance which of them will succeed. But whatever a task has reported must stay true.
+//!
+//! This module keeps a model of those reports, and says what the configuration file, DNS and the
+//! status must contain.
 
 use super::machine::{Machine, TOKENS};
 use dynflare_core::random::Random;

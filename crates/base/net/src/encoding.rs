@@ -1,7 +1,13 @@
 //! Encodes and decodes text for URLs, forms and JSON, and bytes as hexadecimal digits.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::{GeneralPurpose, PAD, URL_SAFE_NO_PAD};
 use domain::utils::base16;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
+/// Keys that people have typed themselves may have bits left over, which BIND accepts, too.
+const BASE64: GeneralPurpose =
+    GeneralPurpose::new(&base64::alphabet::STANDARD, PAD.with_decode_allow_trailing_bits(true));
 
 /// All characters except the unreserved ones (RFC 3986 §2.3).
 pub const RESERVED: &AsciiSet =
@@ -42,6 +48,21 @@ pub fn hex(octets: &[u8]) -> String {
 /// Decodes exactly `COUNT` bytes from hexadecimal digits.
 pub fn from_hex<const COUNT: usize>(digits: &str) -> Option<[u8; COUNT]> {
     base16::decode_vec(digits).ok()?.try_into().ok()
+}
+
+/// Encodes bytes as Base64 with padding (RFC 4648 §4).
+pub fn to_base64(octets: impl AsRef<[u8]>) -> String {
+    BASE64.encode(octets)
+}
+
+/// The same for URLs, without padding (RFC 4648 §5).
+pub fn to_base64_url(octets: impl AsRef<[u8]>) -> String {
+    URL_SAFE_NO_PAD.encode(octets)
+}
+
+/// Decodes Base64 with padding. `None` if the text is invalid.
+pub fn from_base64(text: &str) -> Option<Vec<u8>> {
+    BASE64.decode(text).ok()
 }
 
 #[cfg(test)]

@@ -4,7 +4,8 @@
 //! client. The callers interpret the results: they decide about an HTTP status, and specify whether
 //! a request was a read or a write when a [`NetError`] becomes a fault. This crate does not read
 //! the environment, follow redirects, choose a proxy or retry. The only exception is a persistent
-//! connection that has closed: it is opened again if the request cannot be applied twice.
+//! connection that has closed: it is opened again if there is no risk that the request takes
+//! effect twice.
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 
@@ -53,6 +54,7 @@ pub mod stun;
 pub mod suggest;
 pub mod tls;
 pub mod udp;
+pub mod url_parts;
 pub mod worker;
 pub mod xml;
 

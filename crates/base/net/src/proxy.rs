@@ -4,6 +4,7 @@
 //! [`rules`] selects the proxy for a connection, and `handshake` contains the protocols. Except
 //! with `socks5://`, the proxy resolves the server's name and chooses the address family.
 
+use crate::encoding::to_base64;
 use crate::error::{ProxyError, host_and_port};
 use crate::secret::Secret;
 use crate::{BaseUrl, ByteStream, ConnectionRoute, NetError, Network, dial, encoding};
@@ -105,7 +106,7 @@ impl ProxyLogin {
     /// The value of `Proxy-Authorization` (RFC 7617).
     pub(super) fn header(&self) -> HeaderValue {
         let text = format!("{}:{}", self.user, self.password.expose());
-        let text = format!("Basic {}", domain::utils::base64::encode_string(text.as_bytes()));
+        let text = format!("Basic {}", to_base64(text.as_bytes()));
         let mut header =
             HeaderValue::from_str(&text).expect("invariant: base64 is valid in headers");
         header.set_sensitive(true);

@@ -1,11 +1,16 @@
 //! Converts the service parameters of SVCB and HTTPS records (RFC 9460) between text and wire form.
 
 use crate::{PresentationError, Token, number, octets, quoted, with_length};
+use base64::Engine as _;
+use base64::engine::general_purpose::{GeneralPurpose, PAD};
 use domain::base::wire::ParseError;
-use domain::utils::base64;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
+
+/// Base64 as name servers read it, which accept bits that are left over.
+const BASE64: GeneralPurpose =
+    GeneralPurpose::new(&base64::alphabet::STANDARD, PAD.with_decode_allow_trailing_bits(true));
 
 /// Names of the service parameters (IANA registry "Service Parameter Keys"). The index is the
 /// number of the key.
@@ -138,7 +143,8 @@ fn encode(key: u16, value: &str) -> Result<Vec<u8>, PresentationError> {
         PORT => number::<u16>(value, "a port").map(|port| port.to_be_bytes().to_vec()),
         IPV4HINT => addresses(value, "an IPv4 address", |address: Ipv4Addr| address.octets()),
         IPV6HINT => addresses(value, "an IPv6 address", |address: Ipv6Addr| address.octets()),
-        ECH => base64::decode(value)
+        ECH => BASE64
+            .decode(value)
             .map_err(|_| PresentationError::new("the service parameter ech is not base64")),
         _ => octets(value),
     }
@@ -187,7 +193,7 @@ fn decode(key: u16, value: &[u8]) -> Option<Vec<u8>> {
         PORT if value.len() == 2 => Some(u16_of(value).to_string().into_bytes()),
         IPV4HINT => list_text::<4>(value, |octets| Ipv4Addr::from(octets).to_string()),
         IPV6HINT => list_text::<16>(value, |octets| Ipv6Addr::from(octets).to_string()),
-        ECH => Some(base64::encode_string(value).into_bytes()),
+        ECH => Some(BASE64.encode(value).into_bytes()),
         NO_DEFAULT_ALPN | PORT | OHTTP => None,
         _ => Some(value.to_vec()),
     }

@@ -91,7 +91,7 @@ pub fn supports_option(info: &ProviderInfo, option: &str) -> bool {
             info.attributes.iter().any(|attribute| attribute.as_str() == option)
         }
         "zone_id" => info.supports_zone_id,
-        "refresh_after" => info.adapter != AdapterKind::Records,
+        "refresh_after" => !info.capabilities.permanent_records,
         _ => true,
     }
 }

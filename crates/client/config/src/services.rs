@@ -81,7 +81,10 @@ impl Settings {
             let service = stopped.map_or_else(
                 || request.service.clone(),
                 |container| {
-                    format!("the stopped {container} (to drop its labels, start it with only `dynflare.name`)")
+                    format!(
+                        "the stopped {container} (to drop its labels, start it with only \
+                         `dynflare.name`)"
+                    )
                 },
             );
             let errors = service_messages(&service, &found.name_errors);

@@ -247,7 +247,8 @@ impl Environment {
             .collect()
     }
 
-    /// Whether the variable for `--debug` is on. Loading the configuration reports an invalid value.
+    /// Whether the variable for `--debug` is on. Loading the configuration reports an invalid
+    /// value.
     #[doc(hidden)]
     pub fn is_debug_on(&self) -> bool {
         self.read_debug().unwrap_or(false)

@@ -148,7 +148,7 @@ impl RecordTracker {
             _ => None,
         };
         let outcome = translate::attempt_outcome(event);
-        self.is_accepted &= !event.is_suspended;
+        self.is_accepted &= !event.provider.is_suspended();
         self.is_denied =
             !self.is_accepted && matches!(outcome, AttemptOutcome::Failed(FaultClass::Denied, _));
 
@@ -218,13 +218,14 @@ impl RecordTracker {
             Some(reason) => (Some(reason.cause), reason.hint.map(String::from)),
             None => (None, None),
         };
-        let is_firm = |wait: &Wait| event.is_write_only || !wait.can_be_lifted();
-        self.not_before = event.wait.filter(is_firm).and_then(Wait::until);
-        status.waits_for_user = event.wait == Some(Wait::ForUser);
+        let is_firm = |wait: &Wait| event.provider.is_write_only() || !wait.can_be_lifted();
+        self.not_before = event.retry.wait.filter(is_firm).and_then(Wait::until);
+        status.waits_for_user = event.retry.wait == Some(Wait::ForUser);
         let class = event.outcome.fault().map(|fault| fault.class);
         // Refused credentials are tried again at once, and the wait that follows is no news.
-        let is_confirmed_refusal = class == Some(FaultClass::Denied) && !event.is_write_only;
-        let is_waiting = event.wait.is_some() && !is_confirmed_refusal;
+        let is_confirmed_refusal =
+            class == Some(FaultClass::Denied) && !event.provider.is_write_only();
+        let is_waiting = event.retry.wait.is_some() && !is_confirmed_refusal;
         let failure = status.cause.as_ref().map(|_| (event.outcome.as_str(), class, is_waiting));
         let is_new = failure.is_none() || self.reported != failure;
         self.reported = failure;
@@ -272,7 +273,7 @@ impl RecordTracker {
         let correction = correction_warning(state.changes(&record_key), now);
         let details = state.details_mut(&record_key);
         details.proxied = event.is_proxied().unwrap_or(details.proxied);
-        details.source.clone_from(&event.named_source);
+        details.source.clone_from(&event.entry.named_source);
         details.skipped = event.outcome.is_absent();
         let explanation = explain(event, cleaner);
         details.hint = self.advice();

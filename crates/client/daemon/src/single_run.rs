@@ -48,7 +48,7 @@ pub fn evaluate_single_run(
     let mut events = Vec::new();
     let mut remembered_events = Vec::new();
     for (record, event) in records.iter().enumerate() {
-        if let Some(wait) = event.wait.filter(|_| event.was_held) {
+        if let Some(wait) = event.retry.wait.filter(|_| event.retry.was_held) {
             recorder.scheduler.note_wait(record, WaitOutcome::Held(wait));
         }
         report.endings.push((record, recorder.records[record].note_attempt(event)));
@@ -74,7 +74,7 @@ pub fn evaluate_single_run(
 fn can_wait(event: &RecordEvent, state: &SavedState) -> bool {
     let is_notified = has_notified_incident(state, &event.account_rrset_key());
 
-    is_harmless_failure(event, state) && !is_notified && event.dns_error().is_none()
+    is_harmless_failure(event, state) && !is_notified && event.dns.error().is_none()
 }
 
 #[cfg(test)]

@@ -1,10 +1,16 @@
 //! The results of a round for each record. They contain data, and no text for users.
 
+mod dns;
+mod entry;
+mod provider;
+
+pub use dns::DnsKnowledge;
+pub use entry::EntryFacts;
+pub use provider::{ProviderFacts, ReadableFacts, RepeatObstacle, SideEffect, WriteOnlyFacts};
+
 use crate::detection::DetectionReport;
 use dynflare_core::address::Family;
 use dynflare_core::desired::DesiredRrSet;
-use dynflare_core::dns_finding::{DnsDifference, DnsFinding};
-use dynflare_core::dns_state::DnsState;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 pub use dynflare_core::plan::Steps;
@@ -12,17 +18,15 @@ use dynflare_core::plan::{PlanEffect, PlanNote, PlanRefusal, RecordChange};
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::safety;
-use dynflare_core::service_names::ServiceRequest;
 use dynflare_core::waits::Wait;
-use dynflare_messages::record::{Ipv6Remedy, RecordIdentity};
+use dynflare_messages::record::RecordIdentity;
 use dynflare_provider::credential_source::CredentialSource;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-/// The outcome of a record.
+/// What a round has found out about one record, and what it has done.
 #[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts about one outcome")]
 pub struct RecordEvent {
     /// The account name in the configuration.
     pub account: String,
@@ -30,81 +34,66 @@ pub struct RecordEvent {
     pub key: RrSetKey,
     /// The zone, if known.
     pub zone: Option<DomainName>,
-    /// The outcome.
-    pub outcome: RecordOutcome,
-    /// Remarks from planning.
-    pub notes: Vec<PlanNote>,
+    /// How the user has configured the record.
+    pub entry: EntryFacts,
+
     /// The detections of the addresses.
     pub detections: Vec<Arc<DetectionReport>>,
-    /// The source that the record names. `None` if it has the public address.
-    pub named_source: Option<String>,
     /// The desired state, if known.
     pub desired: Option<DesiredRrSet>,
     /// What the record contained before the update, if known.
     pub existing: Option<ExistingValues>,
-    /// The values of an A or AAAA record that are no addresses, and that the update does not
-    /// replace.
-    pub non_addresses: Vec<String>,
     /// The addresses that visitors also get from this record. `None` if the round has not seen
     /// them.
     pub other_addresses: Option<OtherAddresses>,
-    /// The record as the user wrote it, if known.
-    pub record_text: Option<Arc<str>>,
-    /// Whether its provider does not return records.
-    pub is_write_only: bool,
+
+    /// The outcome.
+    pub outcome: RecordOutcome,
     /// Whether the provider was asked.
     pub knowledge_origin: KnowledgeOrigin,
-    /// Why and until when nothing is sent after its failure. `None` if any check may try again.
+    /// Remarks from planning.
+    pub notes: Vec<PlanNote>,
+    /// What has disturbed a write.
+    pub write: WriteFacts,
+    /// The likely reasons for a refusal.
+    pub refusal: RefusalFacts,
+    /// When a failed update is tried again.
+    pub retry: RetryFacts,
+
+    /// What only one kind of provider adds.
+    pub provider: ProviderFacts,
+    /// What the name servers return.
+    pub dns: DnsKnowledge,
+}
+
+/// What has disturbed a write. Both can happen in one round, because it has two attempts.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct WriteFacts {
+    /// Whether the result of a write was unclear. The provider may still apply it, even if a second
+    /// attempt has succeeded.
+    pub was_unclear: bool,
+    /// Whether a write was dropped, because the configuration was replaced.
+    pub is_superseded: bool,
+}
+
+/// The likely reasons why a provider has refused an update. They decide about the hint.
+#[derive(Clone, Debug, Default)]
+pub struct RefusalFacts {
+    /// Where the credentials are set, if the provider has rejected them.
+    pub rejected_credentials: Option<CredentialSource>,
+    /// Whether this is a new AAAA record, which may have been refused only because of its type.
+    pub may_be_for_ipv6: bool,
+}
+
+/// When a failed update is tried again.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RetryFacts {
+    /// Why and until when nothing is sent. `None` if any check may try again.
     pub wait: Option<Wait>,
-    /// Whether it repeats an earlier failure, and nothing was sent.
+    /// Whether the event repeats an earlier failure, and nothing was sent.
     pub was_held: bool,
     /// The seconds until the daemon's next attempt.
     pub next_try: Option<u64>,
-    /// The service that requests the name. `None` for a configured record.
-    pub service: Option<ServiceRequest>,
-    /// Where the configuration has other settings for the name than the command line.
-    pub overridden_entry: Option<String>,
-    /// How the user can do without this AAAA record.
-    pub ipv6_remedy: Option<Ipv6Remedy>,
-    /// Whether the result of a write was unclear. The provider may still apply it, even if a second
-    /// attempt has succeeded.
-    pub had_unclear_write: bool,
-    /// Whether a write was dropped, because the configuration was replaced.
-    pub is_superseded: bool,
-    /// Whether a write-only provider's refusal pauses the record, with or without an end.
-    pub is_suspended: bool,
-    /// Whether this is a new AAAA record, and the provider may have refused it only because of its
-    /// type.
-    pub is_ipv6_refused: bool,
-    /// Whether the accepted update has left out a known address of the other family, which the
-    /// provider then deletes.
-    pub loses_other_family: bool,
-    /// Where the credentials are set, if the provider has rejected them.
-    pub rejected_credentials: Option<CredentialSource>,
-    /// Whether an address record of this name is proxied after the round, if that is known.
-    pub is_name_proxied: Option<bool>,
-    /// The proxied wildcard that has answered for the name, if this new record reveals its address
-    /// unasked.
-    pub proxied_wildcard: Option<DomainName>,
-    /// What is known about the record in DNS after this round. `None` if the round has added
-    /// nothing.
-    pub dns: Option<DnsState>,
-    /// Whether name servers have answered in this round. Otherwise, `dns` follows from earlier
-    /// rounds.
-    pub has_looked_at_dns: bool,
-    /// The longest TTL in their answers, in seconds.
-    pub dns_ttl: Option<u32>,
-    /// Why a write-only provider has not got the same values again, although there was a reason.
-    pub repeat_obstacle: Option<RepeatObstacle>,
-}
-
-/// Why an update is not repeated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RepeatObstacle {
-    /// The user has forced a repeat within the last hour. Contains the seconds until the next one.
-    RecentlyForced(u64),
-    /// The state cannot be saved, so nothing would limit further repeats.
-    UnsavedState,
 }
 
 impl RecordEvent {
@@ -114,35 +103,19 @@ impl RecordEvent {
             account: account.into(),
             key,
             zone: None,
-            outcome,
-            notes: Vec::new(),
+            entry: EntryFacts::default(),
             detections: Vec::new(),
-            named_source: None,
             desired: None,
             existing: None,
-            non_addresses: Vec::new(),
             other_addresses: None,
-            record_text: None,
-            is_write_only: false,
+            outcome,
             knowledge_origin: KnowledgeOrigin::Provider,
-            wait: None,
-            was_held: false,
-            next_try: None,
-            service: None,
-            overridden_entry: None,
-            ipv6_remedy: None,
-            had_unclear_write: false,
-            is_superseded: false,
-            is_suspended: false,
-            is_ipv6_refused: false,
-            loses_other_family: false,
-            rejected_credentials: None,
-            is_name_proxied: None,
-            proxied_wildcard: None,
-            dns: None,
-            has_looked_at_dns: false,
-            dns_ttl: None,
-            repeat_obstacle: None,
+            notes: Vec::new(),
+            write: WriteFacts::default(),
+            refusal: RefusalFacts::default(),
+            retry: RetryFacts::default(),
+            provider: ProviderFacts::Readable(ReadableFacts::default()),
+            dns: DnsKnowledge::Nothing,
         }
     }
 
@@ -166,25 +139,10 @@ impl RecordEvent {
         self.desired.as_ref().map_or(&[], |desired| &desired.values)
     }
 
-    /// What DNS shows.
-    pub fn dns_finding(&self) -> Option<&DnsFinding> {
-        self.dns.as_ref()?.finding()
-    }
-
-    /// What visitors get instead of the record's values, if that is an error.
-    pub fn dns_error(&self) -> Option<&DnsDifference> {
-        self.dns.as_ref()?.error()
-    }
-
-    /// Whether DNS shows a difference that is a warning.
-    pub fn has_dns_warning(&self) -> bool {
-        self.dns.as_ref().is_some_and(|state| state.warning().is_some())
-    }
-
     /// Whether the provider's proxy answers for the record now. `None` if this is unknown.
     pub fn is_proxied(&self) -> Option<bool> {
-        if self.is_name_proxied.is_some() {
-            return self.is_name_proxied;
+        if let Some(is_proxied) = self.provider.is_name_proxied() {
+            return Some(is_proxied);
         }
 
         let after_change = |change: &RecordChange| match change {

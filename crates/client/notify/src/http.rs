@@ -6,9 +6,9 @@
 use crate::channel::{NotificationChannel, NotificationJob, Ping};
 use crate::message::NotificationMessage;
 use async_trait::async_trait;
-use domain::utils::base64;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::pacing::{MonotonicTime, RequestBudget};
+use dynflare_net::encoding::to_base64;
 use dynflare_net::http::{Client, HttpRequest};
 use dynflare_net::{BaseUrl, ConnectionRoute, NetError, Network, RequestEffect};
 use dynflare_targets::kinds::{HttpChannelRow, HttpChannelUrl, MessageMarkup, UrlSuffix};
@@ -197,9 +197,9 @@ impl HttpChannel {
         let setting = |key| self.settings.text(key);
         let (normal, urgent) = self.row.priorities;
         Some(Substitution::Text(match name {
-            "basic" => base64::encode_string(
-                format!("{}:{}", setting("username")?, setting("password")?).as_bytes(),
-            ),
+            "basic" => {
+                to_base64(format!("{}:{}", setting("username")?, setting("password")?).as_bytes())
+            }
             "json" => return Some(Substitution::Json(message.to_json().to_string())),
             "priority" => setting(name)
                 .unwrap_or_else(|| if message.is_urgent { urgent } else { normal }.into()),

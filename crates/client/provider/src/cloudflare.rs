@@ -32,6 +32,7 @@ pub use settings::{CloudflareCredential, CloudflareSettings, DEFAULT_BASE, is_gl
 use crate::info::{
     ALL_TYPES, AccountField, AdapterKind, AttributeKind, ProviderInfo, ProviderTestEvidence,
 };
+use crate::registry::ProviderCapabilities;
 use crate::{ProviderZone, RecordAdapter, RecordFilter, RequestBudgets};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
@@ -58,6 +59,12 @@ pub const INFO: ProviderInfo = ProviderInfo {
     min_ttl: 60,
     ttl_check: Some(check_ttl),
     supports_zone_id: true,
+    capabilities: ProviderCapabilities {
+        zone_listing: true,
+        permanent_records: true,
+        cloudflare_dns: true,
+        ..ProviderCapabilities::USUAL
+    },
     docs: "https://developers.cloudflare.com/api/resources/dns/subresources/records/",
     // The link selects the required permissions in advance. It must also name zones, which the user
     // can then narrow:
@@ -128,6 +135,10 @@ impl Cloudflare {
 
 #[async_trait]
 impl RecordAdapter for Cloudflare {
+    fn info(&self) -> &'static ProviderInfo {
+        &INFO
+    }
+
     fn permissions(&self) -> Option<BoxFuture<'_, crate::CredentialPermissions>> {
         Some(Box::pin(token_verification::fetch_permissions(&self.api)))
     }

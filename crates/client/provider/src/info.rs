@@ -117,14 +117,27 @@ pub struct ProviderCapabilities {
     pub apex: bool,
     /// Listing the zones of the account, so that a record can have the zone `auto`.
     pub zone_lookup: bool,
+    /// Listing a whole zone is cheap enough to look for related names.
+    pub zone_listing: bool,
+    /// Records never expire, so `refresh_after` is useless.
+    pub permanent_records: bool,
+    /// Cloudflare's name servers publish the zones, and answer for its proxy.
+    pub cloudflare_dns: bool,
 }
 
 impl ProviderCapabilities {
-    /// All features, as most providers have.
-    pub const ALL: Self =
-        Self { multiple_values: true, wildcard: true, apex: true, zone_lookup: true };
-    /// All features except listing the zones.
-    pub(super) const NAMED_ZONES: Self = Self { zone_lookup: false, ..Self::ALL };
+    /// The features that most providers have.
+    pub const USUAL: Self = Self {
+        multiple_values: true,
+        wildcard: true,
+        apex: true,
+        zone_lookup: true,
+        zone_listing: false,
+        permanent_records: false,
+        cloudflare_dns: false,
+    };
+    /// The same except listing the zones.
+    pub(super) const NAMED_ZONES: Self = Self { zone_lookup: false, ..Self::USUAL };
 }
 
 /// The kind of a provider's API.
@@ -252,7 +265,7 @@ impl ProviderInfo {
         publication: PublicationKind::PublicZone,
         supports_zone_id: false,
         is_kubernetes_api: false,
-        capabilities: ProviderCapabilities::ALL,
+        capabilities: ProviderCapabilities::USUAL,
         is_ipv6_on_request: false,
         unknown_features: &[],
         rates: &[],

@@ -39,6 +39,7 @@ pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;
 pub use rest::SharedResponses;
 
+use crate::registry::ProviderInfo;
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -96,6 +97,9 @@ impl Adapter {
 /// A provider whose records have identifiers and attributes.
 #[async_trait]
 pub trait RecordAdapter: Send + Sync {
+    /// What the provider can do, such as comments and a proxy.
+    fn info(&self) -> &'static ProviderInfo;
+
     /// Opens the connection for the next call in advance. If that fails, the next call reports the
     /// error.
     async fn preconnect(&self);

@@ -4,7 +4,7 @@
 //! changes no exit code, health or ping, and causes no notification and no output from cron.
 //!
 //! [`find`] creates the notes for all reports from the saved state, to which [`saving`] adds what
-//! each check has seen. Its table is "Other addresses of a name" in `docs/reference/rules.md`.
+//! each check has seen. Its table is "Other addresses of a name" in `docs/reference/health.md`.
 
 pub mod advice;
 pub mod group;

@@ -64,7 +64,7 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
 /// Explains why a safety check prevents an update, with a suggestion.
 pub fn guard_cause(refusal: &SafetyRefusal, event: &RecordEvent) -> Explanation {
     // The server writes records that no configuration lists, and it has no such command.
-    let to_force = |verb: &str| match event.record_text {
+    let to_force = |verb: &str| match event.entry.text {
         Some(_) => format!("; to {verb} it now, run `dynflare update --force`"),
         None => String::new(),
     };
@@ -121,8 +121,8 @@ pub fn undeleted_values(record: &RecordEvent, cleaner: &Cleaner) -> Vec<String> 
 pub fn absence_reason(record: &RecordEvent, family: Family) -> String {
     let mut of_family =
         record.detections.iter().filter(|detection| detection.family() == family).peekable();
-    if record.named_source.is_some() {
-        no_address(record.named_source.as_deref(), family)
+    if record.entry.named_source.is_some() {
+        no_address(record.entry.named_source.as_deref(), family)
     } else if of_family.peek().is_none() {
         format!("no source in `pool` supports {family}")
     } else if let Some(dead_line) = find_dead_line(record, family) {
@@ -165,7 +165,7 @@ pub fn left_over_reason(
     }
 
     let cause = format!("{left_over} is outdated: {}", absence_reason(record, family));
-    match container::family_hint(family).filter(|_| record.named_source.is_none()) {
+    match container::family_hint(family).filter(|_| record.entry.named_source.is_none()) {
         Some(hint) => Explanation::new(cause, Hint::from(hint).with_detail(deletion)),
         None => Explanation::new(cause, deletion),
     }
@@ -222,7 +222,7 @@ fn with_ipv6_remedy(mut explanation: Explanation, record: &RecordEvent) -> Expla
     let is_absent = record.detections.iter().all(|detection| detection.is_absent());
     let name = record.key.name.as_str();
 
-    let step = match &record.ipv6_remedy {
+    let step = match &record.entry.ipv6_remedy {
         Some(Ipv6Remedy::JoinEntries) if is_absent => Hint::command(
             format!("to make IPv6 optional, run `dynflare set {} type=A+AAAA`", quote(name)),
             HintAction::set(name, "type", "A+AAAA"),

@@ -22,7 +22,7 @@ pub fn explain_fault(event: &RecordEvent, fault: &Fault, cleaner: &Cleaner) -> E
         short_cause: Some(without_commands(&fault.what)),
         hint: fault_hint(event, fault),
     };
-    if !is_unanswered(fault) || event.was_held {
+    if !is_unanswered(fault) || event.retry.was_held {
         return explanation;
     }
 
@@ -60,14 +60,15 @@ fn blame_provider(account: &str, fault: &Fault, explanation: Explanation) -> Exp
 
 /// The hint of a record's fault, with the commands that end it. `None` if waiting is enough.
 fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
-    if event.is_ipv6_refused && event.record_text.is_some() {
+    if event.refusal.may_be_for_ipv6 && event.entry.text.is_some() {
         return Some(ipv6_hint(event, fault));
     }
 
     // At a provider that can be read, each run by hand tries again.
-    let is_held = event.is_write_only && event.wait.is_some_and(Wait::can_be_lifted);
-    let needs_retry = event.is_suspended || (is_held && event.record_text.is_some());
-    let ends_by_itself = fault.class.policy().is_temporary() && !event.is_suspended;
+    let is_held =
+        event.provider.is_write_only() && event.retry.wait.is_some_and(Wait::can_be_lifted);
+    let needs_retry = event.provider.is_suspended() || (is_held && event.entry.text.is_some());
+    let ends_by_itself = fault.class.policy().is_temporary() && !event.provider.is_suspended();
     // A reply that Dynflare does not understand may need a bug report.
     let only_needs_time =
         fault.hint.is_none() && ends_by_itself && fault.class != FaultClass::Unexpected;
@@ -76,12 +77,12 @@ fn fault_hint(event: &RecordEvent, fault: &Fault) -> Option<Hint> {
     }
 
     let advice = Hint::from(fault.hint.as_deref().unwrap_or(fault.class.remedy()));
-    Some(match &event.rejected_credentials {
+    Some(match &event.refusal.rejected_credentials {
         // New credentials end the pause by themselves.
         Some(source) if needs_retry => credential_hint(advice, &event.account, source)
             .with_detail(format!("if you fixed the cause at the provider, {RETRY}")),
         Some(source) => credential_hint(advice, &event.account, source),
-        None if event.is_suspended => {
+        None if event.provider.is_suspended() => {
             advice.and_command(format!("then {RETRY}"), HintAction::TryAgain)
         }
         None if needs_retry => {
@@ -101,7 +102,7 @@ fn ipv6_hint(event: &RecordEvent, fault: &Fault) -> Hint {
         "otherwise, check the credentials, and that the provider has an AAAA record for this name \
          that you may update"
             .to_owned();
-    if event.is_suspended {
+    if event.provider.is_suspended() {
         advice = format!("{advice}; then {RETRY}");
     } else if let Some(hint) = &fault.hint {
         advice = format!("otherwise, {hint}");

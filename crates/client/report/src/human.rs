@@ -171,7 +171,7 @@ fn details(record: &RecordEvent, detail: DetailLevel, cleaner: &Cleaner) -> Vec<
 }
 
 fn agreement(record: &RecordEvent) -> String {
-    if let Some(source) = &record.named_source {
+    if let Some(source) = &record.entry.named_source {
         return format!(" (from {source})");
     }
     if record.detections.is_empty() {

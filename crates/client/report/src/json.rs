@@ -37,30 +37,32 @@ pub fn event(event: &LogEvent, at: u64, cleaner: &Cleaner) -> Value {
 /// Formats the outcome of a record.
 pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
     let notes = event.notes.iter().filter_map(|note| words::note(note, cleaner));
+    let obstacle = event.provider.repeat_obstacle().map(repeat_obstacle_text);
+
     let mut object = json!({
         "account": event.account,
         "name": event.key.name,
         "type": event.key.rtype,
         "zone": event.zone,
         "outcome": event.outcome.as_str(),
-        "notes": notes.chain(event.repeat_obstacle.map(repeat_obstacle_text)).collect::<Value>(),
+        "notes": notes.chain(obstacle).collect::<Value>(),
     });
-    if let Some(finding) = event.dns_finding() {
+    if let Some(finding) = event.dns.finding() {
         object["dns"] = json!(finding);
     }
     let about_dns =
-        dns_problem(event, cleaner).map(|problem| problem.stored(event.dns_error().is_some()));
+        dns_problem(event, cleaner).map(|problem| problem.stored(event.dns.error().is_some()));
     let warnings = about_dns.into_iter().chain(warnings(event, cleaner)).collect_vec();
     if !warnings.is_empty() {
         object["warnings"] = json!(warnings);
     }
-    if let Some(source) = &event.named_source {
+    if let Some(source) = &event.entry.named_source {
         object["source"] = json!(source);
     }
-    if let Some(request) = &event.service {
+    if let Some(request) = &event.entry.service {
         object["service"] = json!(cleaner.excerpt(&request.service));
     }
-    if let Some(entry) = &event.overridden_entry {
+    if let Some(entry) = &event.entry.overridden {
         object["overrides"] = json!(entry);
     }
     match &event.outcome {

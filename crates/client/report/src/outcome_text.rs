@@ -17,11 +17,11 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     if !record.outcome.is_changed() && !record.outcome.is_pending() {
         return Some(text);
     }
-    if let Some(entry) = &record.overridden_entry {
+    if let Some(entry) = &record.entry.overridden {
         return Some(format!("{text}; the command line overrides {}", cleaner.clean(entry)));
     }
 
-    let Some(request) = &record.service else { return Some(text) };
+    let Some(request) = &record.entry.service else { return Some(text) };
     let service = cleaner.excerpt(&request.service);
     Some(match request.need {
         ServiceNeed::Running | ServiceNeed::Stopped => format!("{text} for {service}"),
@@ -32,7 +32,7 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
 fn plain_outcome(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     Some(match &record.outcome {
         RecordOutcome::Unchanged(_) if has_difference(record) => "not up to date".to_owned(),
-        RecordOutcome::Unchanged(_) if record.has_dns_warning() => {
+        RecordOutcome::Unchanged(_) if record.dns.has_warning() => {
             "not confirmed by DNS".to_owned()
         }
         RecordOutcome::Unchanged(current) if current.is_empty() => "up to date".to_owned(),
@@ -47,7 +47,7 @@ fn plain_outcome(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
         }
         RecordOutcome::Grace(family, seconds) => format!(
             "{}; the record is deleted in {} unless one appears",
-            no_address(record.named_source.as_deref(), *family),
+            no_address(record.entry.named_source.as_deref(), *family),
             format_wait(*seconds)
         ),
         RecordOutcome::NotAgreed(_)

@@ -53,7 +53,7 @@ impl RecordProblem {
             RecordOutcome::Failed(_, ApplyProgress::Partial) => {
                 ("cannot finish the update of", FailureEffect::PartlyUpdated)
             }
-            RecordOutcome::Unconfirmed(_) if event.is_write_only => {
+            RecordOutcome::Unconfirmed(_) if event.provider.is_write_only() => {
                 ("could not confirm the update of", FailureEffect::SentAgain)
             }
             RecordOutcome::Unconfirmed(_) => {
@@ -66,12 +66,12 @@ impl RecordProblem {
             | RecordOutcome::LeftOver(..)
             | RecordOutcome::Grace(..) => return None,
         };
-        let state = if event.was_held { FailureEffect::NothingSent } else { state };
+        let state = if event.retry.was_held { FailureEffect::NothingSent } else { state };
 
         let mut explanation = explain_outcome(event, cleaner)?;
         if explanation.hint.is_none() && event.outcome.fault().is_some() {
             // Only the daemon tries again by itself.
-            let advice = if event.next_try.is_some() { "wait" } else { "try again later" };
+            let advice = if event.retry.next_try.is_some() { "wait" } else { "try again later" };
             explanation.hint = Some(advice.into());
         }
         Some(Self { action, explanation, state, next_attempt: next_attempt(event) })
@@ -97,11 +97,11 @@ impl RecordProblem {
 
 /// When a failed record is tried again, as a clause. A single run only knows the earliest time.
 fn next_attempt(event: &RecordEvent) -> Option<String> {
-    if let Some(seconds) = event.next_try {
+    if let Some(seconds) = event.retry.next_try {
         return Some(format!("next attempt in {}", format_wait(seconds)));
     }
 
-    Some(match event.wait {
+    Some(match event.retry.wait {
         Some(Wait::ForUser) => WAITS_FOR_USER.to_owned(),
         Some(Wait::Timed { seconds, .. }) => {
             format!("next attempt in {} at the earliest", format_wait(seconds))

@@ -145,7 +145,7 @@ impl OutcomeKind {
             RecordOutcome::Changed(..) => Self::Updated,
             RecordOutcome::Pending(..) => Self::Pending,
             RecordOutcome::Unchanged(_) if has_difference(record) => Self::Different,
-            RecordOutcome::Unchanged(_) if record.has_dns_warning() => Self::NotConfirmed,
+            RecordOutcome::Unchanged(_) if record.dns.has_warning() => Self::NotConfirmed,
             RecordOutcome::Unchanged(_) => Self::UpToDate,
             RecordOutcome::Absent(_) | RecordOutcome::LeftOver(_, _, GraceState::NotYet) => {
                 Self::Skipped
@@ -247,7 +247,7 @@ impl<'a> RoundWriter<'a> {
         }
 
         // These records have not failed, but visitors do not get them.
-        for (problem, names) in self.dns_problems(|record| record.dns_error().is_some()) {
+        for (problem, names) in self.dns_problems(|record| record.dns.error().is_some()) {
             let error = difference_error(&names, &problem.cause, problem.hint.as_deref());
             blocks.push(Block::Problem(error));
         }
@@ -257,8 +257,8 @@ impl<'a> RoundWriter<'a> {
     /// The warnings about what DNS shows. Runs from cron only print each of them once.
     fn dns_warnings(&self) -> Vec<Block> {
         let is_shown = |record: &RecordEvent| {
-            let is_new = record.dns.as_ref().is_some_and(DnsState::has_new_warning);
-            record.has_dns_warning() && (is_new || self.is_plan || self.detail >= DetailLevel::All)
+            let is_new = record.dns.state().is_some_and(DnsState::has_new_warning);
+            record.dns.has_warning() && (is_new || self.is_plan || self.detail >= DetailLevel::All)
         };
 
         let mut warnings = Vec::new();
@@ -351,7 +351,7 @@ impl<'a> RoundWriter<'a> {
         // Runs from cron stay silent.
         let obstacles = self.report.records.iter().filter(|_| self.detail >= DetailLevel::All);
         let obstacles = obstacles.filter_map(|record| {
-            Some((repeat_obstacle_text(record.repeat_obstacle?), record.identity()))
+            Some((repeat_obstacle_text(record.provider.repeat_obstacle()?), record.identity()))
         });
 
         let mut blocks = Vec::new();
@@ -363,9 +363,9 @@ impl<'a> RoundWriter<'a> {
 
     /// What DNS adds to "up to date". Runs from cron stay silent.
     fn dns_remark(&self, record: &RecordEvent) -> Option<String> {
-        let finding = record.dns_finding()?;
+        let finding = record.dns.finding()?;
         let remark = remark(finding, self.cleaner)?;
-        if record.has_dns_warning() || OutcomeKind::of(record) == OutcomeKind::Failed {
+        if record.dns.has_warning() || OutcomeKind::of(record) == OutcomeKind::Failed {
             return None;
         }
 
@@ -385,7 +385,7 @@ impl<'a> RoundWriter<'a> {
     fn shows_note(&self, record: &RecordEvent, note: &PlanNote) -> bool {
         let is_useful = match OutcomeKind::of(record) {
             OutcomeKind::Updated if matches!(note, PlanNote::Replaces(_)) => {
-                record.loses_other_family
+                record.provider.loses_other_family()
             }
             OutcomeKind::Pending | OutcomeKind::Updated => !matches!(note, PlanNote::Adopted(_)),
             OutcomeKind::Outdated => self.detail >= min_detail(&record.outcome),

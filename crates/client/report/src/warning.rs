@@ -21,10 +21,13 @@ use itertools::Itertools;
 
 /// The error or the warning about what DNS shows instead of the values of a record.
 pub fn dns_problem(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explanation> {
-    let state = event.dns.as_ref()?;
+    let state = event.dns.state()?;
     let name = event.key.name.as_str();
-    let record =
-        DifferingRecord { name, values: state.expected(), repeat_obstacle: event.repeat_obstacle };
+    let record = DifferingRecord {
+        name,
+        values: state.expected(),
+        repeat_obstacle: event.provider.repeat_obstacle(),
+    };
     explain_difference(state, record, cleaner)
 }
 
@@ -44,7 +47,9 @@ fn differences(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> {
     // The values of one record usually have the same options.
     let from_notes = event.notes.iter().filter_map(|note| difference(event, note, cleaner)).dedup();
     from_notes
-        .chain(event.non_addresses.iter().map(|value| non_address_warning(value, cleaner)))
+        .chain(
+            event.provider.non_addresses().iter().map(|value| non_address_warning(value, cleaner)),
+        )
         .collect()
 }
 
@@ -74,10 +79,10 @@ fn address_warnings(event: &RecordEvent, cleaner: &Cleaner) -> Vec<Explanation> 
 
 /// The warning about a new name below a proxied wildcard.
 fn revealed_address_warning(event: &RecordEvent) -> Option<Explanation> {
-    let wildcard = event.proxied_wildcard.as_ref()?;
+    let wildcard = event.provider.proxied_wildcard()?;
     let cause =
         format!("the name leaves Cloudflare's proxy for {wildcard}, so its address becomes public");
-    let step = match &event.service {
+    let step = match &event.entry.service {
         Some(_) => option_step_for_app("proxied"),
         None => "give the name the option `proxied=true`".to_owned(),
     };
@@ -99,9 +104,9 @@ pub fn outdated_warning(event: &RecordEvent, family: Family) -> Explanation {
     let cause = format!("the published {family} address is probably outdated: {reason}");
 
     let other = family.other();
-    let step = if event.service.is_some() || !event.is_address() {
+    let step = if event.entry.service.is_some() || !event.is_address() {
         "delete the record at the provider".to_owned()
-    } else if let Some(Ipv6Remedy::ChangeVariable(step)) = &event.ipv6_remedy {
+    } else if let Some(Ipv6Remedy::ChangeVariable(step)) = &event.entry.ipv6_remedy {
         format!("{step} to publish only {other}, and delete the record at the provider")
     } else {
         let name = shell::quote(event.key.name.as_str());
@@ -130,8 +135,8 @@ pub fn correction_warning(recent: &[PastChange], now: u64) -> Option<RecordWarni
 
 /// Whether DNS differs from what the user asked for, although nothing has failed.
 pub fn has_difference(event: &RecordEvent) -> bool {
-    event.dns_error().is_some()
-        || !event.non_addresses.is_empty()
+    event.dns.error().is_some()
+        || !event.provider.non_addresses().is_empty()
         || event.notes.iter().any(|note| is_difference(event, note))
 }
 
@@ -140,7 +145,7 @@ pub fn is_difference(event: &RecordEvent, note: &PlanNote) -> bool {
     match note {
         PlanNote::Drift { .. } => true,
         // Otherwise, the update was just sent again.
-        PlanNote::Overwritten { .. } => event.dns_error().is_some() || event.has_dns_warning(),
+        PlanNote::Overwritten { .. } => event.dns.error().is_some() || event.dns.has_warning(),
         // A record without any desired value is reported as outdated, or its service has ended.
         PlanNote::NotCreated(_) => !event.desired_values().is_empty(),
         _ => false,
@@ -185,7 +190,7 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
         options.iter().map(|(key, value)| format!("{key}={}", shell::quote(value))).join(" ");
     let keys = options.iter().map(|(key, _)| format!("`{key}`")).collect_vec();
     let to_apply = |step: &str| format!("to apply the configuration, {step}");
-    let apply: Hint = match (&event.service, &event.record_text) {
+    let apply: Hint = match (&event.entry.service, &event.entry.text) {
         (Some(_), _) => to_apply(&option_step_for_app("enforce")).into(),
         (None, Some(text)) => {
             let selector = format!("{}:{}", event.account, event.key.name);

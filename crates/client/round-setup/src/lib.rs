@@ -315,10 +315,10 @@ pub fn time_limit(settings: &Settings, usual: Duration) -> Duration {
 
 /// Adds to an outcome which service or argument has requested its record.
 pub fn note_requester(event: &mut RecordEvent, record: &RecordSettings) {
-    event.service.clone_from(&record.service);
-    event.ipv6_remedy.clone_from(&record.ipv6_remedy);
+    event.entry.service.clone_from(&record.service);
+    event.entry.ipv6_remedy.clone_from(&record.ipv6_remedy);
     if let RecordDefinition::Overriding(entry) = &record.definition {
-        event.overridden_entry = Some(entry.to_string());
+        event.entry.overridden = Some(entry.to_string());
     }
 }
 

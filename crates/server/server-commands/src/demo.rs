@@ -21,6 +21,7 @@ use dynflare_engine::round::{
 };
 use dynflare_engine::state::StateHandle;
 use dynflare_messages::problem::Problem;
+use dynflare_net::encoding::to_base64;
 use dynflare_net::http_server::listen::HttpServer;
 use dynflare_net::secret::Secret;
 use dynflare_net::{Network, NetworkSettings};
@@ -96,7 +97,7 @@ impl DemoEnvironment {
         let record = RrSetKey { name, rtype: RecordType::A };
         let mut bytes = [0; 32];
         getrandom::fill(&mut bytes).map_err(io::Error::other)?;
-        let secret = Secret::new(domain::utils::base64::encode_string(&bytes));
+        let secret = Secret::new(to_base64(bytes));
         let key = TsigKey { name: "demo".to_owned(), algorithm: TsigAlgorithm::Sha256, secret };
         let values = vec![OLD_ADDRESS.to_string()];
         let before = RrSet { key: record.clone(), ttl: Some(TTL), values };

@@ -230,15 +230,15 @@ fn note_other_accounts(edit: &mut PreparedEdit, before: &Settings) {
 fn unknown_ipv6_events(events: &[RecordEvent]) -> Vec<&RecordEvent> {
     let unknown = events.iter().filter(|event| event.outcome.is_not_agreed());
     let unknown_ipv4 = unknown.clone().filter(|event| event.key.rtype == RecordType::A);
-    let entries_without_ipv4: BTreeSet<_> = unknown_ipv4.map(|event| &event.record_text).collect();
+    let entries_without_ipv4: BTreeSet<_> = unknown_ipv4.map(|event| &event.entry.text).collect();
 
-    unknown.filter(|event| !entries_without_ipv4.contains(&event.record_text)).collect()
+    unknown.filter(|event| !entries_without_ipv4.contains(&event.entry.text)).collect()
 }
 
 /// The head that limits the entry of an event to IPv4. It has the zone that was found for the A
 /// record.
 fn ipv4_head(event: &RecordEvent, events: &[RecordEvent]) -> EntryHead {
-    let ipv4_event = events.iter().find(|other| other.record_text == event.record_text);
+    let ipv4_event = events.iter().find(|other| other.entry.text == event.entry.text);
     EntryHead::Complete {
         account: event.account.clone(),
         zone: ipv4_event.and_then(|ipv4| ipv4.zone.clone()),

@@ -1,5 +1,9 @@
-//! The effects of a task on a whole name that the user may not expect. Each is a question, or a
-//! warning for scripts.
+//! A change to one record can affect a whole name in ways that the user does not expect. For
+//! example, a new A record takes a name away from a wildcard, or an old AAAA record still sends
+//! visitors elsewhere.
+//!
+//! This module finds these effects. Each becomes a question at a terminal, and a warning in a
+//! script.
 
 use crate::EditError;
 use crate::dropped_families::{has_address_to_repeat, may_be_deleted};

@@ -1,5 +1,9 @@
-//! The families that a task leaves out at a write-only provider: collects the facts for
-//! [`forgetting_time`], and tells the user what happens to their records.
+//! A user may change a name at a write-only provider from `A+AAAA` to `A`. Dynflare cannot delete
+//! the AAAA record directly there: depending on the provider, it stays, disappears with the next
+//! update, or gets a placeholder.
+//!
+//! This module collects the facts for [`forgetting_time`], and tells the user what will happen to
+//! the record.
 
 use crate::EditError;
 use crate::draft::ConfigDraft;

@@ -1,6 +1,11 @@
-//! Decides when a task forgets the address of a family that it leaves out at a write-only provider.
-//! Requests for the other family can repeat the address until then. `remove` and `login` never
-//! forget one.
+//! A user may stop updating the AAAA record of a name at a write-only provider, as with `dynflare
+//! set NAME type=A`. Dynflare still knows the old IPv6 address, and repeats it in its requests,
+//! because some providers delete a family that is left out. Forgetting the address too early
+//! deletes a record that the user wants to keep, and forgetting it too late keeps one that should
+//! go.
+//!
+//! This module decides when a task forgets the address. `remove` and `login` never forget one. A
+//! provider *resets* if it gives a family that is left out a placeholder, such as 127.0.0.1.
 //!
 //! The first row that applies counts:
 //!

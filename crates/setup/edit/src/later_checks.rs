@@ -1,4 +1,6 @@
-//! Finds out whether later checks would undo a change, because they have other settings.
+//! A user can pass an option to a single command, as in `dynflare add NAME --quorum 1`. The option
+//! is not saved, so the daemon's next check runs without it, and may undo what the command has just
+//! written. This module finds out whether that will happen, so that the user gets a warning.
 //!
 //! The answer follows from the plan. A second round with their settings would be more exact, but
 //! it would ask the services that `--source` or `--privacy` are meant to avoid.

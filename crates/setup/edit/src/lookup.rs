@@ -10,6 +10,7 @@ use dynflare_core::record::{
 };
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, DnsQuestion, ZoneResponse};
 use dynflare_provider::push::OmittedFamily;
+use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::registry::{self, ProviderInfo};
 use dynflare_provider::zone_guess::guess_zone;
 use dynflare_provider::{Adapter, CredentialPermissions, ProviderZone, RecordFilter, name_servers};
@@ -59,7 +60,8 @@ impl RecordPlace {
     }
 
     pub(super) fn may_be_proxied(&self) -> bool {
-        matches!(self.adapter, Some(Adapter::Records(_)))
+        let Some(Adapter::Records(adapter)) = &self.adapter else { return false };
+        adapter.info().supports(AttributeKind::Proxied)
     }
 }
 

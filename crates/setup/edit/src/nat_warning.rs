@@ -1,4 +1,7 @@
-//! Warns if a new name cannot lead visitors to this machine.
+//! Behind carrier-grade NAT or a second router, the public address does not belong to the user's
+//! router. A new name would get a correct record, and visitors could still not connect.
+//!
+//! This module asks the router for its address while a name is added, and warns about that.
 
 use dynflare_command::detection::{ask_router_briefly, detect_nat};
 use dynflare_config::Settings;
@@ -27,7 +30,7 @@ impl NatCheck {
     pub(super) async fn warning(mut self, events: &[RecordEvent]) -> Option<String> {
         let event = events
             .iter()
-            .find(|event| event.key.rtype == RecordType::A && event.named_source.is_none())?;
+            .find(|event| event.key.rtype == RecordType::A && event.entry.named_source.is_none())?;
         let report = event.detections.first()?;
 
         // Only a service on the Internet sees the address behind all routers.

@@ -1,7 +1,9 @@
-//! Keeps an old address from returning with a name that the user has removed, and now adds again.
+//! A user removes a name, deletes its records at a write-only provider, and later adds the name
+//! again. Dynflare still has its old IPv6 address. If the machine has no IPv6 now, the first
+//! request would repeat that address, and visitors would get a dead one.
 //!
-//! At a write-only provider, a request repeats the saved address of a family that has no current
-//! one. A check only sees that such a record is gone while DNS has the name's other record.
+//! A check only notices a deleted record while DNS has the name's other record. So this module
+//! keeps the old address from returning with the name.
 
 use crate::lookup::omitted_family;
 use crate::name_answer::{ADDRESS_TYPES, values_of};

@@ -323,7 +323,7 @@ impl<'t> Transaction<'t> {
         let is_unclear = match event.outcome {
             RecordOutcome::Changed(..) => false,
             RecordOutcome::Pending(..) | RecordOutcome::Unconfirmed(_) => true,
-            _ => event.had_unclear_write,
+            _ => event.write.was_unclear,
         };
         let outcome = match event.outcome {
             RecordOutcome::Changed(..) => &event.outcome,

@@ -56,7 +56,7 @@ fn find_places(
     for (event, mut place) in
         events.iter().zip(lookup::places(&settings.records, settings, adapters))
     {
-        if event.existing.is_none() && !event.is_write_only {
+        if event.existing.is_none() && !event.provider.is_write_only() {
             continue;
         }
 

@@ -1,5 +1,8 @@
-//! Finds the names of a Cloudflare zone that have this machine's address, but would not follow it.
-//! Users often list their domain, and expect the names below it to follow.
+//! Users often list only `example.org`, and expect `www.example.org` to follow. If that name has an
+//! A record of its own, it keeps the old address.
+//!
+//! This module finds the names of a zone that have this machine's address, but that Dynflare does
+//! not update.
 
 use crate::lookup::{self, PARALLEL_REQUESTS, RecordPlace};
 use dynflare_config::{Origin, RecordSettings, Settings};
@@ -93,7 +96,7 @@ impl UnlistedNames {
 
 /// The IPv4 address that a new name would get.
 fn public_address(events: &[RecordEvent]) -> Option<IpAddr> {
-    let from_pool = events.iter().filter(|event| event.named_source.is_none());
+    let from_pool = events.iter().filter(|event| event.entry.named_source.is_none());
     let reports = from_pool.flat_map(|event| &event.detections);
     let usual = reports.filter(|report| report.uplink.is_none() && !report.is_held());
     usual.filter_map(|report| report.address()).find(IpAddr::is_ipv4)
@@ -111,7 +114,10 @@ fn one_place_per_zone(
 
     let mut places = BTreeMap::new();
     for place in lookup::places(&settings.records, settings, adapters) {
-        if let (Some(Adapter::Records(_)), Some(zone)) = (&place.adapter, zones.get(&place.key)) {
+        if let Some(Adapter::Records(adapter)) = &place.adapter
+            && adapter.info().capabilities.zone_listing
+            && let Some(zone) = zones.get(&place.key)
+        {
             places.entry(zone).or_insert(RecordPlace { zone: Some(zone.clone()), ..place });
         }
     }
@@ -119,10 +125,10 @@ fn one_place_per_zone(
 }
 
 async fn list_zone(place: RecordPlace) -> Option<Vec<Record>> {
-    let adapter @ Adapter::Records(cloudflare) = place.adapter.as_ref()? else { return None };
+    let adapter @ Adapter::Records(records) = place.adapter.as_ref()? else { return None };
     let known = (place.zone.as_ref(), place.zone_id.as_deref());
     let zone = lookup::zone(adapter, known, &place.key.key.name).await.ok()??;
-    cloudflare.list_records(&zone, RecordFilter::All).await.ok()
+    records.list_records(&zone, RecordFilter::All).await.ok()
 }
 
 /// The names that the user has decided about. Those in the state belong to another job, or have

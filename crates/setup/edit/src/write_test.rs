@@ -1,5 +1,7 @@
-//! Finds out whether new credentials can write. Updating records that are already correct only
-//! reads them.
+//! A new token may be allowed to read but not to write. If the records are already correct, an
+//! update only reads them, so the user would learn of the mistake at the next change of address.
+//!
+//! This module finds out at once whether new credentials can write.
 
 use crate::EditError;
 use crate::entries::list_names;
@@ -88,7 +90,8 @@ fn untested_names<'e>(
             }
             // The provider has answered an update with `nochg`.
             RecordOutcome::Unchanged(_)
-                if event.is_write_only && event.knowledge_origin == KnowledgeOrigin::Provider =>
+                if event.provider.is_write_only()
+                    && event.knowledge_origin == KnowledgeOrigin::Provider =>
             {
                 updated.insert(name);
             }

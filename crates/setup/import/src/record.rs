@@ -376,7 +376,7 @@ impl ImportDraft {
             "ttl" => Err(format!(
                 "Dynflare cannot set the TTL at {name}; the provider's default applies"
             )),
-            "refresh_after" if provider.adapter == AdapterKind::Records => Ok(None),
+            "refresh_after" if provider.capabilities.permanent_records => Ok(None),
             _ => Ok(Some(scalar.text.clone())),
         }
     }

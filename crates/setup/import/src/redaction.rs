@@ -6,9 +6,10 @@
 //! displaying a secret does.
 
 use crate::place::ImportPlace;
-use crate::text::{split_pair, text_before};
+use crate::text::text_before;
 use crate::tree::closing_quote;
 use crate::value::DraftEntry;
+use dynflare_net::url_parts::UrlParts;
 use itertools::Itertools as _;
 
 /// Replaces secrets by placeholders, and collects them.
@@ -136,14 +137,16 @@ impl Redactor {
     /// A URL without its secrets. `None` if it contains a user name or password before the host,
     /// which Dynflare does not support.
     pub(crate) fn redact_url(&mut self, text: &str) -> Option<String> {
-        let (scheme, rest) = text.split_once("://").unwrap_or(("", text));
-        let (address, query) = split_pair(rest, '?');
-        let mut pieces = address.split('/');
-        let host = pieces.next().filter(|host| !host.contains('@'))?;
+        let parts = UrlParts::split(text);
+        if parts.login.is_some() {
+            return None;
+        }
 
-        let mut url =
-            if scheme.is_empty() { host.to_owned() } else { format!("{scheme}://{host}") };
-        for piece in pieces {
+        let mut url = match parts.scheme {
+            None | Some("") => parts.server.to_owned(),
+            Some(scheme) => format!("{scheme}://{}", parts.server),
+        };
+        for piece in parts.path().split('/').skip(1) {
             url.push('/');
             if is_random(piece) {
                 url.push_str(&self.placeholder("token", piece.to_owned()));
@@ -151,7 +154,7 @@ impl Redactor {
                 url.push_str(piece);
             }
         }
-        if rest.contains('?') {
+        if let Some(query) = parts.query() {
             url.extend(["?", &self.redact_parameters(query)]);
         }
         Some(url)

@@ -14,7 +14,7 @@ use crate::shell::base_name;
 use crate::tool::Tool;
 use crate::tree::NamedScalar;
 use crate::url::{host, server_and_path, split_login};
-use base64::prelude::{BASE64_STANDARD, Engine as _};
+use dynflare_net::encoding::to_base64;
 use std::net::IpAddr;
 
 /// Stands for a source, or for the path of a URL, that the user must fill in. It is invalid as
@@ -307,7 +307,7 @@ impl ImportDraft {
         let Some((url, login)) = split_login(url) else {
             return source_of(self.url_without_secret(url, scalar));
         };
-        let header = DraftValue::Literal(format!("Basic {}", BASE64_STANDARD.encode(login)));
+        let header = DraftValue::Literal(format!("Basic {}", to_base64(login)));
         let source = source_of(self.url_without_secret(&url, scalar));
         AddressSource::WithLogin(Box::new(source), header)
     }

@@ -1,6 +1,7 @@
 //! Reads parts of URLs.
 
 use crate::text::split_pair;
+use dynflare_net::url_parts::UrlParts;
 use percent_encoding::percent_decode_str;
 
 /// Removes percent-encoding. Invalid sequences are kept.
@@ -10,17 +11,15 @@ pub(crate) fn decoded(text: &str) -> String {
 
 /// Splits a URL into its host with the port, and its path with the query. The scheme is optional.
 pub(crate) fn server_and_path(url: &str) -> (&str, &str) {
-    let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
-    let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
-    (authority.rsplit('@').next().unwrap_or_default(), path)
+    let UrlParts { server, rest, .. } = UrlParts::split_with_fragment(url);
+    (server, rest)
 }
 
 /// Splits a URL into the URL without its login, and that login: the decoded `USER:PASSWORD`. `None`
 /// if it has no login.
 pub(crate) fn split_login(url: &str) -> Option<(String, Vec<u8>)> {
-    let (scheme, rest) = url.split_once("://")?;
-    let (server, path) = server_and_path(url);
-    let login = rest.strip_suffix(path)?.strip_suffix(server)?.strip_suffix('@')?;
+    let UrlParts { scheme, login, server, rest: path } = UrlParts::split_with_fragment(url);
+    let (scheme, login) = scheme.zip(login)?;
 
     let (user, password) = split_pair(login, ':');
     let decoded_login = percent_decode_str(&format!("{user}:{password}")).collect();
@@ -29,7 +28,7 @@ pub(crate) fn split_login(url: &str) -> Option<(String, Vec<u8>)> {
 
 /// Whether a URL has the scheme `http`.
 pub(crate) fn is_plain_http(url: &str) -> bool {
-    url.split_once("://").is_some_and(|(scheme, _)| scheme.eq_ignore_ascii_case("http"))
+    UrlParts::split(url).scheme.is_some_and(|scheme| scheme.eq_ignore_ascii_case("http"))
 }
 
 /// The host of a URL, in lower case, without user and port.

@@ -1,4 +1,8 @@
-//! Runs the user's tasks, and checks the two promises about them.
+//! During a simulated day, the user runs commands such as `add`, `set` and `login`. A command for
+//! one record must not change how any other record is treated, and repeating a command at once must
+//! change nothing.
+//!
+//! This module runs these commands, and checks both promises.
 
 use super::{FamilyDay, MAIN};
 use crate::days::accounts::{Account, Name};
@@ -67,7 +71,7 @@ impl FamilyDay<'_> {
         }
     }
 
-    /// The seventh promise.
+    /// Checks that a task changes nothing if it is repeated at once.
     pub(super) fn repeat(&mut self, line: &str, account: Account) {
         let referee = &mut self.processes.observer;
         if referee.is_update_due(account) {
@@ -87,7 +91,7 @@ impl FamilyDay<'_> {
         }
     }
 
-    /// Returns whether the task has succeeded. Checks the sixth promise for all records except its
+    /// Returns whether the task has succeeded. Checks that it leaves all records alone except its
     /// `subject`; the referee sees whether their addresses stay.
     fn run_task(&mut self, line: &str, subject: Option<(Name, Family)>) -> bool {
         let before = self.treatments();

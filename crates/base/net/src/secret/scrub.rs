@@ -1,8 +1,8 @@
 //! Masks credentials in responses of a server, because an error page may repeat the request.
 
 use crate::encoding;
+use crate::encoding::to_base64;
 use crate::secret::Secret;
-use domain::utils::base64;
 use dynflare_core::fault::Fault;
 
 /// Shorter credentials may occur inside any word, and masking them there would make a text
@@ -34,7 +34,7 @@ impl SecretMasker {
             // Forms encode a space as `+`, and some servers write `%2F` as `%2f`.
             let lowercase = lower_escapes(&percent);
             let plus_encoded = percent.replace("%20", "+");
-            let base64 = base64::encode_string(secret);
+            let base64 = to_base64(secret);
             let unpadded = base64.trim_end_matches('=').to_owned();
             forms.extend([secret.to_owned(), percent, lowercase, plus_encoded, base64, unpadded]);
         }

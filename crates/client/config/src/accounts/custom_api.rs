@@ -9,6 +9,7 @@ use crate::table::ConfigTable;
 use crate::value::{ConfigValue, LocatedValue, TableEntry};
 use dynflare_net::http::Method;
 use dynflare_net::http::header::HeaderName;
+use dynflare_net::url_parts::UrlParts;
 use dynflare_net::{BaseUrl, suggest};
 use dynflare_provider::AccountSettings;
 use dynflare_provider::custom_api::INFO;
@@ -218,8 +219,7 @@ fn parse_url(
     secrets: &[TableEntry],
 ) -> Result<(BaseUrl, CustomApiTemplate), Diagnostic> {
     let text = value.trimmed_text()?;
-    let start = text.find("://").map_or(0, |index| index + 3);
-    let end = text[start..].find(['/', '?', '#']).map_or(text.len(), |index| start + index);
+    let end = text.len() - UrlParts::split_with_fragment(text).rest.len();
 
     if text[..end].contains('{') {
         let message = "placeholders are only allowed after the host name";

@@ -21,7 +21,8 @@ use crate::value::{ConfigValue, LocatedValue, TableEntry};
 use crate::{mask, pasted};
 use dynflare_core::encoding::UNREADABLE;
 use dynflare_net::secret::Secret;
-use dynflare_provider::registry::{self, AdapterKind, FieldVisibility, ProviderInfo};
+use dynflare_net::url_parts::UrlParts;
+use dynflare_provider::registry::{self, FieldVisibility, ProviderInfo};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
@@ -299,7 +300,7 @@ impl DocumentReader<'_> {
 
         let mut table = table.clone();
         let is_useless = |entry: &mut TableEntry| {
-            info.adapter == AdapterKind::Records && entry.key == "refresh_after"
+            info.capabilities.permanent_records && entry.key == "refresh_after"
         };
         for entry in table.entries.extract_if(.., is_useless) {
             let message = format!("`refresh_after`: records do not expire at {}", info.name);
@@ -408,6 +409,6 @@ fn top_level_keys() -> Vec<&'static str> {
 
 /// Whether the text is a URL with a password, such as that of a proxy.
 fn has_login(text: &str) -> bool {
-    let server = text.split_once("://").and_then(|(_, rest)| rest.split(['/', '?']).next());
-    server.and_then(|server| server.rsplit_once('@')).is_some_and(|(login, _)| login.contains(':'))
+    let url = UrlParts::split(text);
+    url.scheme.is_some() && url.login.is_some_and(|login| login.contains(':'))
 }

@@ -164,8 +164,8 @@ impl ConfigReader<'_> {
     }
 
     /// The options of an entry without those that only a configured record can have, or that this
-    /// provider lacks. Each of these gets a note. An unknown option stays, so that it gets its usual
-    /// error.
+    /// provider lacks. Each of these gets a note. An unknown option stays, so that it gets its
+    /// usual error.
     fn usable_options(
         &mut self,
         options: &str,

@@ -1,4 +1,5 @@
-//! nginx, Nginx Proxy Manager and SWAG: the names of their sites, read from the configuration files.
+//! nginx, Nginx Proxy Manager and SWAG: the names of their sites, read from the configuration
+//! files.
 //!
 //! nginx has no API, so the folder is polled. A file is only read again after it has changed. Any
 //! file that cannot be read is a failure, because its sites would otherwise lose their records.

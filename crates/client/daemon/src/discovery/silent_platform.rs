@@ -38,8 +38,8 @@ fn folder_hint(folder: &Path) -> &'static str {
              dynflare`, and add `ProtectHome=read-only` below `[Service]`"
         }
         InstallationKind::Service | InstallationKind::User => {
-            "correct the file, or check `nginx` in `[discovery]`, and that Dynflare's user may read \
-             the path"
+            "correct the file, or check `nginx` in `[discovery]`, and that Dynflare's user may \
+             read the path"
         }
     }
 }

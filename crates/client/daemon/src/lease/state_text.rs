@@ -1,9 +1,9 @@
 //! The shared state as text for the lease: in the format of the state file, and compressed if it is
 //! long.
 
-use domain::utils::base64;
 use dynflare_core::saved_state::SavedState;
 use dynflare_engine::state_file::{self, StateFileParseError};
+use dynflare_net::encoding::{from_base64, to_base64};
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::decompress_to_vec_with_limit;
 
@@ -22,7 +22,7 @@ pub(super) fn encode(state: &SavedState) -> String {
     if text.len() <= MAX_PLAIN_SIZE {
         return text;
     }
-    base64::encode_string(&compress_to_vec(text.as_bytes(), COMPRESSION_LEVEL))
+    to_base64(compress_to_vec(text.as_bytes(), COMPRESSION_LEVEL))
 }
 
 /// Reads the text.
@@ -32,7 +32,7 @@ pub(super) fn decode(text: &str) -> Result<SavedState, StateFileParseError> {
     }
     let invalid = |reason: &str| StateFileParseError::Value(reason.to_owned());
     let compressed: Vec<u8> =
-        base64::decode(text).map_err(|_| invalid("it is neither JSON nor base64"))?;
+        from_base64(text).ok_or_else(|| invalid("it is neither JSON nor base64"))?;
     let text = decompress_to_vec_with_limit(&compressed, MAX_SIZE)
         .map_err(|_| invalid("it cannot be decompressed"))?;
     state_file::from_text(&String::from_utf8(text).map_err(|_| invalid("it is not UTF-8"))?)

@@ -21,19 +21,19 @@ impl RecordTracker {
         cleaner: &Cleaner,
     ) -> Option<HistoryEvent> {
         let key = event.account_rrset_key();
-        let Some(mut dns) = event.dns.clone() else {
+        let Some(mut dns) = event.dns.state().cloned() else {
             self.dns = state.dns_state(&key);
             return None;
         };
 
-        if event.has_looked_at_dns && dns.finding() == Some(&DnsFinding::Agrees) {
+        if event.dns.has_answers() && dns.finding() == Some(&DnsFinding::Agrees) {
             self.status.read = Some(now);
         }
         if is_confirmation_outdated(event) {
-            let is_unwanted = dns.finding() == Some(&DnsObstacle::NotAsked.into());
+            let is_confirm_off = dns.finding() == Some(&DnsObstacle::NotAsked.into());
             self.status
                 .confirmation
-                .take_if(|confirmation| is_unwanted || confirmation.has_failed());
+                .take_if(|confirmation| is_confirm_off || confirmation.has_failed());
         }
 
         // The news wait during a failure. If that was notified, the notification of its end
@@ -52,8 +52,8 @@ impl RecordTracker {
 
 /// Whether the name servers have caught up since the last change, or cannot show the record.
 fn is_confirmation_outdated(event: &RecordEvent) -> bool {
-    match event.dns_finding() {
-        Some(DnsFinding::Agrees) => event.has_looked_at_dns,
+    match event.dns.finding() {
+        Some(DnsFinding::Agrees) => event.dns.has_answers(),
         Some(DnsFinding::Unknown { reason }) => {
             matches!(reason, DnsObstacle::NotAsked | DnsObstacle::NotPublic)
         }
@@ -77,7 +77,8 @@ fn take_news(
         Some(DnsNews::Recovered { since }) => {
             Some(HistoryEventDetails::Recovered { since, skipped: false })
         }
-        // For other records, a repeat is part of their error or warning.
+        // The record was overwritten and sent again. If it has an error or a warning about DNS,
+        // that message already says so.
         None if dns.is_working() && dns.warning().is_none() => {
             let correction =
                 event.notes.iter().find(|note| matches!(note, PlanNote::Overwritten { .. }))?;

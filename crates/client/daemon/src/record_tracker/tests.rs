@@ -8,6 +8,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::record::{RecordType, RrSet, RrSetKey};
 use dynflare_report::event::ApplyProgress;
+use dynflare_report::event::DnsKnowledge;
 use dynflare_report::status::{Confirmation, ConfirmationState, RecordCondition};
 
 pub(crate) fn unchanged() -> RecordEvent {
@@ -47,7 +48,12 @@ fn after_looks_at(now: u64, state: &SavedState, looks: &[DnsAnswers]) -> RecordE
 
     let dns =
         facts.judge(&state.dns_state(&event.account_rrset_key()), DnsObservation::Unchanged(looks));
-    RecordEvent { dns: Some(dns), has_looked_at_dns: looks.iter().any(Result::is_ok), ..event }
+    let dns = if looks.iter().any(Result::is_ok) {
+        DnsKnowledge::Answered { state: dns, ttl: None }
+    } else {
+        DnsKnowledge::Inferred(dns)
+    };
+    RecordEvent { dns, ..event }
 }
 
 /// Three looks, in which each server returns one of these addresses.

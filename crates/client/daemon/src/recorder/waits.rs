@@ -20,12 +20,12 @@ impl Recorder {
             return;
         };
 
-        let outcome = match event.wait {
-            Some(wait) if event.was_held => WaitOutcome::Held(wait),
+        let outcome = match event.retry.wait {
+            Some(wait) if event.retry.was_held => WaitOutcome::Held(wait),
             Some(wait) => WaitOutcome::Failed(Some(wait)),
             None => {
-                event.wait = self.failures.note_failure(event, kind, now);
-                WaitOutcome::Failed(event.wait)
+                event.retry.wait = self.failures.note_failure(event, kind, now);
+                WaitOutcome::Failed(event.retry.wait)
             }
         };
         self.scheduler.note_wait(index, outcome);

@@ -10,6 +10,7 @@ use dynflare_core::record_policy::GraceState;
 use dynflare_engine::event::ExistingValues;
 use dynflare_provider::RequestBudgets;
 use dynflare_report::event::{ApplyProgress, RecordOutcome};
+use dynflare_report::event::{ProviderFacts, ReadableFacts};
 use dynflare_report::status::RecordCondition;
 use std::path::Path;
 use strum::VariantArray as _;
@@ -62,7 +63,10 @@ fn results_for(condition: RecordCondition, state: &SavedState) -> Vec<RecordEven
         }
         RecordCondition::WrongInDns => after_looks(state, &answers(&["198.51.100.4"])),
         RecordCondition::Different => RecordEvent {
-            non_addresses: vec!["Parked".to_owned()],
+            provider: ProviderFacts::Readable(ReadableFacts {
+                non_addresses: vec!["Parked".to_owned()],
+                ..ReadableFacts::default()
+            }),
             existing: Some(ExistingValues::default()),
             ..unchanged()
         },

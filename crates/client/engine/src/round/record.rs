@@ -1,6 +1,7 @@
 //! The handle with which the steps of a round pass a record.
 
 use crate::event::{ApplyProgress, RecordEvent, RecordOutcome};
+use crate::event::{EntryFacts, ProviderFacts, ReadableFacts, RefusalFacts, WriteOnlyFacts};
 use crate::round::context::RoundContext;
 use crate::round::input::Round;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
@@ -87,13 +88,19 @@ impl<'a> RoundRecord<'a> {
     pub(super) fn event(self, outcome: RecordOutcome) -> RecordEvent {
         let is_denied = outcome.fault().is_some_and(|fault| fault.class == FaultClass::Denied);
         let credentials = self.round().credential_sources.get(&self.account);
+        let rejected_credentials = credentials.filter(|_| is_denied).cloned();
+        let named_source = self.named_source().map(|source| source.id.clone());
+        let provider = if self.is_write_only() {
+            ProviderFacts::WriteOnly(WriteOnlyFacts::default())
+        } else {
+            ProviderFacts::Readable(ReadableFacts::default())
+        };
 
         RecordEvent {
-            rejected_credentials: credentials.filter(|_| is_denied).cloned(),
             zone: self.zone.clone(),
-            record_text: self.text.clone(),
-            is_write_only: self.is_write_only(),
-            named_source: self.named_source().map(|source| source.id.clone()),
+            entry: EntryFacts { text: self.text.clone(), named_source, ..EntryFacts::default() },
+            refusal: RefusalFacts { rejected_credentials, ..RefusalFacts::default() },
+            provider,
             ..RecordEvent::new(self.account.clone(), self.key().clone(), outcome)
         }
     }
@@ -105,8 +112,9 @@ impl<'a> RoundRecord<'a> {
 
     /// The event of a write that the guard of the configuration has not permitted.
     pub(super) fn unpermitted_event(self, fault: &Fault) -> RecordEvent {
-        let is_superseded = self.round().state.guard.is_outdated();
-        RecordEvent { is_superseded, ..self.failed_event(fault.clone()) }
+        let mut event = self.failed_event(fault.clone());
+        event.write.is_superseded = self.round().state.guard.is_outdated();
+        event
     }
 
     /// The event of an update that was interrupted. It is unknown what was already written.

@@ -33,12 +33,14 @@ impl RecordResults {
             self.open.remove(&index);
             let record = RoundRecord { context: &self.context, index };
             finish_outcome(record, event, &self.detections);
-            if event.dns.is_none() {
-                event.dns = judge_without_look(record, event);
+            if event.dns.state().is_none()
+                && let Some(state) = judge_without_look(record, event)
+            {
+                event.dns.set_state(state);
             }
 
             // The next process only respects the waits at write-only providers.
-            let wait = event.wait.filter(|_| event.is_write_only);
+            let wait = event.retry.wait.filter(|_| event.provider.is_write_only());
             self.context.note(|state| state.note_reported_wait(&event.account_rrset_key(), wait));
         }
         Some(events)

@@ -298,8 +298,8 @@ pub(super) fn malformed(
     unknown_reply(effect, description).with_status(format!("HTTP {}", response.status)).into()
 }
 
-/// The fault for a reply that Dynflare does not understand. After a write, its class alone would not
-/// show that.
+/// The fault for a reply that Dynflare does not understand. After a write, its class alone would
+/// not show that.
 fn unknown_reply(effect: RequestEffect, description: impl Into<String>) -> Fault {
     Fault::new(effect.unclear_class(), description).with_hint(FaultClass::Unexpected.remedy())
 }

@@ -1,8 +1,8 @@
 //! Conversions that several APIs need.
 
 use crate::ProviderAccount;
-pub(super) use domain::utils::base64::encode_string as base64;
 use dynflare_core::name::DomainName;
+pub(super) use dynflare_net::encoding::to_base64 as base64;
 pub(super) use dynflare_net::encoding::{hex, percent as percent_encode};
 
 /// A name as a segment of a path. `@` and `*` stay as they are (RFC 3986 §3.3), because some APIs

@@ -3,9 +3,9 @@
 use crate::info::AccountField;
 use domain::base::name::Name;
 use domain::tsig;
-use domain::utils::base64;
 use dynflare_core::name::DomainName;
 use dynflare_net::Endpoint;
+use dynflare_net::encoding::from_base64;
 use dynflare_net::encoding::is_decimal;
 use dynflare_net::secret::Secret;
 use dynflare_record_data::TsigAlgorithm;
@@ -115,7 +115,7 @@ impl TsigKey {
     /// The decoded secret.
     pub fn octets(&self) -> Result<Vec<u8>, Rfc2136SettingsError> {
         let octets: Vec<u8> =
-            base64::decode(self.secret.expose()).map_err(|_| Rfc2136SettingsError::Secret)?;
+            from_base64(self.secret.expose()).ok_or(Rfc2136SettingsError::Secret)?;
         if octets.is_empty() { Err(Rfc2136SettingsError::Secret) } else { Ok(octets) }
     }
 

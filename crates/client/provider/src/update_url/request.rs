@@ -9,11 +9,11 @@ use crate::update_url::request_variant::{
     PerFamily, QueryParameter, QueryParameterValue, RequestVariant, WildcardHandling,
 };
 use crate::update_url::template::{UpdateUrlTemplate, UpdateUrlValues};
-use domain::utils::base64;
 use dynflare_core::address::Family;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_net::encoding::percent;
+use dynflare_net::encoding::to_base64;
 use dynflare_net::http::header::{
     AUTHORIZATION, CONTENT_TYPE, HeaderName, HeaderValue, USER_AGENT,
 };
@@ -141,7 +141,7 @@ impl UpdateUrlRequestBuilder<'_> {
         if let Some(basic) = &self.variant.basic
             && let Some(text) = basic.fill(values, ValueEncoding::Plain)
         {
-            let value = format!("Basic {}", base64::encode_string(&text));
+            let value = format!("Basic {}", to_base64(&text));
             headers.push((AUTHORIZATION, credential_header(&value)?));
         }
         for (name, template) in &self.variant.headers {

@@ -3,6 +3,7 @@
 use dynflare_config::{Origin, RecordSettings, Settings};
 use dynflare_core::desired::{OwnerMark, Ownership};
 use dynflare_core::record::RecordType;
+use dynflare_messages::container;
 use dynflare_messages::shell::{CommandReader, quote};
 
 const DELETE: &str = "delete it at the provider";
@@ -95,7 +96,9 @@ pub fn remove_step(selector: &str, option: &str, settings: &Settings) -> String 
 /// reader of a saved hint may have others, and could then remove a name that is still in use.
 fn command_step(arguments: &str, settings: &Settings) -> String {
     let arguments = CommandReader::current().with_files(arguments);
-    let has_records_variable = matches!(settings.records_origin, Origin::Variable(_));
+    // All commands in a running container get its variables.
+    let has_records_variable =
+        matches!(settings.records_origin, Origin::Variable(_)) && !container::has_daemon();
     format!("run `dynflare {arguments}`{}", settings.same_options_clause(has_records_variable))
 }
 

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::event::{ApplyProgress, KnowledgeOrigin, Steps};
+use crate::event::{ProviderFacts, SideEffect};
 use dynflare_core::address::Family;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -135,7 +136,7 @@ fn an_update_shows_changes_then_errors_then_notes_and_ends_with_a_summary() {
     let existing = ObservedValue { content: "198.51.100.9".to_owned(), id: None };
     kept.notes =
         vec![PlanNote::Left(existing, UnmanagedReason::OtherOwner), PlanNote::Replaces(Family::V6)];
-    kept.loses_other_family = true;
+    kept.provider = ProviderFacts::with_side_effect(Some(SideEffect::LossOfOtherFamily));
     let records = [
         event("a", failed("the token was rejected")),
         kept,

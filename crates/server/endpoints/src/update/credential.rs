@@ -2,6 +2,7 @@
 //! clients that only support that.
 
 use crate::update::request::Dyndns2Request;
+use dynflare_net::encoding::from_base64;
 use dynflare_net::secret::Secret;
 use hyper::HeaderMap;
 use hyper::header::AUTHORIZATION;
@@ -60,7 +61,7 @@ fn parse_header(line: &str) -> Option<ClientCredential> {
     if !scheme.eq_ignore_ascii_case("basic") {
         return None;
     }
-    let octets: Vec<u8> = domain::utils::base64::decode(rest).ok()?;
+    let octets = from_base64(rest)?;
     let text = String::from_utf8(octets).ok()?;
     let (user, secret) = text.split_once(':')?;
     Some(ClientCredential::Password { user: user.to_owned(), secret: Secret::new(secret) })

@@ -99,7 +99,7 @@ pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
         RecordOutcome::Guarded(refusal) => safety_outcome(refusal, event),
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
             let mut reason = retry_reason(fault, event.existing.is_some());
-            if let Some(Wait::Timed { seconds, .. }) = event.wait {
+            if let Some(Wait::Timed { seconds, .. }) = event.retry.wait {
                 // A round sends nothing to a write-only provider before that.
                 reason.min_wait = Some(Duration::from_secs(seconds));
             }
@@ -178,7 +178,8 @@ mod tests {
             key,
             RecordOutcome::Failed(refusal, ApplyProgress::Nothing),
         );
-        event.wait = Some(Wait::Timed { until: 1_120, seconds: 120, reason: WaitReason::Failure });
+        event.retry.wait =
+            Some(Wait::Timed { until: 1_120, seconds: 120, reason: WaitReason::Failure });
 
         let WriteOutcome::Retry(reason) = to_write_outcome(&event) else { panic!("no retry") };
         assert_eq!(reason.min_wait, Some(Duration::from_secs(120)));

@@ -150,7 +150,7 @@ impl ZoneRound<'_> {
         let OpenUpdate { request, mut unsettled } = update;
         // The built-in name server has finished a write when it reports the result.
         if self.context.local_zone.is_none()
-            && (event.had_unclear_write || event.outcome.is_unconfirmed())
+            && (event.write.was_unclear || event.outcome.is_unconfirmed())
         {
             unsettled = Some(UnsettledWrites::add(unsettled, request.address, self.now));
         }

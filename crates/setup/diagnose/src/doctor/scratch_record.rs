@@ -159,7 +159,7 @@ impl<'a> ScratchRecord<'a> {
             RecordOutcome::Refused(_) | RecordOutcome::Failed(_, ApplyProgress::Nothing)
         );
         self.may_exist |= address.is_some() && !has_no_effect;
-        self.had_unclear_write |= address.is_some() && event.had_unclear_write;
+        self.had_unclear_write |= address.is_some() && event.write.was_unclear;
 
         match &event.outcome {
             RecordOutcome::Unchanged(_) => return Ok(event),

@@ -152,6 +152,7 @@ mod tests {
     use dynflare_core::name::DomainName;
     use dynflare_core::record::RrSet;
     use dynflare_core::record::{RecordType, RrSetKey};
+    use dynflare_report::event::DnsKnowledge;
     use dynflare_report::event::RecordOutcome;
 
     const NOW: u64 = 1_795_000_000;
@@ -260,7 +261,8 @@ mod tests {
             facts.judge(earlier, DnsObservation::Unchanged(&vec![Ok(vec![answer]); 3]))
         };
         let proven = look(&DnsState::default(), "203.0.113.7");
-        let event = RecordEvent { dns: Some(look(&proven, "198.51.100.4")), ..event() };
+        let event =
+            RecordEvent { dns: DnsKnowledge::Inferred(look(&proven, "198.51.100.4")), ..event() };
         assert_eq!(judge(std::slice::from_ref(&event), &[], NOW, &Cleaner::default()), []);
 
         let found =

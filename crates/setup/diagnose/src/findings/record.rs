@@ -39,7 +39,7 @@ fn failure_findings(events: &[RecordEvent], cleaner: &Cleaner) -> Vec<Finding> {
     let mut waiting = Vec::new();
     for event in events {
         let Some(fault) = event.outcome.fault() else { continue };
-        if let Some(problem) = RecordProblem::of(event, cleaner).filter(|_| event.was_held) {
+        if let Some(problem) = RecordProblem::of(event, cleaner).filter(|_| event.retry.was_held) {
             waiting.push(((&event.account, problem.explanation), &event.key));
         } else {
             let mut explanation = explain_fault(event, fault, cleaner).cleaned(cleaner);
@@ -90,12 +90,12 @@ fn dns_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
     if let Some(problem) = dns_problem(event, cleaner) {
         let subject = if is_overwritten(event) { OtherClients } else { Record };
         let level =
-            if event.dns_error().is_some() { ProblemLevel::Error } else { ProblemLevel::Warning };
+            if event.dns.error().is_some() { ProblemLevel::Error } else { ProblemLevel::Warning };
         let message = format!("{record}: {}", problem.cause);
         return Some(Finding::new(level, subject, message).optional_hint(problem.hint));
     }
 
-    let publishing = event.dns_finding().filter(|finding| finding.other_values().is_some())?;
+    let publishing = event.dns.finding().filter(|finding| finding.other_values().is_some())?;
     let message = format!("{record}: not confirmed by DNS: {}", remark(publishing, cleaner)?);
     Some(
         Finding::note(Record, message)
@@ -109,7 +109,7 @@ fn ttl_findings(events: &[RecordEvent]) -> impl Iterator<Item = Finding> {
     for event in events.iter().filter(|event| event.is_address()) {
         let listed_ttl = event.existing.as_ref().and_then(|existing| existing.ttl);
         if event.is_proxied() != Some(true)
-            && let Some(ttl) = listed_ttl.max(event.dns_ttl)
+            && let Some(ttl) = listed_ttl.max(event.dns.ttl())
             && ttl > MAX_USUAL_TTL
         {
             // Otherwise, the name servers use a TTL that the provider does not show for the record.
@@ -143,10 +143,10 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
         // `warning_findings` reports the difference.
         RecordOutcome::Unchanged(_) if has_difference(event) => return None,
         // `dns_finding` reports the other values.
-        _ if event.dns_finding().is_some_and(|dns| dns.other_values().is_some()) => return None,
+        _ if event.dns.finding().is_some_and(|dns| dns.other_values().is_some()) => return None,
         RecordOutcome::Unchanged(_) => {
             let text = outcome_text(event, cleaner)?;
-            match event.dns_finding().and_then(|dns| remark(dns, cleaner)) {
+            match event.dns.finding().and_then(|dns| remark(dns, cleaner)) {
                 Some(remark) => finding(ProblemLevel::Ok, format!("{text} {remark}")),
                 None => finding(ProblemLevel::Ok, text),
             }
@@ -170,7 +170,8 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
         RecordOutcome::Grace(..) => finding(ProblemLevel::Note, outcome_text(event, cleaner)?)
             .hint("no action needed if you want this; otherwise, set `on_no_address = \"keep\"`"),
         RecordOutcome::NotAgreed(family) => {
-            // `quorum` only has a note if the record could do without this family or uplink.
+            // If the connection of this family or uplink is down, the finding about the vote may
+            // only be a note. The record's own finding therefore gives the cause.
             if let Some(dead_line) = find_dead_line(event, *family) {
                 let error = finding(ProblemLevel::Error, "cannot be updated".to_owned());
                 return Some(error.explained_by(dead_line.cleaned(cleaner)));
@@ -204,7 +205,8 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
 /// Whether the name servers return other values than the last update contained.
 pub(super) fn is_overwritten(event: &RecordEvent) -> bool {
     event
-        .dns_error()
+        .dns
+        .error()
         .is_some_and(|difference| difference.is_sent_again && !difference.values.is_empty())
 }
 

@@ -3,6 +3,7 @@
 use dynflare_core::name::DomainName;
 use dynflare_net::idn;
 use dynflare_net::port_probe::PortProtocol;
+use dynflare_net::url_parts::UrlParts;
 use std::net::IpAddr;
 
 /// A name with a port.
@@ -27,13 +28,13 @@ impl ServiceTarget {
 
     /// Parses a service. The error is a clause, and never contains the password of a URL.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let Some((scheme, rest)) = text.split_once("://") else {
+        let UrlParts { scheme: Some(scheme), server: address, .. } =
+            UrlParts::split_with_fragment(text)
+        else {
             let (address, protocol) = text.split_once('/').unwrap_or((text, "tcp"));
             return Self::from_parts(address, "", protocol);
         };
 
-        let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
-        let address = authority.rsplit('@').next().unwrap_or_default();
         match scheme.to_lowercase().as_str() {
             "http" => Self::from_parts(address, "80", "tcp"),
             "https" => Self::from_parts(address, "443", "tcp"),

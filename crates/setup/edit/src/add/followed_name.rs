@@ -1,5 +1,8 @@
-//! Recognizes a new name that is an alias (CNAME) of a configured one. It needs no record, so the
-//! user is not asked for the credentials of its provider.
+//! A user may add `www.example.org`, although it is an alias (CNAME) of a name that Dynflare
+//! already updates. The alias needs no record of its own.
+//!
+//! This module recognizes that, so that the user is not asked for the credentials of another
+//! provider.
 
 use crate::add::NewEntry;
 use crate::draft::ConfigDraft;

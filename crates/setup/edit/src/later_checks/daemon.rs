@@ -1,4 +1,7 @@
-//! Compares a change with the options and the addresses of a running daemon.
+//! A running daemon can have other options than the command that changes a name, such as its own
+//! `--owner`. It would then undo the change at its next check.
+//!
+//! This module compares a change with the options and the addresses that the daemon reports.
 
 use crate::later_checks::facts::local_addresses;
 use crate::later_checks::planned_record::{

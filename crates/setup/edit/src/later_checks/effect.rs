@@ -1,4 +1,8 @@
-//! Decides what it means for one record that later checks lack an option.
+//! A command such as `dynflare add NAME --quorum 1` uses an option that later checks will lack.
+//! That only matters if the option decides something for the record, and if the result would be
+//! another one without it.
+//!
+//! This module decides that for one record and one option:
 //!
 //! | option | the task uses it if | later checks get another result if |
 //! |---|---|---|

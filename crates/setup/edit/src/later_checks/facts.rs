@@ -1,4 +1,5 @@
-//! Reads from a plan how its records depend on the options of the command.
+//! Collects the facts that [`super::effect`] needs to decide whether an unsaved option matters for
+//! a record. For example, `--quorum` only matters if the record's address comes from a vote.
 
 use crate::later_checks::effect::{LaterVote, MarkUsage, OptionFacts};
 use crate::later_checks::planned_record::{PlannedRecord, planned_records, writes_comment};

@@ -1,4 +1,5 @@
-//! The records of a plan, with what the task does to them.
+//! Pairs each record of a plan with what the task does to it. The warning about unsaved options
+//! only concerns the records that the task writes or decides about.
 
 use crate::plan::DnsEffect;
 use crate::prepared::PreparedEdit;

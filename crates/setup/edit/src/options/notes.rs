@@ -103,13 +103,14 @@ fn explain(
 
     Some(match &event.outcome {
         RecordOutcome::LeftOver(family, ..)
-            if event.named_source.is_some() && event.is_write_only =>
+            if event.entry.named_source.is_some() && event.provider.is_write_only() =>
         {
             format!(
-                "the source has no {family} address, so the old one stays; delete it at the provider"
+                "the source has no {family} address, so the old one stays; delete it at the \
+                 provider"
             )
         }
-        RecordOutcome::LeftOver(family, ..) if event.named_source.is_some() => {
+        RecordOutcome::LeftOver(family, ..) if event.entry.named_source.is_some() => {
             let remedy = if is_for_browser {
                 "change the IP versions of this name".to_owned()
             } else {

@@ -38,9 +38,11 @@ impl PreparedEdit {
         };
         let mut shown = events.iter().filter(|event| !is_needless(event)).cloned().collect_vec();
 
-        // After an update, these notes follow the result of the task.
+        // After an update, the task prints the notes about further values below its result. These
+        // lines then leave them out, together with the plan's own notes about the same values.
         let mut notes = self.address_notes(events, settings);
-        if mode == RoundMode::Apply && !std::mem::take(&mut notes).is_empty() {
+        if mode == RoundMode::Apply && !notes.is_empty() {
+            notes.clear();
             for event in shown.iter_mut().filter(|event| event.is_address()) {
                 event
                     .notes
@@ -54,7 +56,8 @@ impl PreparedEdit {
             return Ok(lines.into_iter().map(without_error).collect());
         }
 
-        // One further account cannot replace several.
+        // After `NameNotAllowed`, the caller offers to add an account for the names. That only
+        // helps if they were all meant for the same account.
         let has_one_account = self.named.keys().map(|key| &key.account).all_equal();
         let problems = task_errors(&lines);
         if events.iter().any(|event| self.rejects_new_credentials(event)) {
@@ -62,7 +65,7 @@ impl PreparedEdit {
         } else if has_one_account && events.iter().any(|event| self.rejects_new_name(event)) {
             let advice = "check the spelling, and whether the name exists at the provider";
             let error = EditError::NameNotAllowed(problems);
-            let needs_existing_name = events.iter().any(|event| event.is_write_only);
+            let needs_existing_name = events.iter().any(|event| event.provider.is_write_only());
             Err(if needs_existing_name { error.with_line(advice) } else { error })
         } else {
             Err(EditError::Failed(problems, exit))

@@ -1,4 +1,7 @@
-//! Saves which records the user gives up knowingly, so that reports have no note about them.
+//! Reports warn about a record that Dynflare has written and no longer updates. A user who removes
+//! a name with `--keep-records` wants exactly that, and should not get the warning.
+//!
+//! This module saves which records the user has given up knowingly.
 
 use crate::transaction::Transaction;
 use crate::{EditError, dropped_families};

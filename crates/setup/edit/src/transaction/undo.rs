@@ -151,7 +151,7 @@ impl Transaction<'_> {
 
         for event in &self.events {
             if matches!(event.outcome, RecordOutcome::Failed(_, ApplyProgress::Nothing))
-                && !event.had_unclear_write
+                && !event.write.was_unclear
             {
                 keys.remove(&event.account_rrset_key());
             }

@@ -11,6 +11,7 @@ use crate::text::split_pair;
 use crate::tree::NamedScalar;
 use crate::{mapping, source, url};
 use dynflare_config::record::option_pairs;
+use dynflare_net::url_parts::UrlParts;
 use std::net::{IpAddr, Ipv6Addr};
 
 /// The parameters that contain names, in order of priority.
@@ -46,19 +47,18 @@ impl UpdateUrl {
         let start =
             ["https://", "http://"].into_iter().filter_map(|scheme| word.find(scheme)).min()?;
         let text = &word[start..];
-        let (scheme, rest) = text.split_once("://")?;
-        let (rest, query) = split_pair(rest, '?');
-        let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-        let login = authority.rsplit_once('@').map(|(login, _)| split_pair(login, ':'));
+        let parts = UrlParts::split(text);
+        let scheme = parts.scheme?;
+        let login = parts.login.map(|login| split_pair(login, ':'));
 
         let mut found = Self {
             host: url::host(text),
             server: format!("{scheme}://{}", url::server_and_path(text).0),
-            path: path.to_owned(),
+            path: parts.path().to_owned(),
             parameters: Vec::new(),
             login: login.map(|(user, password)| (decoded(user), decoded(password))),
         };
-        found.add_parameters(query);
+        found.add_parameters(parts.query().unwrap_or_default());
         Some(found)
     }
 

@@ -3,6 +3,7 @@
 
 use crate::text::{has_word, split_pair};
 use crate::url::decoded;
+use dynflare_net::url_parts::UrlParts;
 
 /// Parameters that only affect the appearance of messages, or the timing of their delivery.
 const HARMLESS: &str = "album avatar avatar_url avatarurl batch blocks botname clienthost color \
@@ -45,12 +46,11 @@ pub(super) struct NotificationUrl {
 
 impl NotificationUrl {
     pub(super) fn parse(text: &str) -> Option<Self> {
-        let (scheme, rest) = text.trim().split_once("://")?;
-        let (rest, query) = split_pair(rest, '?');
-        let (authority, raw_path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+        let parts = UrlParts::split(text.trim());
+        let (scheme, host) = (parts.scheme?, parts.server);
+        let (raw_path, query) = (parts.path(), parts.query().unwrap_or_default());
 
-        let (login, host) = authority.rsplit_once('@').unwrap_or(("", authority));
-        let (user, password) = split_pair(login, ':');
+        let (user, password) = split_pair(parts.login.unwrap_or_default(), ':');
         let [user, password] =
             [user, password].map(|text| (!text.is_empty()).then(|| decoded(text)));
 

@@ -19,9 +19,11 @@ const DISTRACTIONS: [&str; 10] = [
 ];
 
 /// A host of Nginx Proxy Manager, which includes files that only its container has.
-const PROXY_HOST: &str = "# cloud.example.org\nmap $scheme $hsts_header {\n  https \"max-age=1;\";\n}\n\
+const PROXY_HOST: &str = "# cloud.example.org\n\
+    map $scheme $hsts_header {\n  https \"max-age=1;\";\n}\n\
     server {\n  set $server \"192.168.1.5\";\n  listen 80;\n  server_name cloud.example.org;\n  \
-    include conf.d/include/block-exploits.conf;\n  location / { include conf.d/include/proxy.conf; }\n}\n";
+    include conf.d/include/block-exploits.conf;\n  \
+    location / { include conf.d/include/proxy.conf; }\n}\n";
 
 fn read(files: &[(&str, &str)]) -> (tempfile::TempDir, FolderReader) {
     let directory = tempfile::tempdir().expect("a temporary folder");

@@ -1,6 +1,7 @@
 //! The last steps for a group of records: looks up those that are unchanged, and lets the rule
 //! judge all of them.
 
+use crate::event::DnsKnowledge;
 use crate::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
 use crate::round::dns::look::{MAX_RECORDS, TIME_LIMIT, run_lookups};
 use crate::round::dns::regular_check::{
@@ -145,7 +146,9 @@ pub(crate) fn judge_looks<'a>(events: &mut RecordEvents<'a>, unchanged: &Unchang
 
     for (&record, event) in ipv4_first {
         let Some(seen @ UnchangedRecord { looks, .. }) = unchanged.get(&record) else {
-            event.dns = unrepaired_difference(record, event).or(event.dns.take());
+            if let Some(state) = unrepaired_difference(record, event) {
+                event.dns.set_state(state);
+            }
             continue;
         };
 
@@ -157,10 +160,13 @@ pub(crate) fn judge_looks<'a>(events: &mut RecordEvents<'a>, unchanged: &Unchang
         if event.key.rtype == RecordType::A {
             ipv4_states.insert(record.name(), state.clone());
         }
-        event.dns = Some(state);
-        event.has_looked_at_dns = looks.iter().any(Result::is_ok);
-        event.dns_ttl = looks.iter().flatten().flatten().filter_map(|answer| answer.ttl).max();
-        if event.is_write_only && event.is_address() {
+        event.dns = if looks.iter().any(Result::is_ok) {
+            let ttl = looks.iter().flatten().flatten().filter_map(|answer| answer.ttl).max();
+            DnsKnowledge::Answered { state, ttl }
+        } else {
+            DnsKnowledge::Inferred(state)
+        };
+        if event.provider.is_write_only() && event.is_address() {
             event.other_addresses = other_addresses::in_dns(&seen.values, looks);
         }
     }

@@ -121,7 +121,10 @@ impl RoundRecord<'_> {
     pub(crate) fn dns_facts(self, values: &[String], is_proxied: Option<bool>) -> DnsFacts<'_> {
         let is_proxied = is_proxied.unwrap_or_else(|| self.was_proxied());
         let (provider, has_routing_lines) = match self.adapter() {
-            Adapter::Records(_) => (DnsProvider::Cloudflare, false),
+            Adapter::Records(adapter) if adapter.info().capabilities.cloudflare_dns => {
+                (DnsProvider::Cloudflare, false)
+            }
+            Adapter::Records(_) => (DnsProvider::Readable, false),
             Adapter::RrSets(adapter) => {
                 (DnsProvider::Readable, adapter.has_routing_lines(self.key()))
             }

@@ -3,6 +3,7 @@
 //! These failures are not saved, because a run by hand after a repair must ask at once. A held
 //! record still gets its address in each round, since a new one ends the wait.
 
+use crate::event::RetryFacts;
 use crate::event::{ApplyProgress, KnowledgeOrigin, RecordEvent, RecordOutcome};
 use dynflare_core::fault::Fault;
 use dynflare_core::record::AccountRrSetKey;
@@ -106,8 +107,7 @@ impl UnsavedFailures {
         };
 
         Some(RecordEvent {
-            wait: Some(wait),
-            was_held: true,
+            retry: RetryFacts { wait: Some(wait), was_held: true, next_try: None },
             knowledge_origin: KnowledgeOrigin::EarlierRound,
             ..event(outcome)
         })

@@ -5,6 +5,7 @@
 //! reported, because visitors may get what it stands for. So does a parking value next to an
 //! address, like any second address.
 
+use crate::event::ProviderFacts;
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
@@ -48,9 +49,10 @@ pub(super) fn add_non_addresses(
         }
         _ => &[],
     };
+    let ProviderFacts::Readable(facts) = &mut event.provider else { return };
     for value in values(listing, desired) {
         if value.parse::<IpAddr>().is_err() && !removed.iter().any(|other| other == value) {
-            event.non_addresses.push(value.to_owned());
+            facts.non_addresses.push(value.to_owned());
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Cloudflare's proxy belongs to the name: if one of its address records is proxied, DNS hides all
 //! of them (<https://developers.cloudflare.com/dns/proxy-status/#mix-proxied-and-unproxied>).
 
+use crate::event::ProviderFacts;
 use crate::event::{OutcomeSeverity, RecordEvent, RecordOutcome};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::record::RecordEvents;
@@ -29,15 +30,17 @@ pub(super) fn note_proxied_names(listing: &ExistingRecords, events: &mut RecordE
     }
 
     for event in &mut addresses {
-        // A record that could not be created again must not lose its proxy to a direct one of the
-        // other family.
+        // Someone has deleted a proxied A record, and creating it again has failed. The name's
+        // direct AAAA record must not make Dynflare forget the proxy, so this event gets no value.
         let has_succeeded = matches!(
             event.outcome.severity(),
             OutcomeSeverity::UpToDate | OutcomeSeverity::Updated
         );
         let exists = event.is_proxied().is_some();
-        if has_succeeded || exists {
-            event.is_name_proxied =
+        if (has_succeeded || exists)
+            && let ProviderFacts::Readable(facts) = &mut event.provider
+        {
+            facts.is_name_proxied =
                 names.get(&event.key.name).and_then(|records| records.values().copied().max());
         }
     }

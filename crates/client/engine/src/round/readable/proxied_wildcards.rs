@@ -4,16 +4,18 @@
 //! This is only a warning. The wildcards are read after the writes and only for new names, and a
 //! failure is ignored.
 
+use crate::event::ProviderFacts;
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::service_checks::covering_records;
-use crate::round::readable::zone::{ReadableAdapter, ReadableZone};
+use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RecordEvents;
 use dynflare_core::decision::covering_keys;
 use dynflare_core::dns_finding::has_only_local_addresses;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{Record, RrSetKey};
+use dynflare_provider::registry::AttributeKind;
 use itertools::Itertools;
 use std::collections::BTreeSet;
 
@@ -23,7 +25,9 @@ pub(super) async fn note_proxied_wildcards(
     listing: &ExistingRecords,
     events: &mut RecordEvents<'_>,
 ) {
-    let ReadableAdapter::Records(_) = zone.adapter else { return };
+    if !zone.has_attribute(AttributeKind::Proxied) {
+        return;
+    }
     // A task compares whole names itself, before it changes anything.
     if zone.context.round.state.is_for_task {
         return;
@@ -62,7 +66,9 @@ pub(super) async fn note_proxied_wildcards(
     let above = zone.read(all_keys).await;
     for event in new_records {
         let covering = covering_records(&above, &keys_above(&event.key.name)).unwrap_or_default();
-        event.proxied_wildcard = proxied_wildcard(&covering).cloned();
+        if let ProviderFacts::Readable(facts) = &mut event.provider {
+            facts.proxied_wildcard = proxied_wildcard(&covering).cloned();
+        }
     }
 }
 

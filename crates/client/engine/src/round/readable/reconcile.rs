@@ -4,6 +4,7 @@
 //! records are listed again, and a second attempt applies what is missing. A later round does the
 //! rest.
 
+use crate::event::WriteFacts;
 use crate::event::{OtherAddresses, RecordEvent};
 use crate::round::desired::target::RecordTarget;
 use crate::round::desired::waiting_records::{ReadyRecords, WaitingRecords};
@@ -22,6 +23,7 @@ use dynflare_core::address::Family;
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::record::RrSetKey;
 use dynflare_provider::ProviderZone;
+use dynflare_provider::registry::AttributeKind;
 use std::collections::BTreeSet;
 use tokio::sync::SemaphorePermit;
 
@@ -98,7 +100,7 @@ impl<'a> ListedZone<'a> {
         let listed = self.listing.addresses(record.name());
         Some(OtherAddresses {
             values: other_addresses::in_listing(record, event, &listed)?,
-            can_be_marked: matches!(self.zone.adapter, ReadableAdapter::Records(_)),
+            can_be_marked: self.zone.has_attribute(AttributeKind::Comment),
         })
     }
 
@@ -109,7 +111,8 @@ impl<'a> ListedZone<'a> {
 
         let mut events = first.events;
         for (record, event) in self.resolve_unclear_writes(first.unclear).await {
-            events.insert(record, RecordEvent { had_unclear_write: true, ..event });
+            let write = WriteFacts { was_unclear: true, ..event.write };
+            events.insert(record, RecordEvent { write, ..event });
         }
         events
     }
@@ -157,7 +160,7 @@ fn keys_to_read(zone: &ReadableZone, records: &[RoundRecord]) -> Vec<RrSetKey> {
         // Whether a name is proxied or belongs to others depends on its records of both types.
         // Cloudflare returns them in one response.
         let may_be_proxied =
-            matches!(zone.adapter, ReadableAdapter::Records(_)) && record.key().rtype.is_address();
+            zone.has_attribute(AttributeKind::Proxied) && record.key().rtype.is_address();
         if may_be_proxied || record.template.takeover() == TakeoverPolicy::Forbidden {
             for family in Family::BOTH {
                 keys.insert(RrSetKey { name: record.name().clone(), rtype: family.into() });

@@ -4,6 +4,7 @@ use crate::round::context::RoundContext;
 use crate::round::isolation::{isolate, read_all};
 use crate::round::readable::existing_records::ExistingRecords;
 use dynflare_core::record::{Record, RrSetKey};
+use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::{ProviderZone, RecordAdapter, RecordFilter, RrSetAdapter, SharedResponses};
 use itertools::Itertools;
 
@@ -30,6 +31,12 @@ impl<'a> ReadableZone<'a> {
     /// The adapter, if it manages whole RRsets.
     pub(super) fn rrset_adapter(&self) -> Option<&'a dyn RrSetAdapter> {
         if let ReadableAdapter::RrSets(adapter) = self.adapter { Some(adapter) } else { None }
+    }
+
+    /// Whether single records of the provider have this attribute.
+    pub(super) fn has_attribute(&self, attribute: AttributeKind) -> bool {
+        let ReadableAdapter::Records(adapter) = self.adapter else { return false };
+        adapter.info().supports(attribute)
     }
 
     /// Reads the records with these names and types.

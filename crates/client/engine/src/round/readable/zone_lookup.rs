@@ -94,7 +94,7 @@ pub(crate) async fn explain_wrong_zone(configured: &DomainName, events: &mut Rec
     for (&record, event) in events {
         if let RecordOutcome::Failed(fault, _) = &mut event.outcome
             && fault.class == FaultClass::NoSuchZone
-            && !event.was_held
+            && !event.retry.was_held
         {
             failed.push((record, fault));
         }

@@ -15,7 +15,7 @@ pub(crate) fn note_refused_ipv6(events: &mut RecordEvents) {
 
     for (&record, event) in events {
         let has_ipv4_failed = ipv4_failures.get(&event.key.name).copied();
-        event.is_ipv6_refused =
+        event.refusal.may_be_for_ipv6 =
             is_new_refused_ipv6(record, event) && may_be_cause(record, event, has_ipv4_failed);
     }
 }
@@ -41,7 +41,7 @@ fn is_new_refused_ipv6(record: RoundRecord, event: &RecordEvent) -> bool {
 /// `has_ipv4_failed` is `None` if the A record is not in this round.
 fn may_be_cause(record: RoundRecord, event: &RecordEvent, has_ipv4_failed: Option<bool>) -> bool {
     let is_invalid = event.outcome.fault().is_some_and(|fault| fault.class == FaultClass::Invalid);
-    if is_invalid && has_ipv4_failed.is_some() && event.is_write_only {
+    if is_invalid && has_ipv4_failed.is_some() && event.provider.is_write_only() {
         return true;
     }
 

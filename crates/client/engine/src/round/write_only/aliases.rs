@@ -1,5 +1,9 @@
-//! Recognizes the refusals of names that are aliases (CNAME). The update counts as accepted if the
-//! provider's reply names the target. An alias of another record gets a hint.
+//! A user may list `www.example.org`, although it is an alias (CNAME) of `home.example.org`. The
+//! provider cannot give an alias an address, so it refuses the update or answers for the other
+//! name.
+//!
+//! This module recognizes such replies. The update counts as accepted if the reply names the
+//! alias's target. If the name is an alias of another record, the error gets a hint.
 
 use crate::confirm::DnsQuestion;
 use crate::round::write_only::pass::{PendingPush, PushResult, PushTarget};

@@ -1,5 +1,7 @@
-//! Sends an update to a write-only provider again if DNS differs, or if the user forces it. The
-//! record may have expired, or another client may have replaced it.
+//! A record at a write-only provider can expire, or another client can replace it. Dynflare's saved
+//! state then still says that the address was accepted, so no update would be sent.
+//!
+//! This module sends the update again if DNS shows another value, or if the user forces it.
 
 use crate::event::{ExistingValues, KnowledgeOrigin, RecordEvent, RepeatObstacle};
 use crate::round::desired::target::RecordTarget;
@@ -40,7 +42,7 @@ pub(super) fn find<'a>(
             if wait == 0 {
                 input.forced.insert(record);
             } else {
-                event.repeat_obstacle = Some(RepeatObstacle::RecentlyForced(wait));
+                event.provider.note_repeat_obstacle(RepeatObstacle::RecentlyForced(wait));
             }
         }
         if let Some(answer) = answer

@@ -1,6 +1,7 @@
 //! Explains why a write-only provider has not got the update of a record, or has refused it.
 //! Nothing here decides about requests.
 
+use crate::event::{ProviderFacts, SideEffect};
 use crate::event::{RecordEvent, RecordOutcome, RepeatObstacle};
 use crate::round::write_only::pass::{PushTarget, from_saved_state};
 use crate::round::write_only::pauses::{Pause, PauseReach, SavedFailure, find_pause};
@@ -23,9 +24,10 @@ pub(super) fn held_event(target: &PushTarget, wait: Option<Wait>) -> RecordEvent
 
     let forced_wait = record.dns_state().forced_repeat_wait(account.now());
     if account.round().is_forced && forced_wait > 0 && wait.is_some_and(Wait::can_be_lifted) {
-        event.repeat_obstacle = Some(RepeatObstacle::RecentlyForced(forced_wait));
+        event.provider.note_repeat_obstacle(RepeatObstacle::RecentlyForced(forced_wait));
     }
-    from_saved_state(RecordEvent { was_held: true, ..event })
+    event.retry.was_held = true;
+    from_saved_state(event)
 }
 
 /// Repeats the reply with which the provider has asked to wait.
@@ -93,9 +95,10 @@ pub(super) fn refused_event(target: &PushTarget, mut fault: Fault) -> RecordEven
     }
 
     let mut event = record.failed_event(fault);
-    event.is_suspended = refusal.is_some();
+    event.provider =
+        ProviderFacts::with_side_effect(refusal.is_some().then_some(SideEffect::Suspension));
     if works_for_others {
-        event.rejected_credentials = None;
+        event.refusal.rejected_credentials = None;
     }
     event
 }

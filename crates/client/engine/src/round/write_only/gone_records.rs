@@ -1,6 +1,9 @@
-//! Forgets the saved address of a family that has no current one, once no name server returns it.
-//! The user has deleted or changed the record then. Without this, a request for the other family
-//! would bring the address back, and the warning about it would never end.
+//! Some providers delete a name's AAAA record if a request only has an IPv4 address. So while the
+//! machine has no IPv6, Dynflare repeats the saved IPv6 address in each request. If the user then
+//! deletes that record by hand, the next request would bring it back, and the warning about it
+//! would never end.
+//!
+//! This module forgets the saved address of such a family once no name server returns it.
 //!
 //! A wrong decision loses the record, so [`guards`] must allow it. DNS only ever makes Dynflare
 //! forget an address. It never supplies one, because an answer can be forged.

@@ -1,5 +1,8 @@
-//! Removes the updates from a pass that are not sent now. This file gathers the facts about each
-//! update, and [`turn`] decides.
+//! Write-only providers block clients that send too often, or that repeat a refused update. So an
+//! update that is needed may still have to wait.
+//!
+//! This module takes such updates out of a pass. It gathers the facts about each update, and
+//! [`turn`] decides.
 
 mod turn;
 

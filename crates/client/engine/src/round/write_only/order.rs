@@ -1,8 +1,9 @@
-//! Sends updates in an order in which a failure costs little: failed records last, and otherwise
-//! first the records that have worked, and first IPv4.
+//! An outage or a refusal of the credentials ends all requests of a round. If one bad record went
+//! first, it would keep the good ones from being updated.
 //!
-//! An outage or a refusal of the credentials ends the requests of a round, so it must come as late
-//! as possible. Failed records take turns, because one of them may always fail.
+//! This module therefore sends the updates in a safe order: first the records that have worked,
+//! IPv4 before IPv6, and failed records last. Failed records take turns, because one of them may
+//! always fail.
 
 use crate::round::shared::write_permit::send_write;
 use crate::round::write_only::account::WriteOnlyAccount;

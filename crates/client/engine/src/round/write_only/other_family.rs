@@ -1,6 +1,8 @@
-//! Decides what a request says about the other address family of its name. The engine plans
-//! records, but a request is for a name, and a *whole-name* provider deletes a family that is left
-//! out.
+//! Dynflare plans each record separately, but a request to a write-only provider is for a whole
+//! name. If the IPv4 address changes while IPv6 is missing, a request with only IPv4 makes some
+//! providers delete the AAAA record. They are called *whole-name* providers here.
+//!
+//! This module decides what a request says about the other address family of its name.
 //!
 //! The first row that applies counts:
 //!

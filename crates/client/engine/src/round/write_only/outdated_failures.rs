@@ -1,4 +1,8 @@
-//! Forgets the saved failures that no longer apply, and converts those of earlier versions.
+//! After a failed update, a record waits before its next request. The user may correct the password
+//! or the name in the meantime, and then the wait would only delay a request that works.
+//!
+//! This module forgets the saved failures that no longer apply, and converts those that earlier
+//! versions have saved.
 
 use crate::round::write_only::account::WriteOnlyAccount;
 use crate::round::write_only::refusals::PausedRecords;

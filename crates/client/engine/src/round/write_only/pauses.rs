@@ -1,4 +1,8 @@
-//! Finds the saved failure that pauses a record. `refusals.rs` has saved it as one of these:
+//! After a provider has refused an update, further requests can get the account blocked. Depending
+//! on the reply, the refusal of one record must therefore also pause others.
+//!
+//! This module finds the saved failure that pauses a record. `refusals.rs` has saved it as one of
+//! these:
 //!
 //! | failure | pauses |
 //! |---|---|

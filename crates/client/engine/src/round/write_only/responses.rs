@@ -1,5 +1,6 @@
 //! Notes the responses of a write-only provider in the saved state, and turns them into events.
 
+use crate::event::{ProviderFacts, SideEffect};
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::write_only::pass::{
     PendingPush, PushPass, PushResult, PushTarget, from_saved_state,
@@ -105,7 +106,9 @@ pub(super) fn accepted_event(push: PendingPush, outcome: PushOutcome) -> RecordE
     } else {
         RecordOutcome::Unchanged(step.values)
     };
-    RecordEvent { notes, loses_other_family: changed_family.is_some(), ..record.event(outcome) }
+    let side_effect = changed_family.is_some().then_some(SideEffect::LossOfOtherFamily);
+    let provider = ProviderFacts::with_side_effect(side_effect);
+    RecordEvent { notes, provider, ..record.event(outcome) }
 }
 
 /// Notes whether a failed update may have had an effect, and returns its event.

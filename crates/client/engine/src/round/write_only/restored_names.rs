@@ -1,6 +1,8 @@
-//! Resumes the updates of a name that a write-only provider did not know: once DNS has lacked it
-//! and has it again, or once the provider has accepted its other family. Free names expire, and
-//! their owners confirm them at the provider without thinking of Dynflare.
+//! Free names expire, and the provider then refuses their updates, which pauses them. The user
+//! confirms the name at the provider without thinking of Dynflare, so the pause would never end.
+//!
+//! This module resumes such a name once DNS has lacked it and has it again, or once the provider
+//! has accepted its other family.
 
 use crate::event::RecordEvent;
 use crate::round::desired::target::RecordTarget;
@@ -73,7 +75,7 @@ fn note_presence(record: RoundRecord, event: &mut RecordEvent, answers: DnsAnswe
         // The next runs need not wait for DNS.
         let earlier = record.dns_state();
         let facts = record.dns_facts(earlier.expected(), None);
-        event.dns = Some(facts.judge(&earlier, DnsObservation::Unchanged(&[answers])));
+        event.dns.set_state(facts.judge(&earlier, DnsObservation::Unchanged(&[answers])));
         return false;
     };
 
@@ -89,7 +91,7 @@ fn note_presence(record: RoundRecord, event: &mut RecordEvent, answers: DnsAnswe
 }
 
 fn is_unknown_name(record: RoundRecord, event: &RecordEvent) -> bool {
-    event.is_suspended && has_unknown_name(&event.account_rrset_key(), &record.state())
+    event.provider.is_suspended() && has_unknown_name(&event.account_rrset_key(), &record.state())
 }
 
 fn has_unknown_name(key: &AccountRrSetKey, state: &SavedState) -> bool {
@@ -100,7 +102,7 @@ fn has_unknown_name(key: &AccountRrSetKey, state: &SavedState) -> bool {
 fn is_resumed(record: RoundRecord, event: &RecordEvent) -> bool {
     let is_for_unknown_name =
         event.outcome.fault().is_some_and(|fault| fault.class == FaultClass::NoSuchName);
-    event.is_suspended
+    event.provider.is_suspended()
         && is_for_unknown_name
         && record.state().refusal(&event.account_rrset_key()).is_none()
 }

@@ -1,5 +1,7 @@
-//! Looks at DNS before a write-only provider gets an update again whose result is unclear. A slow
-//! provider, or one with new words, has usually applied it, and counts repeats as abuse.
+//! An update can time out, or get a reply that Dynflare does not understand. The provider has
+//! usually applied it anyway, and would count a repeat as abuse.
+//!
+//! This module looks at DNS before such an update is sent again.
 //!
 //! The first pass of a round holds such an update back, so that no new address waits for the look.
 
@@ -22,7 +24,7 @@ pub(super) async fn find<'a>(
 ) -> PassInput<'a> {
     let mut held = Vec::new();
     let mut unclear = Vec::new();
-    for (&record, event) in events.iter().filter(|(_, event)| event.was_held) {
+    for (&record, event) in events.iter().filter(|(_, event)| event.retry.was_held) {
         let Some(desired) = &event.desired else { continue };
         let target = RecordTarget::new(record, desired.clone());
         if can_settle_in_dns(&PushTarget::new(account, &target)) {

@@ -1,5 +1,7 @@
-//! Limits the updates of a single run that cannot save its state. Each further run would send the
-//! same again, and providers ban users for that.
+//! A cron job with a read-only or full disk cannot save what it has sent. Each further run would
+//! send the same update again, and write-only providers ban users for that.
+//!
+//! This module limits the updates of a single run that cannot save its state.
 
 use crate::event::RepeatObstacle;
 use crate::round::dns::look::look_once_at;
@@ -49,7 +51,7 @@ pub(super) async fn drop_repeats(pass: &mut PushPass<'_, '_>) {
                 fingerprint,
             );
         } else {
-            event.repeat_obstacle = Some(RepeatObstacle::UnsavedState);
+            event.provider.note_repeat_obstacle(RepeatObstacle::UnsavedState);
         }
         pass.events.insert(push.target.record, event);
     }

@@ -54,11 +54,11 @@ pub(super) fn add_to_events(pass: &mut PushPass) {
     let is_saved = pass.account.round().state.is_usable();
     for target in &pass.input.targets {
         let Some(event) = pass.events.get_mut(&target.record) else { continue };
-        let has_failed = event.outcome.fault().is_some() && !event.is_superseded;
+        let has_failed = event.outcome.fault().is_some() && !event.write.is_superseded;
 
         // The next run only knows a new wait if the state is saved. A held record has an old one.
-        if has_failed && (is_saved || event.was_held) {
-            event.wait = find_wait(&PushTarget::new(pass.account, target));
+        if has_failed && (is_saved || event.retry.was_held) {
+            event.retry.wait = find_wait(&PushTarget::new(pass.account, target));
         }
     }
 }

@@ -7,7 +7,7 @@
 //! reports it.
 
 use crate::rest::prelude::*;
-use domain::utils::base64;
+use dynflare_net::encoding::from_base64;
 
 const INFO: ProviderInfo = ProviderInfo {
     id: "cpanel",
@@ -52,8 +52,8 @@ pub(super) const ROW: RestProvider = RestProvider {
 
 /// Decodes base64.
 fn decoded(text: &str) -> Result<String, InvalidResponse> {
-    let octets: Result<Vec<u8>, _> = base64::decode(text);
-    let text = octets.ok().and_then(|octets| String::from_utf8(octets).ok());
+    let octets = from_base64(text);
+    let text = octets.and_then(|octets| String::from_utf8(octets).ok());
     text.ok_or_else(|| "a line is not valid Base64".into())
 }
 

@@ -15,7 +15,7 @@ const INFO: ProviderInfo = ProviderInfo {
     capabilities: ProviderCapabilities {
         wildcard: false,
         apex: false,
-        ..ProviderCapabilities::ALL
+        ..ProviderCapabilities::USUAL
     },
     unknown_features: &[ProviderFeature::Wildcards],
     note: Some(

@@ -90,7 +90,7 @@ struct Stamp {
 }
 
 fn keyed(key: &str, text: &str) -> String {
-    base64(&hmac_sha256(key, text))
+    base64(hmac_sha256(key, text))
 }
 
 /// The value of the `Authorization` header. `target` consists of method, scheme, host, and path

@@ -123,7 +123,7 @@ fn login_request(account: &ProviderAccount, _signing: &SigningContext<'_>) -> Op
     });
     let body = body.to_string();
     let key = rsa::parse_private_key(account.value("private_key"))?;
-    let signature = base64(&rsa::sign(&key, rsa::RsaScheme::Pkcs1Sha512, body.as_bytes()));
+    let signature = base64(rsa::sign(&key, rsa::RsaScheme::Pkcs1Sha512, body.as_bytes()));
     let request =
         ApiRequest::new(Method::POST, "/auth").body(RequestBody::Text("application/json", body));
     Some(LoginRequest::new(request.with_header("signature", signature)))

@@ -18,7 +18,7 @@ pub(in crate::rest) fn sign(
 ) {
     let expires = signing.now + LIFETIME;
     let (text, names) = text_to_sign(request, signing.base.prefix(), expires);
-    let signature = base64(&hmac_sha256(secret, &text));
+    let signature = base64(hmac_sha256(secret, &text));
 
     let names = if names.is_empty() { names } else { format!("signed-query-args={names},") };
     let header =

@@ -18,7 +18,7 @@ pub(in crate::rest) fn sign(
     let text = text_to_sign(request, signing);
     let names: Vec<&str> =
         text.lines().filter_map(|line| line.split_once(": ")).map(|(name, _)| name).collect();
-    let signature = base64(&rsa::sign(key, rsa::RsaScheme::Pkcs1Sha256, text.as_bytes()));
+    let signature = base64(rsa::sign(key, rsa::RsaScheme::Pkcs1Sha256, text.as_bytes()));
 
     let header = format!(
         "Signature \

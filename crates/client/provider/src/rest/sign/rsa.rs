@@ -1,6 +1,6 @@
 //! RSA signatures, and JSON Web Tokens signed with them (RFC 7515, RFC 7518 §3.3 and §3.5).
 
-use crate::rest::text::base64;
+use dynflare_net::encoding::to_base64_url;
 use ring::rand::SystemRandom;
 use ring::signature::{
     RSA_PKCS1_SHA256, RSA_PKCS1_SHA512, RSA_PSS_SHA256, RsaEncoding, RsaKeyPair,
@@ -74,16 +74,11 @@ pub(in crate::rest) fn jwt(
     header["alg"] = scheme.alg().into();
     let text = format!(
         "{}.{}",
-        base64_url(header.to_string().as_bytes()),
-        base64_url(claims.to_string().as_bytes())
+        to_base64_url(header.to_string().as_bytes()),
+        to_base64_url(claims.to_string().as_bytes())
     );
-    let signature = base64_url(&sign(key, scheme, text.as_bytes()));
+    let signature = to_base64_url(sign(key, scheme, text.as_bytes()));
     format!("{text}.{signature}")
-}
-
-/// Base64 for URLs, without padding (RFC 4648 §5).
-fn base64_url(octets: &[u8]) -> String {
-    base64(octets).replace('+', "-").replace('/', "_").trim_end_matches('=').to_owned()
 }
 
 #[cfg(test)]
@@ -108,7 +103,10 @@ mod tests {
             lUPQGe77Rw";
         for pem in [PKCS8, PKCS1, &PKCS8.replace('\n', "\\n")] {
             let key = parse_private_key(pem).expect("a key");
-            assert_eq!(base64_url(&sign(&key, RsaScheme::Pkcs1Sha256, text.as_bytes())), expected);
+            assert_eq!(
+                to_base64_url(sign(&key, RsaScheme::Pkcs1Sha256, text.as_bytes())),
+                expected
+            );
         }
         assert!(
             parse_private_key("-----BEGIN PRIVATE KEY-----\nnone\n-----END PRIVATE KEY-----")
@@ -122,7 +120,7 @@ mod tests {
         let token =
             jwt(&key, RsaScheme::PssSha256, json!({ "kid": "k" }), &json!({ "iss": "joe" }));
         let parts: Vec<&str> = token.split('.').collect();
-        assert_eq!(parts[0], base64_url(br#"{"alg":"PS256","kid":"k"}"#));
+        assert_eq!(parts[0], to_base64_url(br#"{"alg":"PS256","kid":"k"}"#));
         let signed = format!("{}.{}", parts[0], parts[1]);
         let standard = parts[2].replace('-', "+").replace('_', "/");
         let padded = format!("{standard}{}", "=".repeat((4 - standard.len() % 4) % 4));

@@ -51,7 +51,7 @@ fn is_public(settings: &Settings, event: &RecordEvent) -> bool {
         Some(AccountSettings::Fields(account)) if !account.provider.has_public_zones()
     );
     let is_hidden =
-        matches!(event.dns_finding(), Some(DnsFinding::Unknown { reason: DnsObstacle::NotPublic }));
+        matches!(event.dns.finding(), Some(DnsFinding::Unknown { reason: DnsObstacle::NotPublic }));
 
     !has_private_zones && !is_hidden
 }

@@ -1,5 +1,8 @@
-//! Decides whether DNS proves that a record is gone. Its *witness* is the record of the other
-//! family.
+//! DNS can lack a record for other reasons than a deletion: the provider is slow, or the zone is
+//! private. Forgetting the address by mistake would make the next request delete the record.
+//!
+//! This module decides whether DNS proves that a record is gone. It compares the record with that
+//! of the name's other family, which is called its *witness*. All of these guards must hold:
 //!
 //! | guard | without it |
 //! |---|---|

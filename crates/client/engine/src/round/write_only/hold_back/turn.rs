@@ -1,4 +1,7 @@
-//! Decides when an update goes out, from the facts about all updates of its name.
+//! The A and AAAA records of a name share one request, but only one of them may have to wait. For
+//! example, AAAA has just failed, and then the IPv4 address changes.
+//!
+//! This module decides when each update of a name goes out:
 //!
 //! | the update | the other family | it goes out |
 //! |---|---|---|

@@ -1,5 +1,8 @@
-//! Decides whether DNS may show the values of an unclear update from an earlier time. Its answers
-//! then do not prove that the update was applied.
+//! An address can change from A to B and back to A. If the last update has an unclear result, and
+//! DNS shows A, that answer may still be the one from before B. It then does not prove that the
+//! update was applied.
+//!
+//! This module decides whether DNS may show the values from such an earlier time.
 //!
 //! | the record | DNS may be stale |
 //! |---|---|

@@ -1,0 +1,20 @@
+//! How the user has configured a record. Messages need this to advise the right change.
+
+use dynflare_core::service_names::ServiceRequest;
+use dynflare_messages::record::Ipv6Remedy;
+use std::sync::Arc;
+
+/// The entry from which a record comes.
+#[derive(Clone, Debug, Default)]
+pub struct EntryFacts {
+    /// The record as the user wrote it, if known.
+    pub text: Option<Arc<str>>,
+    /// The source that the record names. `None` if it has the public address.
+    pub named_source: Option<String>,
+    /// The service that requests the name. `None` for a configured record.
+    pub service: Option<ServiceRequest>,
+    /// Where the configuration has other settings for the name than the command line.
+    pub overridden: Option<String>,
+    /// How the user can do without this AAAA record.
+    pub ipv6_remedy: Option<Ipv6Remedy>,
+}
