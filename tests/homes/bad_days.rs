@@ -301,9 +301,11 @@ fn each_problem_takes_at_most_four_lines() {
 
 #[test]
 fn the_common_problems_of_the_guide_quote_these_days_in_the_same_words() {
-    let (_, rest) = GUIDE.split_once("\n## Common problems\n\n### ").expect("a section");
-    let (problems, _) = rest.split_once("\n## ").expect("a further section");
-    for section in problems.split("\n### ") {
+    let sections = GUIDE.split("\n### ").filter_map(|text| text.split("\n## ").next());
+    let with_quotation: Vec<&str> = sections.filter(|text| text.contains("```text")).collect();
+    assert!(with_quotation.len() >= 6, "{with_quotation:?}");
+
+    for section in with_quotation {
         let title = section.lines().next().unwrap_or_default();
         assert!(TITLES.contains(&title), "no day has the title {title}");
 

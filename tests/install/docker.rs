@@ -16,6 +16,8 @@ use std::time::{Duration, Instant};
 
 const GUIDE: &str = include_str!("../../docs/guide/containers.md");
 const SERVICES_GUIDE: &str = include_str!("../../docs/guide/services.md");
+const NAS_GUIDE: &str = include_str!("../../docs/guide/raspberry-pi.md");
+const README: &str = include_str!("../../README.md");
 const GENERATED: &str = include_str!("../../etc/container/compose.yaml");
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -361,7 +363,7 @@ async fn a_start_on_a_nas_works_or_its_first_lines_say_what_to_do() {
     for (owner, name) in [("99:100", "unraid"), ("568:568", "truenas")] {
         docker.succeed(&format!("docker compose down; rm -r data; mkdir data; chown {owner} data"));
         let setting = advice(&with_folder(recommended()), "set");
-        assert!(GUIDE.contains(&setting), "{setting}");
+        assert!(NAS_GUIDE.contains(&setting), "{setting}");
         host.up(&with_line(with_folder(recommended()), &setting));
         host.add_on_page(name);
     }
@@ -434,6 +436,11 @@ async fn the_guide_leads_from_an_empty_folder_to_an_updated_name_at_another_port
     let records = block(GUIDE, "  RECORDS").replace("home.example", "variables.example");
     host.up(&file.replace("      DYNFLARE_LISTEN: \":9153\"\n", &records));
     host.wait_for_record("variables", "11.22.33.44");
+
+    host.docker.succeed("docker compose down --volumes");
+    host.up(&block(README, "services:").replace("home.example", "readme.example"));
+    host.wait_for_record("readme", "11.22.33.44");
+    host.wait_for_log(block(README, "first check").replace("203.0.113.7", "11.22.33.44").trim());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -25,7 +25,7 @@ const NAMES_PER_CLIENT: usize = 10;
 const UPDATES_PER_NAME: usize = 3;
 
 fn cluster() -> Option<ServerCluster> {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/several-servers.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/several-servers.md");
     ServerCluster::start(
         &std::fs::read_to_string(page).expect("the guide is part of the repository"),
     )

@@ -124,7 +124,7 @@ fn the_generated_systemd_units_are_valid_and_sandboxed() {
 #[test]
 fn the_service_for_several_servers_is_sandboxed_and_needs_no_socket() {
     let folder = Folder::new();
-    let guide = include_str!("../../docs/guide/several-servers.md");
+    let guide = include_str!("../../docs/reference/several-servers.md");
     let commands = guide.split("```sh\n").find(|block| block.starts_with("dynflare serve init"));
     let commands = commands
         .and_then(|block| block.split("useradd").next())

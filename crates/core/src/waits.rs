@@ -1,6 +1,6 @@
 //! Decides whether values may be sent to a provider now, and if not, why and until when. Single
-//! runs and the daemon both ask [`decide_wait`]. The section "Retries" in `docs/reference/rules.md`
-//! has the same rules as a table.
+//! runs and the daemon both ask [`decide_wait`]. The section "Retries" in
+//! `docs/reference/retries.md` has the same rules as a table.
 //!
 //! 1. A request fails, and the caller chooses its [`FailureKind`], the row of that table.
 //! 2. The caller remembers it as a [`FailedAttempt`]. Only a request that was sent starts a wait.

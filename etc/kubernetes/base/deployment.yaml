@@ -38,7 +38,7 @@ spec:
         - name: dynflare
           # Build the image, push it to your registry, and replace this name with its name:
           # https://github.com/dynflare/dynflare/blob/main/docs/guide/installation.md#container-image
-          image: ghcr.io/dynflare/dynflare:0.7
+          image: ghcr.io/dynflare/dynflare:0.8
           args: ["run"]
           securityContext:
             allowPrivilegeEscalation: false

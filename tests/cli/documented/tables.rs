@@ -161,7 +161,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "dynflare serve account list",
     ),
     (
-        "docs/guide/several-servers.md",
+        "docs/reference/several-servers.md",
         "dynflare serve account",
         "it needs the database",
         "tests/serve/cluster.rs",
@@ -195,7 +195,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
 pub(crate) const FOREIGN: &[Foreign] = &[
     ("docs/development/systems.md", "printf '#!/bin/sh", CROSS, OTHER_SYSTEMS),
     ("docs/development/systems.md", "export CC_aarch64_apple_darwin=", CROSS, OTHER_SYSTEMS),
-    ("README.md", "git clone ", DOWNLOAD, None),
+    ("", "git clone ", DOWNLOAD, None),
     ("", "install -m 755 target/quick/dynflare /usr/local/bin/$", "it writes to the system", None),
     (
         "",
@@ -209,20 +209,10 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "it installs a package",
         Some(("tests/service/packages.rs", "dpkg")),
     ),
+    (RASPBERRY_PI, "rustup component add rust-src$", DOWNLOAD, Some((CROSS_TOOLS, "rust-src"))),
+    (RASPBERRY_PI, "python3 -m venv ", DOWNLOAD, Some((CROSS_TOOLS, "python3 -m venv"))),
     (
-        "docs/guide/installation.md",
-        "rustup component add rust-src$",
-        DOWNLOAD,
-        Some((CROSS_TOOLS, "rust-src")),
-    ),
-    (
-        "docs/guide/installation.md",
-        "python3 -m venv ",
-        DOWNLOAD,
-        Some((CROSS_TOOLS, "python3 -m venv")),
-    ),
-    (
-        "docs/guide/installation.md",
+        RASPBERRY_PI,
         "pip install cargo-zigbuild==0.24.1 ziglang==0.17.1$",
         DOWNLOAD,
         Some((CROSS_TOOLS, "install cargo-zigbuild==0.24.1 ziglang==0.17.1")),
@@ -283,26 +273,26 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         WALKED,
     ),
     ("docs/guide/own-server.md", "curl https://dyn.example.org/ip", "it needs the server", WALKED),
-    ("docs/guide/several-servers.md", "createuser --pwprompt ", CLUSTER_SERVERS, CLUSTER),
-    ("docs/guide/several-servers.md", "createdb --owner ", CLUSTER_SERVERS, CLUSTER),
-    ("docs/guide/several-servers.md", "psql --host db.example.org ", CLUSTER_SERVERS, CLUSTER),
-    ("docs/guide/several-servers.md", "pdnsutil ", CLUSTER_SERVERS, CLUSTER),
+    ("docs/reference/several-servers.md", "createuser --pwprompt ", CLUSTER_SERVERS, CLUSTER),
+    ("docs/reference/several-servers.md", "createdb --owner ", CLUSTER_SERVERS, CLUSTER),
+    ("docs/reference/several-servers.md", "psql --host db.example.org ", CLUSTER_SERVERS, CLUSTER),
+    ("docs/reference/several-servers.md", "pdnsutil ", CLUSTER_SERVERS, CLUSTER),
     (
-        "docs/guide/several-servers.md",
+        "docs/reference/several-servers.md",
         "sed /^Requires=/d ",
         SEPARATE_SYSTEM,
         Some(("tests/serve/init.rs", "the_service_for_several_servers")),
     ),
-    ("docs/guide/several-servers.md", "useradd --system ", SEPARATE_SYSTEM, WALKED),
+    ("docs/reference/several-servers.md", "useradd --system ", SEPARATE_SYSTEM, WALKED),
     (
-        "docs/guide/several-servers.md",
+        "docs/reference/several-servers.md",
         "chown root:dynflare-serve /etc/dynflare/",
         SEPARATE_SYSTEM,
         None,
     ),
-    ("docs/guide/several-servers.md", "chmod 640 /etc/dynflare/", SEPARATE_SYSTEM, None),
+    ("docs/reference/several-servers.md", "chmod 640 /etc/dynflare/", SEPARATE_SYSTEM, None),
     (
-        "docs/guide/several-servers.md",
+        "docs/reference/several-servers.md",
         "systemctl enable --now dynflare-serve$",
         SEPARATE_SYSTEM,
         None,
@@ -321,7 +311,8 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "it needs a cluster",
         Some(("tests/install/kubernetes.rs", "helm")),
     ),
-    ("docs/guide/containers.md", "git clone ", DOWNLOAD, None),
+    (RASPBERRY_PI, "scp target/cross/", "it needs a second machine", None),
+    (RASPBERRY_PI, "install -m 755 dynflare-aarch64-linux ", "it writes to the system", None),
     (
         "docs/guide/containers.md",
         "docker run --detach --name dynflare ",
@@ -346,6 +337,12 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         "it needs Docker",
         Some(("tests/install/docker.rs", "block(GUIDE, \"tar -x\")")),
     ),
+    (
+        "docs/guide/migrate.md",
+        "docker run --rm -it --network host ",
+        "it needs Docker",
+        Some(("tests/install/docker/pasted_commands.rs", "import docker-compose.yml")),
+    ),
     ("docs/", "systemctl stop dynflare$", SEPARATE_SYSTEM, SOCKET),
     ("docs/reference/files.md", "systemctl enable --now dynflare.socket$", SEPARATE_SYSTEM, SOCKET),
     ("docs/reference/files.md", "systemctl start dynflare$", SEPARATE_SYSTEM, SOCKET),
@@ -356,13 +353,13 @@ pub(crate) const FOREIGN: &[Foreign] = &[
         Some(("tests/import/guides.rs", "sudo cat /etc/ddclient.conf")),
     ),
     (
-        "docs/guide/reach.md",
+        "docs/reference/port-tests.md",
         "ssh -N -R ",
         SEPARATE_SYSTEM,
         Some((REACH, "recipes(\"Carrier-grade NAT\")")),
     ),
     (
-        "docs/guide/reach.md",
+        "docs/reference/port-tests.md",
         "wg set ",
         SEPARATE_SYSTEM,
         Some((REACH, "recipes(\"Let WireGuard follow the name\")")),
@@ -381,6 +378,7 @@ const SOCKET: Option<(&str, &str)> =
     Some(("tests/service/daemon_service.rs", "\"dynflare.socket\""));
 const REACH: &str = "tests/doctor/reach/guide.rs";
 const EXPERIMENTAL: &str = "docs/reference/experimental.md";
+const RASPBERRY_PI: &str = "docs/guide/raspberry-pi.md";
 const ROUTER: &str = "it needs a router";
 const OPENWRT: Option<(&str, &str)> =
     Some(("tests/install/openwrt/test.sh", "/etc/init.d/dynflare restart"));

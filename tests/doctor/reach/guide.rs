@@ -1,4 +1,4 @@
-//! Follows the recipes of the guide "Reach your apps", and the example of the README.
+//! Follows the manual's example of a port test, and its recipes for tests and tunnels.
 
 use super::site::{HOME6, KEY, Site, WAN};
 use crate::support::network::combined_output;
@@ -8,7 +8,7 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 const GUIDE: &str = include_str!("../../../docs/guide/reach.md");
-const README: &str = include_str!("../../../README.md");
+const RECIPES: &str = include_str!("../../../docs/reference/port-tests.md");
 
 /// What the guide asks users to set in their router: a forwarding for IPv4, and a rule for the
 /// second half of the IPv6 address.
@@ -20,7 +20,7 @@ const OPEN_THE_PORT: &str = "\
 
 /// The code blocks of a section, without their first line.
 fn recipes(heading: &str) -> Vec<&'static str> {
-    let section = GUIDE
+    let section = RECIPES
         .split("\n## ")
         .find(|section| section.starts_with(heading))
         .expect("the heading exists");
@@ -84,13 +84,13 @@ fn the_own_server_confirms_the_port_forwarding_and_the_ipv6_firewall_rule() {
 }
 
 #[test]
-fn the_readme_shows_the_real_answer_to_a_missing_port_forwarding() {
+fn the_guide_shows_the_real_answer_to_a_missing_port_forwarding() {
     let Some(mut site) = Site::new(LabTopology::Plain) else { return };
     site.has_key = false;
     site.publish("home", &[WAN]);
     let _service = site.listen("[::]:443");
 
-    let (_, example) = README.split_once("\n$ sudo dynflare doctor ").expect("the README has it");
+    let (_, example) = GUIDE.split_once("\n$ sudo dynflare doctor ").expect("the guide has it");
     let (example, _) = example.split_once("```").expect("the block ends");
     let (arguments, shown) = example.split_once('\n').expect("output follows the command");
     assert!(shown.contains("does not forward"), "{shown}");
@@ -98,7 +98,7 @@ fn the_readme_shows_the_real_answer_to_a_missing_port_forwarding() {
     let printed = site.doctor("A:home", arguments).text;
     // Without a terminal, the hint continues with its details.
     let expected = shown.replace(" (`-v` shows more)\n", "; ");
-    assert!(printed.starts_with(&expected), "the README shows\n{shown}instead of\n{printed}");
+    assert!(printed.starts_with(&expected), "the guide shows\n{shown}instead of\n{printed}");
 }
 
 #[test]

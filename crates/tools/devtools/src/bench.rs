@@ -167,7 +167,7 @@ pub(crate) fn dns() -> Result<(), String> {
 /// Measures with an existing program how many updates instances with a shared database process.
 /// Only prints the figures, because they mainly depend on PowerDNS and on the disk of the database.
 pub(crate) fn cluster(program: &str) -> Result<(), String> {
-    let guide = root()?.join("docs/guide/several-servers.md");
+    let guide = root()?.join("docs/reference/several-servers.md");
     let guide =
         std::fs::read_to_string(&guide).map_err(|error| format!("{}: {error}", guide.display()))?;
     let rates = cluster::measure(Path::new(program), &guide)?;

@@ -89,7 +89,7 @@ fn faults() -> String {
     let rows = FaultClass::ALL.map(|class| vec![format!("`{class}`"), class.remedy().to_owned()]);
     add_table(&mut page, &["class", "what you can do"], rows);
     page.push_str(
-        "\n[Retries](rules.md#retries) says when Dynflare tries again. `rate-limited`, \
+        "\n[Retries](retries.md#retries) says when Dynflare tries again. `rate-limited`, \
          `unavailable` and `unconfirmed` are an outage, `unexpected` is an unknown reply, and the \
          others are refusals.\n",
     );

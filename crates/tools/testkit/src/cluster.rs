@@ -1,6 +1,6 @@
-//! The servers of the guide `docs/guide/several-servers.md`: PostgreSQL, two PowerDNS servers with
-//! its database, and HAProxy. They are set up with the commands and configurations of the guide, in
-//! which only addresses, ports, paths and passwords are replaced.
+//! The servers of the guide `docs/reference/several-servers.md`: PostgreSQL, two PowerDNS servers
+//! with its database, and HAProxy. They are set up with the commands and configurations of the
+//! guide, in which only addresses, ports, paths and passwords are replaced.
 //!
 //! If a program is not installed, the test is skipped, or fails in CI.
 

@@ -36,7 +36,8 @@ pub(super) fn page() -> String {
 /// Adds which general options each command uses.
 fn add_used_options(root: &Command, page: &mut String) {
     page.push_str(
-        "\nEach command uses those in this table. [The others](rules.md#words-without-an-effect) \
+        "\nEach command uses those in this table. \
+         [The others](commands.md#words-without-an-effect) \
          get a note.\n",
     );
 

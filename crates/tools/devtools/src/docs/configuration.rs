@@ -112,12 +112,15 @@ pub(super) fn page() -> String {
     );
     page.push_str("See [Sources](sources.md#settings).\n\n## Uplinks: `[uplink.NAME]`\n");
     add_keys(&mut page, "setting", config::UPLINK_KEYS, &[]);
-    page.push_str("\nThe guide [Several uplinks](../guide/several-uplinks.md) has an example.\n");
+    page.push_str(
+        "\nThe guide [Multiple Internet connections](../guide/several-uplinks.md) has an \
+         example.\n",
+    );
     page.push_str("\n## Services: `[discovery]`\n");
     add_keys(&mut page, "setting", config::DISCOVERY_KEYS, &[]);
     page.push_str(
         "\nEach of these settings is also an environment variable: `docker` is \
-         `DYNFLARE_DISCOVERY_DOCKER`. The guide [Names for apps](../guide/services.md) has \
+         `DYNFLARE_DISCOVERY_DOCKER`. The guide [Automatic discovery](../guide/services.md) has \
          examples.\n",
     );
     page.push_str(SECRETS);

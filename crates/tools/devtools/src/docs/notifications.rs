@@ -40,7 +40,8 @@ const EVENTS: &str = "
 By default, a target receives all events. To select some of them, set `on`. `changed` includes \
 changed options, such as the TTL. If you only want the changes of A records or of AAAA records, \
 write `changed-ipv4` or `changed-ipv6` instead. `refused` includes warnings, for example if the \
-address alternates, or if an option differs at the provider. If the machine loses IPv6 while a name \
+address alternates, or if an option differs at the provider. If the machine loses IPv6 \
+while a name \
 still has an AAAA record, you get one such warning at the first check after \
 `no_address_grace`.
 ";

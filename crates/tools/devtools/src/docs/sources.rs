@@ -21,7 +21,7 @@ const OTHERS: &str = "
 
 To use one of these, add its ID to `pool`, or use `--source ID`. If an answer could be forged on \
 its way, it is shown, but not counted. Unless you set `pool` or `privacy`, the daemon also \
-[asks](../guide/configuration.md#what-the-daemon-asks-and-how-often) those with UDP between its \
+[asks](../guide/how-it-works.md#how-often-dynflare-checks) those with UDP between its \
 checks, except `stun-nextcloud`.
 ";
 
