@@ -10,10 +10,11 @@ use std::fs;
 use std::path::Path;
 
 /// What differs between two runs, and what takes its place.
-const VARYING: [(&str, &str); 5] = [
+const VARYING: [(&str, &str); 6] = [
     (r"\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?", "TIME"),
     (r"just now|\d+ s ago", "RECENTLY"),
     (r"\d+(\.\d)? m?s\b", "DURATION"),
+    (r"\d+ checks passed(, \d+ notes?)?", "SOME checks passed"),
     (r"127\.0\.0\.1:\d+", "SERVER"),
     (r"\(reported by [^)]*\)", "(reported by SERVICES)"),
 ];
@@ -43,7 +44,6 @@ async fn an_ordinary_day() {
     user.check_screen("update-unchanged", "update").await;
     user.check_screen("add", "add nas.example.org").await;
     user.check_screen("status", "status").await;
-    user.check_screen("doctor", "doctor").await;
 
     (0..5).for_each(|source| user.lab.say(source, "203.0.113.8"));
     user.check_screen("plan", "plan").await;
@@ -58,6 +58,10 @@ async fn a_revoked_token() {
 
     user.check_screen("update-refused", "update").await;
     user.check_screen("status-failing", "status").await;
+
+    // With a fixed address, `doctor` does not judge this machine's connection.
+    user.edit(":home", ":home?source=203.0.113.7");
+    user.check_screen("doctor", "doctor").await;
 }
 
 #[tokio::test]

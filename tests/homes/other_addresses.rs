@@ -251,7 +251,9 @@ impl User {
 
         if self.home.operation == Daemon {
             let page = self.home.get("/").text;
-            assert!(page.contains(&headline) && page.contains(address), "{page}");
+            for text in ["up to date", count.trim_start_matches("; "), address] {
+                assert!(page.contains(text), "{text}: {page}");
+            }
             assert_eq!(self.home.run(&["status", "--check"]).code, 0);
 
             let log = self.home.log();

@@ -440,7 +440,8 @@ async fn the_guide_leads_from_an_empty_folder_to_an_updated_name_at_another_port
     host.docker.succeed("docker compose down --volumes");
     host.up(&block(README, "services:").replace("home.example", "readme.example"));
     host.wait_for_record("readme", "11.22.33.44");
-    host.wait_for_log(block(README, "first check").replace("203.0.113.7", "11.22.33.44").trim());
+    let log = block(README, "created 203").replace("home.example", "readme.example");
+    host.wait_for_log(log.replace("203.0.113.7", "11.22.33.44").trim());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -519,7 +520,7 @@ async fn with_variables_the_advice_names_a_variable_and_the_page_has_no_forms() 
     assert!(status.contains("Check now") && !status.contains("Add a name"), "{status}");
     for (path, advice) in [
         ("notifications", "DYNFLARE_NOTIFY"),
-        ("accounts", "into CLOUDFLARE_API_TOKEN"),
+        ("credentials", "into CLOUDFLARE_API_TOKEN"),
         ("name?name=cloudflare:home.example.org", "Change RECORDS"),
     ] {
         let page = host.request(&format!("{url}/{path}"), &[]);

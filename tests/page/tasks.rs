@@ -223,7 +223,7 @@ async fn every_task_works_by_keyboard_on_a_phone_and_without_scripts() {
         change_accounts(browser, &home, width).await;
 
         (0..5).for_each(|source| home.lab.say(source, "203.0.113.8"));
-        activate(browser, "Check now", "The check ").await;
+        activate(browser, "Check now", "Last check").await;
         wait_until("the daemon checks", || home.addresses("home.example.org") == ["203.0.113.8"])
             .await;
         reload_until(browser, "The address has changed once").await;

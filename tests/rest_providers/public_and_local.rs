@@ -162,7 +162,9 @@ async fn each_account_gets_its_own_address_through_a_day() {
     home.wait_for("admin", ["203.0.113.3", "192.168.1.2"]).await;
     home.wait_for("cloud", ["203.0.113.3", "192.168.1.2"]).await;
 
-    // After a restart with an empty mount, the records stay and follow their addresses.
+    // After a restart with an empty mount, the records stay and follow their addresses. The daemon
+    // must first have noted its writes, because it only deletes values that it knows to be its own.
+    home.wait_for_status("up to date: 2 names").await;
     daemon.kill().await.expect("the daemon runs");
     let [sites, hidden] = ["nginx/proxy_host", "hidden"].map(|name| home.folder.path().join(name));
     fs::rename(&sites, &hidden).expect("an own folder");

@@ -182,7 +182,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str, &str, &str)] = &[
         "\"--config\", &config",
     ),
     (
-        "docs/",
+        "",
         "dynflare import",
         "it needs the other client's file",
         "tests/import/guides.rs",

@@ -5,7 +5,7 @@ use super::{API, GUIDE, HOME, Host, TOKEN, block, recommended, with_variables};
 use dynflare_testkit::cloudflare::FakePermissions;
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
-use dynflare_testkit::lab::LabHost;
+use dynflare_testkit::lab::{LabBind, LabHost};
 use std::sync::{Arc, Mutex};
 
 const MIGRATION_GUIDE: &str = include_str!("../../../docs/guide/migrate.md");
@@ -110,9 +110,7 @@ async fn the_commands_for_a_container_with_the_page_work_on_the_host() {
     host.paste(&copy(&hint(), "login"), &third);
     host.wait_for_record("home", "11.22.33.51");
 
-    // The container's own address says nothing about an app on the host.
-    let report = host.exec("doctor home.example.org:8080");
-    assert!(report.contains("seems to have its own network"), "{report}");
+    // The container's own address says nothing about the host.
     let form = host.request(&format!("http://{HOME}:9153/add"), &[]);
     assert!(form.contains("probably only reachable from containers"), "{form}");
 
@@ -177,4 +175,19 @@ async fn a_user_of_favonia_switches_with_docker_alone() {
     host.docker.succeed("docker exec dynflare dynflare add nas.example.org");
     host.docker.wait_for("docker exec dynflare dynflare status", "nas.example.org");
     host.docker.wait_for("docker exec dynflare dynflare status --check; echo code $?", "code 0");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_port_test_says_that_a_container_with_its_own_network_cannot_see_the_app() {
+    let Some(host) = Host::new() else { return };
+    let Some(bind) = LabBind::start(&host.lab) else { return };
+    for (name, address) in [("ns1", LabBind::V4), ("home", "11.22.33.44")] {
+        bind.change(&host.lab, &format!("update delete {name}.example.org A"));
+        bind.change(&host.lab, &format!("update add {name}.example.org 60 A {address}"));
+    }
+    host.up(&in_own_network(&renamed(&with_variables())));
+    host.wait_for_record("home", "11.22.33.44");
+
+    let report = host.exec("doctor -v home.example.org:8080");
+    assert!(report.contains("seems to have its own network"), "{report}");
 }

@@ -10,5 +10,6 @@ pub mod event_kind;
 pub mod explanation;
 pub mod hint;
 pub mod problem;
+mod quoting;
 pub mod record;
 pub mod shell;

@@ -145,7 +145,15 @@ impl Client {
         effect: RequestEffect,
     ) -> BoxFuture<'_, Result<HttpResponse, NetError>> {
         Box::pin(async move {
-            let entry = DebugEntry::for_http(&self.target.network, &self.target.base, &request);
+            let mut entry = DebugEntry::for_http(
+                &self.target.network,
+                &self.target.base,
+                &request.method,
+                &request.path,
+                &request.headers,
+                request.body.as_deref().unwrap_or_default(),
+            );
+
             let progress = ExchangeProgress::new(RequestPhase::Resolve);
             let response = self
                 .target
@@ -162,7 +170,11 @@ impl Client {
                     (_, phase) => self.target.route.timeout_error(self.server(), phase, after),
                 })
             });
-            entry.finish_http(&response);
+
+            if let Ok(reply) = &response {
+                entry.note_http_reply(reply.status, &reply.headers, &reply.body);
+            }
+            entry.finish_with(&response, |reply| reply.status.to_string());
             response.map_err(|error| self.with_proxy_hint(error))
         })
     }

@@ -3,7 +3,6 @@
 use crate::converters::Converters;
 use crate::diagnostic::Diagnostic;
 use crate::origin::ConfigLocation;
-use crate::secret::MissingFile;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_net::secret::Secret;
 use parking_lot::Mutex;
@@ -29,6 +28,15 @@ pub struct Environment {
     pub(super) missing_secret_files: Option<Arc<Mutex<Vec<MissingFile>>>>,
     /// What reads the formats of other programs, if this build can.
     pub(super) converters: Option<Converters>,
+}
+
+/// The file of a secret that does not exist.
+#[derive(Clone, Debug)]
+pub struct MissingFile {
+    /// Where it should be.
+    pub path: std::path::PathBuf,
+    /// The error that a run gets.
+    pub error: Diagnostic,
 }
 
 /// The variables of root's command, and for each reference the secret or why root cannot read it.

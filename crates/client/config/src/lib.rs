@@ -95,6 +95,7 @@ pub use dynflare_provider::AccountSettings;
 #[cfg(any(feature = "serve", feature = "setup"))]
 pub use editor::ConfigEditor;
 pub use environment::Environment;
+pub use environment::MissingFile;
 pub use environment::ServiceInput;
 pub use file::{
     MAX_SIZE as MAX_CONFIG_SIZE, default_config_paths, path_for_daemon, read_config_bytes,
@@ -115,7 +116,6 @@ pub use origin::{Origin, Setting};
 pub use page_address::PageAddress;
 pub use provider_support::supports_option;
 pub use record::RecordSettings;
-pub use secret::MissingFile;
 pub use secret::{
     credential_name, is_readable_by_all, secret_from_argument, secret_from_prompt_answer,
     secret_from_variables,

@@ -3,14 +3,13 @@
 
 use crate::arguments::ConfigArguments;
 use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::environment::Environment;
+use crate::environment::{Environment, MissingFile};
 use crate::installation::Installation;
 use crate::layers::Layers;
 use crate::origin::{ConfigInput, Setting};
 use crate::paths::{self, NamedFile};
 use crate::proxies;
 use crate::reader::{ConfigReader, SecretAccess};
-use crate::secret::MissingFile;
 use crate::settings::Settings;
 use crate::{file, pasted, variables};
 use dynflare_messages::shell::quote_path;

@@ -6,15 +6,12 @@ use crate::environment::Environment;
 use crate::key_index::KeyIndex;
 use crate::layers::Layers;
 use crate::origin::{ConfigLocation, Setting};
-use crate::secret::{SecretReference, SecretReferenceFormat};
+use crate::secret::{PLACEHOLDER, SecretReference, SecretReferenceFormat};
 use crate::table::ConfigTable;
 use crate::value::{LocatedValue, TableEntry};
 use dynflare_net::secret::Secret;
 use hyper::header::{HeaderName, HeaderValue};
 use std::fmt::Display;
-
-/// Replaces a secret that is not read. It is never sent.
-pub(super) const PLACEHOLDER: &str = "00000000000000000000000000000000";
 
 /// Whether the secrets in a part of the configuration are read. That depends on the command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,11 +7,10 @@
 
 use crate::default_paths::{SERVICE_CONFIG_DIR, SERVICE_CREDENTIALS_DIR};
 use crate::diagnostic::{ConfigNotice, Diagnostic};
-use crate::environment::Environment;
+use crate::environment::{Environment, MissingFile};
 use crate::installation::{Installation, is_root};
 use crate::origin::{ConfigInput, ConfigLocation, ConfigText};
 use crate::pasted;
-use crate::reader::PLACEHOLDER;
 use crate::relative_path::{beside_config, expand_home, relative_path_notice};
 use crate::secret_detection::is_secret_instead_of_path;
 use crate::value::{ConfigValue, LocatedValue};
@@ -127,14 +126,8 @@ pub fn secret_from_variables(
     Some(result.map(|(secret, _)| (secret, variable)))
 }
 
-/// The file of a secret that does not exist.
-#[derive(Clone, Debug)]
-pub struct MissingFile {
-    /// Where it should be.
-    pub path: PathBuf,
-    /// The error that a run gets.
-    pub error: Diagnostic,
-}
+/// Replaces a secret that is not read. It is never sent.
+pub(super) const PLACEHOLDER: &str = "00000000000000000000000000000000";
 
 impl SecretReference {
     /// A secret or a reference in the usual format.

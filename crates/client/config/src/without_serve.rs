@@ -5,6 +5,7 @@ use crate::diagnostic::Diagnostic;
 use crate::key::ConfigKey;
 use crate::origin::ConfigLocation;
 use crate::reader::{ConfigReader, SecretAccess};
+use dynflare_core::name::DomainName;
 
 /// The keys of `[serve]`, which do not exist in this build.
 pub(super) const TABLES: &[&[ConfigKey]] = &[];
@@ -14,6 +15,11 @@ pub(super) const TABLES: &[&[ConfigKey]] = &[];
 pub enum ServeSettings {}
 
 impl ServeSettings {
+    /// The names of its zones.
+    pub fn zone_names(&self) -> Vec<DomainName> {
+        match *self {}
+    }
+
     /// The number of zones and accounts.
     pub fn count_zones_and_accounts(&self) -> (usize, usize) {
         match *self {}

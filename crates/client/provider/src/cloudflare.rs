@@ -30,9 +30,9 @@ mod zones;
 pub use settings::{CloudflareCredential, CloudflareSettings, DEFAULT_BASE, is_global_key};
 
 use crate::info::{
-    ALL_TYPES, AccountField, AdapterKind, AttributeKind, ProviderInfo, ProviderTestEvidence,
+    ALL_TYPES, AccountField, AdapterKind, AttributeKind, ProviderCapabilities, ProviderInfo,
+    ProviderTestEvidence,
 };
-use crate::registry::ProviderCapabilities;
 use crate::{ProviderZone, RecordAdapter, RecordFilter, RequestBudgets};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};

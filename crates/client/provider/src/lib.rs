@@ -39,7 +39,7 @@ pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;
 pub use rest::SharedResponses;
 
-use crate::registry::ProviderInfo;
+use crate::info::ProviderInfo;
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;

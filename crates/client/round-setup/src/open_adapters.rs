@@ -2,6 +2,7 @@
 //! budget there.
 
 use dynflare_config::Settings;
+use dynflare_config::serve::ServeSettings;
 use dynflare_core::name::DomainName;
 use dynflare_core::quorum::QuorumTimeouts;
 use dynflare_net::Network;
@@ -97,7 +98,7 @@ fn debug_filter(settings: &Settings, name: &str, account: &AccountSettings) -> D
 
     let records = settings.known_records().filter(|record| record.account == name);
     let mut names: Vec<DomainName> = records.map(|record| record.name().clone()).collect();
-    names.extend(settings.serve.iter().flat_map(|serve| serve.zones.keys().cloned()));
+    names.extend(settings.serve.iter().flat_map(ServeSettings::zone_names));
     names.extend(DomainName::parse(WRITE_TEST_LABEL).ok());
 
     DebugFilter::new(&secrets, &names, account.secret_knowledge())

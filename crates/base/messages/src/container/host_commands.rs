@@ -4,7 +4,7 @@
 //! host, where `dynflare login` is "command not found". Such a command needs `docker exec` while
 //! the container runs, and a new container if this one has ended.
 
-use crate::shell::{quote, quote_path};
+use crate::quoting::{quote, quote_path};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 

@@ -2,10 +2,10 @@
 
 use crate::debug_log::filter::BodyKind;
 use crate::debug_log::{DebugFilter, DebugWriter, NEW_HOSTNAMES, WRITER};
-use crate::http::{HttpRequest, HttpResponse};
 use crate::{BaseUrl, NetError, Network};
 use dynflare_core::fault::Fault;
 use hyper::header::{CONTENT_TYPE, HeaderName, HeaderValue};
+use hyper::{HeaderMap, Method};
 use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Instant;
@@ -42,12 +42,19 @@ impl DebugEntry {
     }
 
     /// Starts the entry of an HTTP request. It has details if the network has a filter for them.
-    pub(crate) fn for_http(network: &Network, base: &BaseUrl, request: &HttpRequest) -> Self {
+    pub(crate) fn for_http(
+        network: &Network,
+        base: &BaseUrl,
+        method: &Method,
+        path: &str,
+        headers: &[(HeaderName, HeaderValue)],
+        body: &[u8],
+    ) -> Self {
         let account_filter = network.debug_filter.as_ref();
         let mut entry = Self::start(account_filter, |filter| {
-            let mut line = format!("{} {}", request.method, filter.host(&base.authority()));
+            let mut line = format!("{method} {}", filter.host(&base.authority()));
             if account_filter.is_some() {
-                line += &filter.path_and_query(&format!("{}{}", base.prefix(), request.path));
+                line += &filter.path_and_query(&format!("{}{path}", base.prefix()));
             }
             line
         });
@@ -56,8 +63,7 @@ impl DebugEntry {
             && account_filter.is_some()
         {
             open.details = Some(Vec::new());
-            let headers = request.headers.iter().map(|(name, value)| (name, value));
-            let body = request.body.as_deref().unwrap_or_default();
+            let headers = headers.iter().map(|(name, value)| (name, value));
             open.add_details(BodyKind::Request, headers, body);
         }
         entry
@@ -105,14 +111,13 @@ impl DebugEntry {
         });
     }
 
-    /// Writes the entry of an HTTP request.
-    pub(crate) fn finish_http(mut self, result: &Result<HttpResponse, NetError>) {
-        if let (Some(open), Ok(response)) = (&mut self.0, result) {
+    /// Adds the reply to the entry of an HTTP request.
+    pub(crate) fn note_http_reply(&mut self, status: u16, headers: &HeaderMap, body: &[u8]) {
+        if let Some(open) = &mut self.0 {
             open.end = Some(Instant::now());
-            let kind = if response.status >= 400 { BodyKind::ErrorReply } else { BodyKind::Reply };
-            open.add_details(kind, response.headers.iter(), &response.body);
+            let kind = if status >= 400 { BodyKind::ErrorReply } else { BodyKind::Reply };
+            open.add_details(kind, headers.iter(), body);
         }
-        self.finish_with(result, |response| response.status.to_string());
     }
 }
 

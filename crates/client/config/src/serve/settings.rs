@@ -136,6 +136,11 @@ declare_keys! {
 }
 
 impl ServeSettings {
+    /// The names of its zones.
+    pub fn zone_names(&self) -> Vec<DomainName> {
+        self.zones.keys().cloned().collect()
+    }
+
     /// The zone that contains a name. If there are several, the longest.
     pub fn zone_of(&self, name: &DomainName) -> Option<&DomainName> {
         name.longest_zone(self.zones.keys())

@@ -1,3 +1,5 @@
+//! Tests what the filter of `--debug` shows and hides.
+
 use super::*;
 use BodyKind::{ErrorReply, Reply, Request};
 use dynflare_core::random::Random;

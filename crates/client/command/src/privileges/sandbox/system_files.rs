@@ -54,9 +54,12 @@ pub(super) fn rules(environment: &Environment) -> Vec<PathRule> {
             rules.push(PathRule { access, path, purpose: purpose.to_owned() });
         }
     };
-    let links = LINKS.into_iter().map(PathBuf::from).chain(tls::system_certificate_paths());
-    let targets = links.filter_map(|link| link_target(&link));
-    for path in READABLE.into_iter().map(PathBuf::from).chain(targets) {
+    let mut readable = Vec::from(READABLE.map(PathBuf::from));
+    readable.extend(LINKS.into_iter().filter_map(|link| link_target(Path::new(link))));
+    for path in tls::system_certificate_paths() {
+        readable.extend(certificate_target(&path));
+    }
+    for path in readable {
         allow(PathAccess::Read, &path, "system");
     }
     for name in VARIABLES {
@@ -80,16 +83,22 @@ pub(super) fn rules(environment: &Environment) -> Vec<PathRule> {
 }
 
 /// The directory of a link's target, such as `/run/systemd/resolve`, because the target is replaced
-/// when the network changes or the certificates are updated. Only the target itself if it is in a
-/// shared directory, such as `/run`, `/tmp` or a home directory.
+/// when the network changes. Only the target itself if it is in a shared directory, such as `/run`,
+/// `/tmp` or a home directory.
 fn link_target(link: &Path) -> Option<PathBuf> {
     let target = link.canonicalize().ok()?;
     let is_dedicated = |directory: &&Path| {
-        directory.parent() == Some(Path::new("/run"))
-            || directory.starts_with("/run/systemd")
-            || directory.ends_with("ca-certificates")
+        directory.parent() == Some(Path::new("/run")) || directory.starts_with("/run/systemd")
     };
     Some(target.parent().filter(is_dedicated).unwrap_or(&target).to_owned())
+}
+
+/// A certificate file, or its whole directory if that belongs to the package `ca-certificates`,
+/// which replaces its files in an update. Other directories can also contain private keys.
+fn certificate_target(path: &Path) -> Option<PathBuf> {
+    let target = path.canonicalize().ok()?;
+    let directory = target.parent().filter(|directory| directory.ends_with("ca-certificates"));
+    Some(directory.unwrap_or(&target).to_owned())
 }
 
 /// The first module for host names that is not in [`KNOWN_MODULES`] (nsswitch.conf(5)).

@@ -1,6 +1,6 @@
 //! Finds the values of `server_name` in the web sites of one file.
 
-use crate::discovery::nginx::tokens::{NginxSyntaxError, Token, Tokenizer};
+use crate::discovery::nginx::tokens::{NginxSyntaxError, NginxToken, Tokenizer};
 
 /// A block that is open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,20 +22,20 @@ pub(super) fn server_names(text: &[u8]) -> Result<Vec<String>, NginxSyntaxError>
     while let Some(token) = tokenizer.next_token()? {
         let is_in_site = matches!(blocks[..], [Block::Server] | [Block::Http, Block::Server]);
         match (token, directive) {
-            (Token::Word(word), None) => directive = Some(word),
-            (Token::Word(word), Some(b"server_name")) if is_in_site => {
+            (NginxToken::Word(word), None) => directive = Some(word),
+            (NginxToken::Word(word), Some(b"server_name")) if is_in_site => {
                 names.push(String::from_utf8_lossy(word).into_owned());
             }
-            (Token::Word(_), Some(_)) => {}
-            (Token::DirectiveEnd, _) => directive = None,
-            (Token::BlockStart, _) => match directive.take().unwrap_or_default() {
+            (NginxToken::Word(_), Some(_)) => {}
+            (NginxToken::DirectiveEnd, _) => directive = None,
+            (NginxToken::BlockStart, _) => match directive.take().unwrap_or_default() {
                 b"http" => blocks.push(Block::Http),
                 b"server" => blocks.push(Block::Server),
                 name if name.ends_with(b"_by_lua_block") => tokenizer.skip_lua_block()?,
                 _ => blocks.push(Block::Other),
             },
-            (Token::BlockEnd, Some(_)) => return Err(NginxSyntaxError::OpenDirective),
-            (Token::BlockEnd, None) => {
+            (NginxToken::BlockEnd, Some(_)) => return Err(NginxSyntaxError::OpenDirective),
+            (NginxToken::BlockEnd, None) => {
                 blocks.pop().ok_or(NginxSyntaxError::UnexpectedBlockEnd)?;
             }
         }

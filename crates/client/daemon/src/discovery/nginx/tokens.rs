@@ -5,7 +5,7 @@
 
 /// A part of the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Token<'t> {
+pub(super) enum NginxToken<'t> {
     /// A word without its quotes. Backslashes stay, because no hostname has any.
     Word(&'t [u8]),
     /// `;`
@@ -38,7 +38,7 @@ impl<'t> Tokenizer<'t> {
     }
 
     /// The next token. `None` at the end of the file.
-    pub(super) fn next_token(&mut self) -> Result<Option<Token<'t>>, NginxSyntaxError> {
+    pub(super) fn next_token(&mut self) -> Result<Option<NginxToken<'t>>, NginxSyntaxError> {
         loop {
             self.0 = self.0.trim_ascii_start();
             let punctuation = match self.0 {
@@ -47,11 +47,11 @@ impl<'t> Tokenizer<'t> {
                     self.skip_past(b"\n");
                     continue;
                 }
-                [b';', ..] => Token::DirectiveEnd,
-                [b'{', ..] => Token::BlockStart,
-                [b'}', ..] => Token::BlockEnd,
-                [b'"' | b'\'', ..] => return Ok(Some(Token::Word(self.take_quoted()?))),
-                _ => return Ok(Some(Token::Word(self.take_word()))),
+                [b';', ..] => NginxToken::DirectiveEnd,
+                [b'{', ..] => NginxToken::BlockStart,
+                [b'}', ..] => NginxToken::BlockEnd,
+                [b'"' | b'\'', ..] => return Ok(Some(NginxToken::Word(self.take_quoted()?))),
+                _ => return Ok(Some(NginxToken::Word(self.take_word()))),
             };
             self.take(1);
             return Ok(Some(punctuation));
