@@ -131,13 +131,13 @@ async fn a_log_level_is_an_error_that_names_the_option() {
 async fn a_request_that_the_detection_abandons_gets_an_entry() {
     let lab = lab().await;
 
-    // Only four sources are asked at first. If they take their time, the fifth is asked, too.
+    // Only three sources are asked at first. If they take their time, the others are asked, too.
     for (source, seconds) in lab.sources.iter().zip([60, 2, 2, 2, 2]) {
         let answer = Box::new(EchoAnswer::address("203.0.113.7"));
         source.set_answer(EchoAnswer::After(Duration::from_secs(seconds), answer));
     }
 
-    let ran = lab.run(HOME, &["update", "--debug", "--quorum", "4"]).await.exits(0);
+    let ran = lab.run(HOME, &["update", "--debug"]).await.exits(0);
     let server = lab.sources[0].base().trim_start_matches("http://");
     assert_matches(&ran.stderr, &format!(r"GET {server}: cancelled, \d+ ms"));
 }

@@ -182,8 +182,11 @@ async fn a_port_test_says_that_a_container_with_its_own_network_cannot_see_the_a
     let Some(host) = Host::new() else { return };
     let Some(bind) = LabBind::start(&host.lab) else { return };
     for (name, address) in [("ns1", LabBind::V4), ("home", "11.22.33.44")] {
-        bind.change(&host.lab, &format!("update delete {name}.example.org A"));
-        bind.change(&host.lab, &format!("update add {name}.example.org 60 A {address}"));
+        let name = format!("{name}.example.org");
+        bind.change(
+            &host.lab,
+            &format!("update delete {name} A\nupdate add {name} 60 A {address}"),
+        );
     }
     host.up(&in_own_network(&renamed(&with_variables())));
     host.wait_for_record("home", "11.22.33.44");
