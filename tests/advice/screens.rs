@@ -20,6 +20,7 @@ const VARYING: [(&str, &str); 6] = [
 ];
 
 impl User {
+    #[expect(clippy::disallowed_methods, reason = "this variable is no setting of the program")]
     async fn check_screen(&self, name: &str, arguments: &str) {
         let (screen, code) = self.run(arguments).await;
         let mut screen = screen.replace(&self.lab.folder.path().display().to_string(), "~");
