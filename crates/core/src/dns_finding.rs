@@ -49,7 +49,7 @@ pub enum DnsFinding {
     /// All servers that have answered return its values.
     Agrees,
     /// A server returns something else, but that proves no error. If it is overdue,
-    /// [`DnsState::warning`] says why.
+    /// `DnsState::warning` says why.
     Publishing {
         /// What that server returns.
         values: Vec<String>,

@@ -1,6 +1,6 @@
 //! Sends notifications to people and programs.
 //!
-//! This crate manages the targets: their kinds and requests ([`kinds`]), the wording ([`message`]),
+//! This crate manages the targets: their kinds and requests (`kinds`), the wording ([`message`]),
 //! and the retries ([`retry`]). Each target is a task with a short queue ([`queue`]), so that it
 //! delays neither other targets nor the caller: [`Notifier::notify`] only adds to the queues.
 //! `dynflare_core` decides which events there are, one per incident and record, for the daemon and

@@ -2,8 +2,8 @@
 //!
 //! Each command has a function that turns its data into text: [`round_text`] for `update` and
 //! `plan`, [`detection_text`], [`status::text`], and [`human`] for the log of the daemon. [`json`]
-//! creates machine-readable output. [`clean`] prepares external text: it limits the length and
-//! removes control characters and known secrets.
+//! creates machine-readable output. `dynflare_messages::clean` prepares external text: it limits
+//! the length and removes control characters and known secrets.
 //!
 //! This crate is internal to Dynflare. Its interface can change in any version.
 

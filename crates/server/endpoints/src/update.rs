@@ -2,8 +2,8 @@
 //!
 //! `/nic/update` and `/v3/update` update addresses, `/nic/checkip` returns the client's address.
 //! [`endpoint`] is the HTTP service. [`request`], [`credential`] and [`return_codes`] implement the
-//! protocol. [`account`], [`permissions`] and [`password`] check permissions, [`rate`] and
-//! [`lockouts`] limit requests, [`audit`] and [`counters`] record them. [`handler`] is the
+//! protocol. [`account`], [`permissions`] and `password` check permissions, [`rate`] and
+//! `lockouts` limit requests, [`audit`] and [`counters`] record them. [`handler`] is the
 //! interface to the code that writes records, and [`shared_logins`] to the accounts and logins that
 //! several instances share. This module does not know zones or providers.
 //!

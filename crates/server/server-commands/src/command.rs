@@ -33,7 +33,7 @@ pub struct Args {
     /// Only return each client's address (/, /ip, /json, /trace); needs no configuration file
     #[arg(long)]
     pub echo: bool,
-    /// Address to listen on; may be repeated [default: 127.0.0.1:8053 and [::1]:8053]
+    /// Address to listen on; may be repeated [default: port 8053 of 127.0.0.1 and ::1]
     #[arg(long, requires = "echo", value_name = "ADDRESS:PORT")]
     pub listen: Vec<SocketAddr>,
     /// Certificate chain (PEM); reloaded when it changes

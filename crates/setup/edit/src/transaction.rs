@@ -1,6 +1,6 @@
 //! Makes a change completely, or not at all.
 //!
-//! The caller holds the [lock](lock), so no check writes and no other task runs. The order of the
+//! The caller holds the [`lock`], so no check writes and no other task runs. The order of the
 //! steps ensures that a killed process never loses a record that the file still lists:
 //!
 //! 1. Write the new files under temporary names.

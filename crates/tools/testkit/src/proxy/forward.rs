@@ -1,5 +1,5 @@
 //! Real proxies for outgoing connections: squid, tinyproxy and microsocks. All require [`LOGIN`]
-//! and connect from [`PROXY`](crate::proxy::PROXY).
+//! and connect from [`PROXY`].
 
 use crate::folder::Folder;
 use crate::port;
