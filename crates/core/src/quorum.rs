@@ -1,8 +1,8 @@
 //! Decides which sources are asked and which address is accepted.
 //!
 //! Each source belongs to an operator, the independent party that runs it. Each operator has one
-//! vote per address family. [`QuorumRules`] define how many must agree, [`count_votes`] counts them,
-//! and [`QuorumVote`] decides which source to ask next. It is a state machine without I/O: it
+//! vote per address family. [`QuorumRules`] define how many must agree, [`count_votes`] counts
+//! them, and [`QuorumVote`] decides which source to ask next. It is a state machine without I/O: it
 //! receives events with the time, and returns actions. The panel is selected from a [`Pool`].
 //! [`check_address`] rejects addresses that must not be published before they count.
 //!
