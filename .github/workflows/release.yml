@@ -115,10 +115,10 @@ jobs:
         with:
           persist-credentials: false
       - name: build in a virtual machine
-        uses: vmactions/freebsd-vm@d0518f912576ae759075aa00fb9fe27037940271 # v1.5.4
+        uses: vmactions/freebsd-vm@a2f9a41fa97f6848b8c3b791087dfcdaa5b473ff # v1.5.8
         with:
           # The program also runs on later releases.
-          release: "14.4"
+          release: "14.5"
           usesh: true
           prepare: pkg install -y rust
           run: cargo xtask release && rm -r target/cross target/debug

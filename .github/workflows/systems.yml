@@ -34,9 +34,9 @@ jobs:
         with:
           persist-credentials: false
       - name: build and test in a virtual machine
-        uses: vmactions/freebsd-vm@d0518f912576ae759075aa00fb9fe27037940271 # v1.5.4
+        uses: vmactions/freebsd-vm@a2f9a41fa97f6848b8c3b791087dfcdaa5b473ff # v1.5.8
         with:
-          release: "14.4"
+          release: "14.5"
           copyback: false
           prepare: pkg install -y rust
           run: |
