@@ -3,7 +3,7 @@
 
 use crate::fakes::pihole::PiHole;
 use crate::running_fake::{Trouble, With, World};
-use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeZone};
+use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
 use dynflare_testkit::deadline::LoopDeadline;
 use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
 use dynflare_testkit::folder::Folder;
@@ -201,4 +201,71 @@ async fn the_records_of_a_removed_entry_get_a_note_whose_command_works() {
 
     let removed = home.run("remove cloud.example.org:A --delete-records --yes", public).await;
     assert_eq!(home.addresses("cloud"), ["203.0.113.1", ""], "{removed}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_fixed_ipv4_address_ends_the_aaaa_records_that_dynflare_has_created() {
+    const IPV4: &str = "cloudflare:example.org?source=192.168.1.2";
+    let home = Home::new().await;
+    let ipv6_of = |name| home.cloudflare.contents("example.org", name, "AAAA");
+    home.run("update", "cloudflare:example.org?source=fd00::2").await;
+    assert_eq!(ipv6_of("cloud.example.org"), ["fd00::2"]);
+
+    let update = home.run("update", IPV4).await;
+    assert!(update.contains("because the configuration no longer requests it"), "{update}");
+    assert!(ipv6_of("cloud.example.org").is_empty(), "{update}");
+    assert_eq!(home.addresses("cloud")[0], "192.168.1.2");
+
+    home.cloudflare.clear_log();
+    home.run("update", IPV4).await;
+    assert!(home.cloudflare.writes().is_empty());
+    let status = home.run("status", IPV4).await;
+    assert!(status.contains("up to date: 2 names"), "{status}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_deletion_is_announced_for_a_name_that_has_no_account() {
+    let home = Home::new().await;
+    let update = || {
+        home.command("update", "cloudflare:example.org", "cloudflare:admin.example.org").output()
+    };
+    let shop = home.folder.file("nginx/shop.conf", "server { server_name shop.example.org; }");
+    update().await.expect("it starts");
+
+    for file in [shop, home.folder.path().join("nginx/proxy_host/admin.conf")] {
+        fs::remove_file(file).expect("an own file");
+    }
+    let errors = String::from_utf8(update().await.expect("it starts").stderr).expect("UTF-8");
+    assert!(errors.contains("no longer requests shop.example.org"), "{errors}");
+    assert!(!errors.contains("admin.example.org"), "{errors}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_excluded_record_that_was_taken_over_gets_a_note_whose_command_works() {
+    // A record that already has the right address is taken over without a write.
+    for address in ["198.51.100.1", "203.0.113.1"] {
+        check_exclusion_of_existing_record(address).await;
+    }
+}
+
+async fn check_exclusion_of_existing_record(address: &str) {
+    let home = Home::new().await;
+    let existing = FakeRecord::new("A", "admin.example.org", address);
+    home.cloudflare.add_record("example.org", FakeRecord { proxied: true, ..existing });
+    let run = async |arguments, exclude| {
+        let mut command = home.command(arguments, BOTH, exclude);
+        let output = command.env("DYNFLARE_DISCOVERY_TAKE_OVER", "true").output().await;
+        let output = output.expect("it starts");
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    };
+    run("update", "").await;
+
+    let exclude = "cloudflare:admin.example.org";
+    run("update", exclude).await;
+    assert_eq!(home.addresses("admin"), ["203.0.113.1", "192.168.1.1"]);
+    let plan = run("plan", exclude).await;
+    assert!(plan.contains("remove admin.example.org:A --delete-records"), "{plan}");
+
+    let removed = run("remove admin.example.org:A --delete-records --yes", exclude).await;
+    assert_eq!(home.addresses("admin"), ["", "192.168.1.1"], "{removed}");
 }

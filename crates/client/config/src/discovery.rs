@@ -217,6 +217,11 @@ impl DiscoverySettings {
         self.excluded.iter().any(|excluded| applies(excluded) && excluded.covers(name))
     }
 
+    /// Whether `exclude` takes a name away from each of its accounts.
+    pub fn is_excluded_at_all_accounts(&self, name: &DomainName) -> bool {
+        self.entries_for(name).iter().all(|entry| self.is_excluded_at(&entry.account, name))
+    }
+
     /// The domains, for messages.
     pub fn domain_names(&self) -> Vec<&str> {
         self.domains.iter().map(|domain| domain.name.as_str()).unique().collect()
@@ -227,9 +232,14 @@ impl DiscoverySettings {
         self.entries_for(name).iter().any(|domain| domain.can_delete)
     }
 
-    /// Whether the user has taken this account out of the entries for a name. An account that
-    /// `is_known` no longer may also have been renamed; its provider then still has an entry.
+    /// Whether the user has taken this account out of the entries for a name, or has excluded the
+    /// name there. An account that `is_known` no longer may also have been renamed; its provider
+    /// then still has an entry.
     pub fn has_dropped_account(&self, account: &str, is_known: bool, name: &DomainName) -> bool {
+        if self.is_excluded_at(account, name) {
+            return true;
+        }
+
         let entries = self.entries_for(name);
         let has_entry = entries.iter().any(|entry| [account, ""].contains(&&*entry.account));
         let has_provider =

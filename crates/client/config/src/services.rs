@@ -10,6 +10,7 @@ use crate::provider_support::check_provider_support;
 use crate::record::{self, RecordSettings};
 use crate::settings::Settings;
 use crate::value::{LocatedValue, TableEntry};
+use dynflare_core::address::Family;
 use dynflare_core::name::DomainName;
 use dynflare_core::record_policy::CleanupPolicy;
 use dynflare_core::saved_state::SavedState;
@@ -69,8 +70,11 @@ impl Settings {
                 .partition(|entry| !discovery.is_excluded_at(&entry.account, name));
 
             let mut found = self.records_at(&entries, name, request);
+            for entry in entries {
+                entry.end_records_without_address(&mut found.records, name, state);
+            }
             for entry in excluded {
-                found.records.extend(entry.records_to_delete(name, request, state));
+                found.records.extend(entry.records_to_delete(name, state));
             }
             let stopped = stopped_containers.get(name);
             for record in &mut found.records {
@@ -163,6 +167,22 @@ struct NameRecords {
 /// A label that an account cannot use, with the reasons.
 type InvalidLabel = (String, Vec<Diagnostic>);
 
+/// Whether Dynflare has created a value of this record, or has tried to. A value that it has only
+/// taken over is never deleted, so the user must be told that it remains.
+fn may_have_created(record: &RecordSettings, state: &SavedState) -> bool {
+    let key = record.account_rrset_key();
+    let known = state.known_rrset_values(&key);
+    let is_unconfirmed = !known.managed.is_empty() && state.published(&key).is_none();
+    !known.created.is_empty() || is_unconfirmed
+}
+
+/// Whether the source of an active record is a fixed address of the other IP version.
+fn can_never_get_address(record: &RecordSettings) -> bool {
+    let Some(source) = record.source_name() else { return false };
+    let Ok(address) = source.trim_start_matches("static:").parse() else { return false };
+    !record.is_paused && record.key().rtype.family() != Some(Family::of(address))
+}
+
 /// The messages of the errors, each with the name of the service.
 fn service_messages(service: &str, errors: &[Diagnostic]) -> Vec<String> {
     errors.iter().map(|error| format!("{service}: {}", error.message())).unique().collect()
@@ -198,19 +218,36 @@ impl DiscoveryDomain {
         (valid, invalid)
     }
 
-    /// The records that Dynflare has written before the user excluded the name at this account.
-    /// They would otherwise keep a private name public.
-    fn records_to_delete(
+    /// If the user gives a name a fixed IPv4 address, its AAAA record would keep the last public
+    /// address forever. So that record is deleted, as is the A record with a fixed IPv6 address.
+    fn end_records_without_address(
         &self,
+        records: &mut [RecordSettings],
         name: &DomainName,
-        request: &ServiceRequest,
         state: &SavedState,
-    ) -> Vec<RecordSettings> {
-        let service = request.service.clone();
+    ) {
+        if !self.can_delete || !records.iter().any(can_never_get_address) {
+            return;
+        }
+
+        for ended in self.records_to_delete(name, state) {
+            let key = ended.account_rrset_key();
+            let same = records.iter_mut().find(|record| record.account_rrset_key() == key);
+            if let Some(record) = same.filter(|record| can_never_get_address(record)) {
+                *record = ended;
+            }
+        }
+    }
+
+    /// The records that Dynflare has created for a name at this account, in the form that deletes
+    /// them. After the user has excluded the name, they would otherwise keep it public.
+    fn records_to_delete(&self, name: &DomainName, state: &SavedState) -> Vec<RecordSettings> {
+        // The service still requests the name, so the messages must not blame it.
+        let service = "the configuration".to_owned();
         let ended = ServiceRequest { service, options: BTreeMap::new(), need: ServiceNeed::Ended };
 
         let mut records = self.records(name, &ended).unwrap_or_default();
-        records.retain(|record| !state.managed_values(&record.account_rrset_key()).is_empty());
+        records.retain(|record| may_have_created(record, state));
         records
     }
 

@@ -198,7 +198,8 @@ pub(crate) fn note_listings(
     for (name, request) in &requested {
         let was_running =
             before.get(name).is_some_and(|before| before.need == ServiceNeed::Running);
-        if was_running && request.need == ServiceNeed::Stopped {
+        let has_stopped = was_running && request.need == ServiceNeed::Stopped;
+        if has_stopped && !discovery.is_excluded_at_all_accounts(name) {
             let wait = format_wait(state.services.grace_period(name, discovery.grace));
             let end = if discovery.can_delete(name) {
                 format!("deleted in {wait} unless it does so again")

@@ -74,7 +74,7 @@ impl<'s> ConfigEntries<'s> {
         let selector = RecordSelector::parse(text);
         let head = format!("cannot {verb} {text}");
         if self.is_requested_by_service(&selector.name) {
-            let hint = "change the labels of this service or stop it, or add the name to `exclude` \
+            let hint = "remove the name from the service's labels or sites, or add it to `exclude` \
                         in `[discovery]`";
             return EditError::usage(&head, "a service requests this name", Some(hint));
         }

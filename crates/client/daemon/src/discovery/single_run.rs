@@ -66,11 +66,11 @@ pub fn forget_deleted_names(
 
     let mut done = BTreeSet::new();
     let mut open = BTreeSet::new();
-    let mut has_deleted_excluded = false;
+    let mut has_deleted_unwanted = false;
     for (index, record) in settings.records.iter().enumerate().filter(|(_, one)| one.has_ended()) {
-        // The service still has the name, which the user has excluded at this account.
+        // The service still has the name, but the configuration no longer wants this record.
         if requests.get(record.name()).is_some_and(|request| request.need != ServiceNeed::Ended) {
-            has_deleted_excluded |= state.managed_values(&record.account_rrset_key()).is_empty();
+            has_deleted_unwanted |= state.managed_values(&record.account_rrset_key()).is_empty();
         } else if is_done(index) {
             done.insert(record.name());
         } else {
@@ -81,5 +81,5 @@ pub fn forget_deleted_names(
     for name in done.difference(&open) {
         state.services.forget_ended(name, grace);
     }
-    state.services != before || has_deleted_excluded
+    state.services != before || has_deleted_unwanted
 }
