@@ -55,8 +55,7 @@ pub fn load(
     Ok((settings, notes))
 }
 
-/// Those files of these secrets that do not exist. No secret is read, and no
-/// program is started.
+/// Finds the secrets whose files do not exist. No secret is read, and no program is started.
 pub fn missing_secret_files(
     environment: &Environment,
     arguments: &ConfigArguments,

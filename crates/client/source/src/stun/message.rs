@@ -69,8 +69,8 @@ impl StunRequest {
 }
 
 impl AddressRequest for StunRequest {
-    /// §6.2.1: RTO is at least 500 ms.
     const PROTOCOL: &str = "STUN";
+    /// §6.2.1: RTO is at least 500 ms.
     const FIRST_WAIT: Duration = Duration::from_millis(500);
     /// §6.2.1: seven transmissions (Rc) within 31.5 s, and then 16 RTOs (Rm).
     const MAX_WAIT: Duration = Duration::from_millis(39_500);
