@@ -89,7 +89,9 @@ pub(crate) async fn deletes_a_record_and_nothing_else(fake: This) {
 pub(crate) async fn supports_the_apex_and_wildcards(fake: This) {
     let world = World::new(fake).await;
     let can = world.info.capabilities;
-    for (name, can) in [("example.org", can.apex), ("*.example.org", can.wildcard)] {
+    // OPNsense allows no wildcard above the other records of the zone.
+    let wildcard = if fake.id() == "opnsense" { "*.apps.example.org" } else { "*.example.org" };
+    for (name, can) in [("example.org", can.apex), (wildcard, can.wildcard)] {
         if !can {
             continue;
         }

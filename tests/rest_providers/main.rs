@@ -24,6 +24,7 @@ mod public_and_local;
 mod real_replies;
 mod recorded;
 mod request_counts;
+mod restrictions;
 mod running_fake;
 mod signature_check;
 mod signatures;

@@ -1,4 +1,6 @@
 //! OPNsense, based on the page about the Unbound API in its manual.
+//!
+//! The real API accepts an override that stops Unbound. This fake fails the test instead.
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
@@ -16,6 +18,25 @@ fn shown(record: &FakeRecord) -> Value {
         "domain": domain, "rr": rtype, "mxprio": "", "mx": "",
         "server": record.value, "description": "",
     }))
+}
+
+/// The firewall's own domain, which is a zone of the type `transparent`.
+const SYSTEM_DOMAIN: &str = "lan.example.org";
+
+/// Each wildcard is a zone of the type `redirect`. Unbound only starts if these have no data below
+/// their top.
+fn can_unbound_start(store: &Store) -> bool {
+    let enabled =
+        store.records.iter().filter(|record| !record.is_disabled && record.rtype != "TXT");
+    let names: Vec<&str> = enabled.map(|record| record.name.as_str()).collect();
+    let redirects: Vec<&str> = names.iter().filter_map(|name| name.strip_prefix("*.")).collect();
+
+    names.iter().all(|name| {
+        let owner = name.trim_start_matches("*.");
+        let mut domains = std::iter::successors(Some(owner), |name| Some(name.split_once('.')?.1));
+        let zone = domains.find(|domain| *domain == SYSTEM_DOMAIN || redirects.contains(domain));
+        zone.is_none_or(|zone| zone == owner || !redirects.contains(&zone))
+    })
 }
 
 fn invalid() -> Reply {
@@ -91,6 +112,7 @@ impl Fake for OpnSense {
                 let name =
                     format!("{}.{}", asked.text("/host/hostname"), asked.text("/host/domain"));
                 let id = store.add(&name, asked.text("/host/rr"), &address, 0);
+                assert!(can_unbound_start(store), "{name} stops Unbound");
                 with(200, &json!({ "result": "saved", "uuid": id }))
             }
             ("POST", ["settings", "setHostOverride", id]) => {

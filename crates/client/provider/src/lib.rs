@@ -25,6 +25,7 @@ pub mod permissions;
 pub mod push;
 pub mod registry;
 pub mod rest;
+mod restriction;
 pub mod rfc2136;
 mod settings_text;
 mod throttle;
@@ -38,6 +39,7 @@ pub use budgets::{RequestBudgets, RequestRate};
 pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;
 pub use rest::SharedResponses;
+pub use restriction::{RecordRestriction, is_below_wildcard};
 
 use crate::info::ProviderInfo;
 use async_trait::async_trait;
@@ -242,6 +244,12 @@ pub trait RrSetAdapter: Send + Sync {
     /// Why the records of this zone have no effect, if the last read has shown that. They can still
     /// be read and deleted.
     fn ineffective_zone_fault(&self, _zone: &ProviderZone) -> Option<Fault> {
+        None
+    }
+
+    /// What prevents this record from getting values, if its last read has shown that.
+    /// [`RrSetAdapter::replace`] checks it again.
+    fn restriction(&self, _key: &RrSetKey) -> Option<RecordRestriction> {
         None
     }
 

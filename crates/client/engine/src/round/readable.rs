@@ -19,6 +19,7 @@ mod proxied_wildcards;
 mod publication;
 mod read_back;
 mod reconcile;
+mod restrictions;
 mod saved_results;
 mod service_checks;
 mod skipping;

@@ -10,7 +10,7 @@ use crate::rest::row::{ApiWrites, BulkRequest};
 use crate::rest::rrset_writes::{new_sets, write_rrsets};
 use crate::rest::shared_responses::SharedResponses;
 use crate::rest::zones::RestZoneCache;
-use crate::{ListedRecord, ProviderZone, RrSetAdapter, unchanged};
+use crate::{ListedRecord, ProviderZone, RecordRestriction, RrSetAdapter, unchanged};
 use async_trait::async_trait;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
@@ -36,6 +36,8 @@ pub(super) struct RestAdapter {
     routed_records: parking_lot::Mutex<BTreeSet<RrSetKey>>,
     /// The zones whose records had no effect when they were last read, with the reason.
     ineffective_zones: parking_lot::Mutex<BTreeMap<ProviderZone, Fault>>,
+    /// The records that had a restriction when they were last read.
+    restrictions: parking_lot::Mutex<BTreeMap<RrSetKey, RecordRestriction>>,
 }
 
 /// What the API has returned for one name and type.
@@ -53,6 +55,7 @@ impl RestAdapter {
             min_ttls: tokio::sync::Mutex::default(),
             routed_records: parking_lot::Mutex::default(),
             ineffective_zones: parking_lot::Mutex::default(),
+            restrictions: parking_lot::Mutex::default(),
         }
     }
 
@@ -73,6 +76,7 @@ impl RestAdapter {
         let request = |page: Option<&str>| (row.list_records)(&RecordQuery { page, ..query });
         let read = |response: &ApiResponse, page: Option<&str>| {
             self.note_effect(zone, response);
+            self.note_restriction(&query, response);
             let entries = row.read_records.read(&RecordQuery { page, ..query }, response);
             entries.map_err(|error| self.client.unreadable_list_fault(response, &error))
         };
@@ -130,6 +134,13 @@ impl RestAdapter {
         match self.client.api.extras.ineffective_zone_fault(response) {
             Some(fault) => ineffective.insert(zone.clone(), fault),
             None => ineffective.remove(zone),
+        };
+    }
+
+    fn note_restriction(&self, query: &RecordQuery<'_>, response: &ApiResponse) {
+        match (self.client.api.restriction)(query, response) {
+            Some(restriction) => self.restrictions.lock().insert(query.key.clone(), restriction),
+            None => self.restrictions.lock().remove(query.key),
         };
     }
 
@@ -271,6 +282,10 @@ impl RrSetAdapter for RestAdapter {
         self.ineffective_zones.lock().get(zone).cloned()
     }
 
+    fn restriction(&self, key: &RrSetKey) -> Option<RecordRestriction> {
+        self.restrictions.lock().get(key).cloned()
+    }
+
     fn may_list_late(&self) -> bool {
         true
     }
@@ -292,6 +307,11 @@ impl RrSetAdapter for RestAdapter {
         }
         if let Some(obstacle) = client.api.extras.zone_obstacle(&other_data) {
             return Err(obstacle);
+        }
+        if let Some(fault) = self.restriction(query.key).and_then(RecordRestriction::into_fault)
+            && step.values.iter().any(|value| !step.expect.values.contains(value))
+        {
+            return Err(fault);
         }
 
         let mut done = 0;

@@ -18,7 +18,7 @@ use crate::rest::records::{ApiRecord, NewRecord, NewRrSet, RecordQuery};
 use crate::rest::refusal::ApiRefusal;
 use crate::rest::request::ApiRequest;
 use crate::rest::response::{ApiResponse, InvalidResponse};
-use crate::{ProviderAccount, ProviderZone};
+use crate::{ProviderAccount, ProviderZone, RecordRestriction};
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use serde_json::Value;
@@ -74,6 +74,9 @@ pub(super) struct RestApi {
     pub(super) nearest_ttl: fn(u32) -> u32,
     /// Why these values are not possible. Nothing is sent in this case.
     pub(super) value_error: fn(&ProviderAccount, &[String]) -> Option<String>,
+    /// What prevents the requested record from getting values, if the response with its list shows
+    /// that. The list must have only one page.
+    pub(super) restriction: fn(&RecordQuery<'_>, &ApiResponse) -> Option<RecordRestriction>,
     /// The requests that take the place of `replace` in [`ApiWrites::RrSets`], if the write depends
     /// on a response.
     pub(super) prepare: fn(&NewRrSet<'_>) -> Option<PreparedWrite>,
@@ -104,6 +107,7 @@ impl RestApi {
         has_aliases: true,
         nearest_ttl: |ttl| ttl,
         value_error: |_, _| None,
+        restriction: |_, _| None,
         prepare: |_| None,
         bulk: None,
         progress: |_, _, _| None,

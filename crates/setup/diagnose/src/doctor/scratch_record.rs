@@ -17,6 +17,7 @@ use dynflare_core::safety::SafetyLimits;
 use dynflare_edit::lookup;
 use dynflare_engine::round::{AddressInput, ManagedRecord, Round, RoundMode, UnsavedFailures};
 use dynflare_engine::state::StateHandle;
+use dynflare_provider::{Adapter, RecordRestriction};
 use dynflare_report::event::{ApplyProgress, RecordEvent, RecordOutcome};
 use dynflare_round_setup::RoundSetup;
 use dynflare_round_setup::open_adapters::WRITE_TEST_LABEL;
@@ -113,6 +114,15 @@ impl<'a> ScratchRecord<'a> {
         // Whatever remains belongs to the user.
         self.state = StateHandle::default();
         Ok(())
+    }
+
+    /// The wildcard that allows no record with this name, if [`Self::prepare`] has found one.
+    pub(super) fn excluding_wildcard(&self) -> Option<DomainName> {
+        let Adapter::RrSets(adapter) = self.setup.adapter(&self.record)? else { return None };
+        match adapter.restriction(self.record.template.key())? {
+            RecordRestriction::BelowWildcard(wildcard, _) => Some(wildcard),
+            RecordRestriction::Conflict(_) | RecordRestriction::ExcludesHostnames => None,
+        }
     }
 
     /// Deletes the record. Tries again after a temporary failure.

@@ -206,6 +206,13 @@ impl<'a> WriteTests<'a> {
             &format!("cannot check whether {name} is free"),
             record.prepare().await,
         )?;
+        if let Some(wildcard) = record.excluding_wildcard() {
+            let reason = "a wildcard at the provider allows no test record below it";
+            let hint = format!("disable {wildcard} at the provider while you run this test");
+            results.note_untested(ProblemLevel::Warning, reason, &hint);
+            return None;
+        }
+
         self.stop_if_interrupted()?;
         results.note("create", &format!("cannot create {name}"), record.write(first).await)?;
         self.stop_if_interrupted()?;

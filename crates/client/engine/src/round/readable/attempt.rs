@@ -22,6 +22,7 @@ use crate::round::desired::target::RecordTarget;
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::failed_writes::FailedWrite;
+use crate::round::readable::restrictions;
 use crate::round::readable::writes::{RecordWriteOutcome, apply};
 use crate::round::readable::zone::ReadableZone;
 use crate::round::readable::{new_names, publication, read_back, saved_results, service_checks};
@@ -109,7 +110,8 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
         new_names::reconsider(self.zone, &mut decisions).await;
 
         for (pending, decision) in records.into_iter().zip(decisions) {
-            match decision {
+            let check = |decision| restrictions::check(self.zone, &pending.target, decision);
+            match decision.and_then(check) {
                 Ok(UpdateDecision::Change(change)) if self.may_write() => {
                     self.to_write.push(ChangingRecord::new(pending, change));
                 }

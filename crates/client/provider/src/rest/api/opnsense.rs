@@ -8,6 +8,8 @@
 //! privilege for host overrides alone is not enough: it does not cover the reconfiguration, and
 //! since version 25.7 only another spelling of the paths.
 
+mod wildcards;
+
 use crate::rest::prelude::*;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -17,6 +19,12 @@ const INFO: ProviderInfo = ProviderInfo {
     attributes: &[],
     publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities::NAMED_ZONES,
+    note: Some(
+        "Unbound does not start if a wildcard has a hostname below it, so Dynflare does not create \
+         the second override of such a pair. Never use a wildcard for the firewall's own domain: \
+         it stops Unbound, too, and Dynflare cannot detect that. In older versions of OPNsense, \
+         Dynflare also cannot see the aliases of overrides",
+    ),
     docs: "https://docs.opnsense.org/development/api/core/unbound.html",
     fields: &[
         AccountField::secret(
@@ -43,6 +51,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         base_url: |account| server_url(account, "/api/unbound"),
         auth: ApiAuth::Basic("api_key", "api_secret"),
         refusal_in_body,
+        restriction: wildcards::restriction,
         // An alias of a host override has the same addresses as the host, and allows other ones.
         has_aliases: false,
         publish: |_| Some(ApiRequest::post("/service/reconfigure", json!({}))),

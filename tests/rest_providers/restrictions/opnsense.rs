@@ -1,0 +1,158 @@
+//! A wildcard and a hostname below it stop Unbound, in whichever way and order they are created.
+
+use super::{HOST, Lan, NEW, OLD, WILDCARD, existing};
+use crate::interrupted::find_fake;
+use crate::running_fake::key;
+use crate::store::FakeRecord;
+use dynflare_core::record::RecordType::{A, Aaaa};
+use serde_json::json;
+
+const ORDERS: [[&str; 2]; 2] = [[WILDCARD, HOST], [HOST, WILDCARD]];
+const STOPS_UNBOUND: &str = "would stop Unbound";
+const BOTH_ARE_NEW: &str = "both this wildcard and nas.example.org";
+
+async fn firewall(records: &[FakeRecord]) -> Lan {
+    Lan::new(find_fake("opnsense"), records).await
+}
+
+/// Configures these names, and an app with the hostname [`HOST`].
+fn configure_with_app(lan: &Lan, names: &[&str]) {
+    std::fs::create_dir_all(lan.folder.path().join("nginx")).expect("a new folder");
+    lan.folder.file("nginx/nas.conf", &format!("server {{ server_name {HOST}; }}"));
+
+    let entries: Vec<String> = names.iter().map(|name| lan.entry(name)).collect();
+    lan.write_config(&format!(
+        "records = {entries:?}\n\
+         discovery = {{ nginx = 'nginx', domains = ['opnsense:example.org?source={NEW}'] }}"
+    ));
+}
+
+#[tokio::test]
+async fn the_existing_half_follows_the_address_and_the_other_is_refused() {
+    let deeper = [[WILDCARD, "a.b.example.org"], ["a.b.example.org", WILDCARD]];
+    for [first, second] in ORDERS.into_iter().chain(deeper) {
+        let lan = firewall(&[existing(first)]).await;
+        lan.configure(&[second, first]);
+
+        lan.assert_fails("plan", STOPS_UNBOUND).await;
+        lan.assert_fails("update", STOPS_UNBOUND).await;
+        assert_eq!(lan.names(), [first]);
+        assert_eq!(lan.world.values(first, "A"), [NEW]);
+
+        lan.assert_succeeds(&format!("remove {second} --delete-records --yes")).await;
+    }
+}
+
+#[tokio::test]
+async fn the_hostname_wins_if_both_are_new() {
+    for names in ORDERS {
+        let lan = firewall(&[]).await;
+        lan.configure(&names);
+
+        lan.assert_fails("plan", BOTH_ARE_NEW).await;
+        lan.assert_fails("update", BOTH_ARE_NEW).await;
+        assert_eq!(lan.names(), [HOST]);
+    }
+}
+
+#[tokio::test]
+async fn add_refuses_the_pair_and_its_second_half() {
+    for names in ORDERS {
+        let lan = firewall(&[]).await;
+        lan.configure(&[]);
+        let [first, second] = names.map(|name| lan.entry(name));
+
+        lan.assert_fails(&format!("add {first} {second} --yes"), BOTH_ARE_NEW).await;
+        assert_eq!(lan.world.writes(), 0);
+
+        lan.assert_succeeds(&format!("add {first} --yes")).await;
+        lan.assert_fails(&format!("add {second} --yes"), STOPS_UNBOUND).await;
+        assert_eq!(lan.names(), names[..1]);
+    }
+}
+
+#[tokio::test]
+async fn an_app_below_an_existing_wildcard_gets_no_override() {
+    for (address, configured) in [(NEW, &[][..]), (OLD, &[]), (OLD, &[WILDCARD])] {
+        let lan = firewall(&[FakeRecord { value: address.to_owned(), ..existing(WILDCARD) }]).await;
+        configure_with_app(&lan, configured);
+
+        let (_, text) = lan.run("update").await;
+        assert!(text.contains(HOST) && text.contains(WILDCARD), "{text}");
+        assert_eq!(lan.names(), [WILDCARD]);
+    }
+}
+
+#[tokio::test]
+async fn a_new_or_existing_app_wins_over_a_new_wildcard() {
+    let lan = firewall(&[]).await;
+    configure_with_app(&lan, &[WILDCARD]);
+
+    for cause in [BOTH_ARE_NEW, STOPS_UNBOUND] {
+        lan.assert_fails("update", cause).await;
+        assert_eq!(lan.names(), [HOST]);
+    }
+}
+
+#[tokio::test]
+async fn the_write_test_only_runs_before_the_wildcard_exists() {
+    let lan = firewall(&[]).await;
+    lan.configure(&[WILDCARD]);
+    lan.assert_succeeds("doctor --write --yes").await;
+    lan.assert_succeeds("update").await;
+
+    let writes = lan.world.writes();
+    lan.assert_fails("doctor --write --yes", "not tested, because a wildcard").await;
+    assert_eq!(lan.world.writes(), writes);
+    assert_eq!(lan.names(), [WILDCARD]);
+}
+
+#[tokio::test]
+async fn only_one_of_two_simultaneous_writes_is_sent_even_for_different_types() {
+    for [first, second] in ORDERS {
+        let lan = firewall(&[]).await;
+        let keys = [key(first, A), key(second, Aaaa)];
+
+        let (ipv4, ipv6) = tokio::join!(
+            lan.world.change(&keys[0], &[NEW]),
+            lan.world.change(&keys[1], &["fd00::2"])
+        );
+        assert_ne!(ipv4.is_ok(), ipv6.is_ok());
+        assert_eq!(lan.names().len(), 1);
+    }
+}
+
+#[tokio::test]
+async fn enabled_aliases_count_like_overrides() {
+    for (alias, new) in [("nas", WILDCARD), ("", WILDCARD), ("*", HOST)] {
+        for enabled in ["0", "1"] {
+            let child = json!({ "enabled": enabled, "hostname": alias, "domain": "example.org" });
+            let extra = json!({ "_children": [child] });
+            let lan = firewall(&[FakeRecord { extra, ..existing("example.org") }]).await;
+
+            let result = lan.world.change(&key(new, A), &[NEW]).await;
+            assert_eq!(result.is_ok(), enabled == "0", "{alias}: {result:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn overrides_that_unbound_accepts_are_created() {
+    let disabled = |name| FakeRecord { is_disabled: true, ..existing(name) };
+    let ipv6 = FakeRecord { rtype: "AAAA".into(), value: "fd00::1".into(), ..existing(WILDCARD) };
+    for (records, names) in [
+        (vec![disabled(WILDCARD)], vec![HOST]),
+        (vec![disabled(HOST)], vec![WILDCARD]),
+        (vec![], vec![WILDCARD, "example.org", "*.apps.example.org"]),
+        (vec![existing("*.s.example.org")], vec![HOST]),
+        (vec![ipv6, existing("tv.lan.example.org")], vec![WILDCARD, "nas.lan.example.org"]),
+    ] {
+        let lan = firewall(&records).await;
+        lan.configure(&names);
+
+        lan.assert_succeeds("update").await;
+        for name in names {
+            assert_eq!(lan.world.values(name, "A"), [NEW], "{name}");
+        }
+    }
+}
