@@ -1,6 +1,8 @@
 //! Runs the program against DNS servers that accept records which break them or have no effect.
 
+mod adguard_home;
 mod opnsense;
+mod technitium;
 
 use crate::fake::Fake;
 use crate::running_fake::World;

@@ -52,7 +52,7 @@ impl Fake for AdGuardHome {
             ("GET", ["rewrite", "list"]) => {
                 let all = store.records.iter().filter(|record| record.rtype != "TXT").map(shown);
                 let mut all: Vec<Value> = all.collect();
-                all.push(json!({ "domain": "home.example.org", "answer": "A", "enabled": true }));
+                all.push(json!({ "domain": "public.example.org", "answer": "A", "enabled": true }));
                 with(200, &Value::Array(all))
             }
             ("POST", ["rewrite", "add"]) => {

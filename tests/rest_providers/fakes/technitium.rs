@@ -9,6 +9,9 @@ pub(crate) struct Technitium;
 
 const TOKEN: &str = "s3cr3t-token";
 
+/// Some of the zones that every server has.
+const INTERNAL_ZONES: [&str; 3] = ["0.in-addr.arpa", "127.in-addr.arpa", "localhost"];
+
 fn data(rtype: &str) -> (&'static str, &'static str) {
     match rtype {
         "CNAME" => ("cname", "cname"),
@@ -80,11 +83,12 @@ impl Fake for Technitium {
             "/zones/list" => {
                 let number: usize = field("pageNumber").parse().unwrap_or(1);
                 let size: usize = field("zonesPerPage").parse().unwrap_or(10);
-                let zones: Vec<Value> = store
-                    .zones
-                    .iter()
-                    .map(|zone| json!({ "name": zone.name, "type": "Primary" }))
-                    .collect();
+                let shown = |name: &str| {
+                    let is_internal = INTERNAL_ZONES.contains(&name);
+                    json!({ "name": name, "type": "Primary", "internal": is_internal })
+                };
+                let own = store.zones.iter().map(|zone| zone.name.as_str());
+                let zones: Vec<Value> = INTERNAL_ZONES.into_iter().chain(own).map(shown).collect();
                 let pages = zones.len().div_ceil(size);
                 done(&json!({
                     "pageNumber": number, "totalPages": pages,
@@ -95,7 +99,8 @@ impl Fake for Technitium {
             "/zones/records/get" => {
                 let records: Vec<Value> =
                     store.of(&zone, Some(&name), None).into_iter().map(shown).collect();
-                done(&json!({ "zone": { "name": zone, "type": "Primary" }, "records": records }))
+                let zone = json!({ "name": zone, "type": "Primary", "disabled": false });
+                done(&json!({ "zone": zone, "records": records }))
             }
             "/zones/records/add" if id.is_some() => {
                 failed("Cannot add record: record already exists.")

@@ -5,6 +5,7 @@
 //! is only a suffix.
 
 use crate::rest::prelude::*;
+use crate::{RecordRestriction, is_below_wildcard};
 use std::net::IpAddr;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -14,6 +15,7 @@ const INFO: ProviderInfo = ProviderInfo {
     attributes: &[],
     publication: PublicationKind::Resolver,
     capabilities: ProviderCapabilities::NAMED_ZONES,
+    note: Some("DNS rewrites only take effect while filtering is turned on in AdGuard Home"),
     docs: "https://github.com/AdguardTeam/AdGuardHome/tree/master/openapi",
     fields: &[
         AccountField::secret("password", "the password of the user")
@@ -36,6 +38,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         texts: TextFormat::Unused,
         base_url: |account| server_url(account, "/control"),
         auth: ApiAuth::Basic("username", "password"),
+        restriction,
         ..RestApi::DEFAULT
     },
     zones: None,
@@ -78,4 +81,41 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<A
         }
     }
     Ok(items)
+}
+
+fn restriction(query: &RecordQuery<'_>, response: &ApiResponse) -> Option<RecordRestriction> {
+    let enabled = response.items_or_empty("").iter().filter(|item| !item.is_false("/enabled"));
+    for rewrite in enabled {
+        let Some(domain) = parse_name(rewrite.text_or_empty("/domain")) else { continue };
+        let answer = rewrite.text_or_empty("/answer");
+        if !has_precedence(&domain, answer, query) {
+            continue;
+        }
+
+        let fault = Fault::invalid("another rewrite in AdGuard Home takes precedence")
+            .with_reply(format!("{domain} -> {answer}"));
+        return Some(if domain == query.key.name {
+            let hint = "delete that rewrite in AdGuard Home, under Filters, DNS rewrites";
+            RecordRestriction::Conflict(fault.with_hint(hint))
+        } else {
+            let hint = "give that wildcard an IP address instead of a name in AdGuard Home, or \
+                        leave this hostname out";
+            RecordRestriction::BelowWildcard(domain, fault.with_hint(hint))
+        });
+    }
+    None
+}
+
+/// Whether AdGuard Home applies this rewrite instead of the requested record. Exceptions and
+/// aliases come before addresses, even the alias of a wildcard
+/// (<https://github.com/AdguardTeam/AdGuardHome/issues/7063>).
+fn has_precedence(domain: &DomainName, answer: &str, query: &RecordQuery<'_>) -> bool {
+    let has_same_name = *domain == query.key.name;
+    match answer {
+        "A" | "AAAA" => has_same_name && query.has_type(answer),
+        _ if answer.parse::<IpAddr>().is_ok() => false,
+        _ if has_same_name => true,
+        // A wildcard is not known to hide its own target.
+        _ => is_below_wildcard(&query.key.name, domain) && !query.has_name(answer),
+    }
 }

@@ -4,6 +4,7 @@
 //! and the field `status` contains the result. A record is identified by its name, type and data.
 //! An update resets the comment and the expiry of a record that it does not contain.
 
+use crate::RecordRestriction;
 use crate::rest::prelude::*;
 
 const INFO: ProviderInfo = ProviderInfo {
@@ -34,6 +35,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         base_url: |account| server_url(account, "/api"),
         auth: ApiAuth::Parameters(&[("token", "token")]),
         refusal_in_body,
+        restriction,
         ..RestApi::DEFAULT
     },
     zones: Some(ZoneList {
@@ -41,11 +43,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         request: |query| {
             call("list").field("pageNumber", page_number(query.page)).field("zonesPerPage", PAGE)
         },
-        read: ZoneListReader::Names {
-            list: "/response/zones",
-            name: "/name",
-            next: NextPage::UpToLast("/response/pageNumber", "/response/totalPages"),
-        },
+        read: ZoneListReader::CustomPage(read_zones),
     }),
     list_records: |query| of_name("get", query).field("listZone", "false"),
     read_records: RecordListReader::CustomItems {
@@ -110,6 +108,24 @@ fn refusal_in_body(response: &ApiResponse) -> Option<ApiRefusal> {
         _ => FaultClass::Unexpected,
     };
     Some(ApiRefusal::new(class, output))
+}
+
+/// Leaves out the built-in zones, such as `localhost`, which cannot be changed.
+fn read_zones(_page: Option<&str>, response: &ApiResponse) -> PageResult<ProviderZone> {
+    let own = response.items("/response/zones")?.iter().filter(|zone| !zone.is_true("/internal"));
+    let next = response.next_page_number("/response/pageNumber", "/response/totalPages");
+    Ok(ListPage { items: json_list::zones(own, "/name", "/name")?, next })
+}
+
+/// A disabled zone accepts changes, but the server does not answer from it.
+fn restriction(query: &RecordQuery<'_>, response: &ApiResponse) -> Option<RecordRestriction> {
+    if !response.is_true("/response/zone/disabled") {
+        return None;
+    }
+
+    let cause = format!("the zone {} is disabled, so its records have no effect", query.zone.name);
+    let hint = "enable the zone in Technitium's web console, under Zones";
+    Some(RecordRestriction::Conflict(Fault::invalid(cause).with_hint(hint)))
 }
 
 fn read_records(query: &RecordQuery<'_>, record: &Value) -> ListResult<ApiRecord> {
