@@ -387,3 +387,32 @@ async fn a_port_without_tls_leads_to_base_url() {
     machine.folder.file("dynflare.toml", &config.expect("it exists").replace("http:", "https:"));
     assert_warns(&machine.run("update").await, "set `base_url` to http://");
 }
+
+#[tokio::test]
+async fn namik_gets_an_ipv6_address_in_its_own_parameter() {
+    let record = "namik-ddns:example.org:AAAA:home?source=2001:db8::7";
+    let machine = Machine::new("namik-ddns", &[record], "OK\nUPDATED").await;
+
+    machine.run("update").await.exits(0);
+    let expected = "domains=home.example.org&token=s3cr3t&verbose=true&ipv6=2001:db8::7";
+    assert_eq!(machine.take_queries(), [expected]);
+}
+
+#[tokio::test]
+async fn namik_keeps_a_record_that_the_configuration_wants_to_delete() {
+    for option in ["on_stop", "on_no_address"] {
+        let record = format!("namik-ddns:example.org:A:home?{option}=delete");
+        let machine = Machine::new("namik-ddns", &[&record], "OK\n203.0.113.7\n\nUPDATED").await;
+        machine.edit_config("quorum = 1", "quorum = 1\nno_address_grace = '0s'");
+
+        let checked = machine.run("check").await;
+        assert_warns(&checked, &format!("`{option}` has no effect: namik-ddns cannot delete"));
+        machine.run("update").await.exits(0);
+        assert_eq!(machine.take_queries().len(), 1);
+
+        machine.folder.file("address", "none");
+        machine.pass_time(HOUR);
+        let ran = machine.run("update").await;
+        assert!(machine.take_queries().is_empty(), "{ran:?}");
+    }
+}

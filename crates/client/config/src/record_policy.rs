@@ -12,7 +12,7 @@ use crate::record::RecordSettings;
 use dynflare_core::record_policy::{CleanupPolicy, RecordPolicy};
 use dynflare_provider::update_url;
 use dynflare_source::Source;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Sets the policies of all records. The general settings apply to records without their own.
 pub(super) fn apply_to_records(
@@ -27,7 +27,7 @@ pub(super) fn apply_to_records(
         }
     }
 
-    for record in records {
+    for record in &mut *records {
         let account_default = of_accounts.get(&record.account).copied();
         record.policy = RecordPolicy {
             on_no_address: record.options.on_no_address.unwrap_or(general.on_no_address.value),
@@ -36,6 +36,32 @@ pub(super) fn apply_to_records(
             refresh_after: record.options.refresh_after.or(account_default),
         };
         record.is_compared_with_dns = record.options.confirm.unwrap_or(general.confirm.value);
+    }
+    keep_undeletable_records(records, reader);
+}
+
+/// Earlier versions accepted `delete` for a provider whose deletion does not work. Such a
+/// configuration stays valid, with one note for each account.
+fn keep_undeletable_records(records: &mut [RecordSettings], reader: &mut ConfigReader<'_>) {
+    let mut noted_accounts = BTreeSet::new();
+    for record in records {
+        let Some(option) = deleting_option(record) else { continue };
+        let provider = reader.layers.provider(&record.account);
+        if !provider.is_some_and(|info| update_url::ignores_deletions(info.id)) {
+            continue;
+        }
+
+        record.policy.on_no_address = CleanupPolicy::Keep;
+        record.policy.on_stop = CleanupPolicy::Keep;
+        if noted_accounts.insert(record.account.clone()) {
+            let message = format!(
+                "`{option}` has no effect: {} cannot delete records, so they keep their last \
+                 address",
+                record.account
+            );
+            let hint = format!("set `{option} = \"keep\"` for the records of this account");
+            reader.add_note(message, &record.location, hint);
+        }
     }
 }
 

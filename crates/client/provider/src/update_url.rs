@@ -99,6 +99,11 @@ pub fn one_name_hint(id: &str) -> Option<&'static str> {
     builtin(id)?.stored.one_name_hint.as_deref()
 }
 
+/// Whether settings that delete records are valid at this provider, although it cannot delete any.
+pub fn ignores_deletions(id: &str) -> bool {
+    builtin(id).is_some_and(|definition| definition.stored.offline_withdrawn)
+}
+
 /// Whether a call needs the zone of a name, so that the record must contain it.
 pub fn needs_zone(id: &str) -> bool {
     builtin(id).map_or(id == OWN.id, UpdateUrlDefinition::needs_zone)

@@ -55,6 +55,9 @@ pub(crate) struct StoredDefinition {
     #[serde(default)]
     pub(super) digest_without_wildcard: bool,
     pub(super) offline: Option<OfflineRequest>,
+    /// Whether a release had an `offline` request, so that configurations may ask for deletions.
+    #[serde(default)]
+    pub(super) offline_withdrawn: bool,
     pub(super) basic: Option<String>,
     #[serde(default)]
     pub(super) headers: Vec<(String, String)>,
