@@ -2,7 +2,11 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
+use crate::intercepted::intercepted;
+use crate::running_fake::{NAME, World, key};
 use crate::store::{FakeRecord, Store};
+use dynflare_core::fault::FaultClass;
+use dynflare_core::record::RecordType::A;
 use dynflare_testkit::http_server::reply;
 use serde_json::{Value, json};
 
@@ -136,5 +140,23 @@ impl Fake for MikroTik {
             ("DELETE", [_]) => failed(404, "Not Found", "no such item"),
             _ => unknown(asked),
         }
+    }
+}
+
+#[tokio::test]
+async fn a_missing_policy_is_no_outage() {
+    for (detail, class) in [
+        ("std failure: not allowed (9)", FaultClass::Denied),
+        ("not enough permissions (9)", FaultClass::Denied),
+        ("action timed out (13)", FaultClass::Unavailable),
+    ] {
+        let fake =
+            intercepted(&MikroTik, move |_| Some(failed(500, "Internal Server Error", detail)));
+        let world = World::new(fake).await;
+        let fault = world.put(&key(NAME, A), &["192.0.2.1"], 60).await.expect_err("a refusal");
+
+        assert_eq!((fault.class, fault.said.as_deref()), (class, Some(detail)));
+        let names_policy = fault.hint.is_some_and(|hint| hint.contains(" api "));
+        assert_eq!(names_policy, class == FaultClass::Denied);
     }
 }

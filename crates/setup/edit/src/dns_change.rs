@@ -142,9 +142,10 @@ pub(super) async fn undo(changes: &[DnsChange]) -> Vec<Result<(), Fault>> {
     lookups.into_iter().map(result_of).collect()
 }
 
-/// The fault of a provider that neither shows nor deletes records.
+/// The fault of a provider that does not show its records. Even if it can delete them, a task could
+/// neither check whose values they have nor restore them.
 pub(super) fn write_only_fault() -> Fault {
-    Fault::invalid("the provider only accepts new addresses")
+    Fault::invalid("this provider cannot list its records, so Dynflare cannot check them first")
 }
 
 /// Gives record sets other records, and returns the results in the same order. A zone needs as few

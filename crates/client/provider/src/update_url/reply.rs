@@ -117,6 +117,9 @@ impl UpdateUrlDefinition {
         let description = describe(rule.means, scope);
         let message = self.reason(reply.body).unwrap_or(reply.body).trim();
         let mut parsed = ParsedReply::new(Some(rule.means), scope, description, message);
+        if let Some(cause) = &rule.cause {
+            parsed.description = format!("{description}; {cause}");
+        }
 
         parsed.wait = rule.wait.as_deref().and_then(|wait| duration(wait).ok());
         if parsed.wait.is_none() && rule.means == ReplyMeaning::RetryLater {

@@ -52,6 +52,8 @@ pub(super) struct ReplyRule {
     pub(super) means: ReplyMeaning,
     pub(super) wait: Option<String>,
     pub(super) about: Option<ReplyScope>,
+    /// What leads to this refusal, if other replies with the same meaning have other causes.
+    pub(super) cause: Option<String>,
 }
 
 #[derive(Clone, Debug, Deserialize)]

@@ -656,3 +656,15 @@ impl UpdateUrlAdapter {
         calls.iter().map(text).collect()
     }
 }
+
+#[test]
+fn desec_only_blames_the_password_for_an_invalid_token() {
+    let definition = super::find("desec-dyndns").expect("a definition");
+    for status in [401, 403] {
+        let reply = ProviderReply { status, body: "", retry_after: None };
+        let parsed = definition.with_usual_cause(definition.read_reply(&reply, 1, &[]).remove(0));
+
+        assert_eq!(parsed.description.contains("not the password"), status == 401);
+        assert_eq!(parsed.description.contains("policies of the token"), status == 403);
+    }
+}

@@ -89,6 +89,15 @@ fn record(new: &NewRecord<'_>) -> Value {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
+    // Its code is 503, like that of an outage.
+    if response.has_text("/type", "Quota Exception") {
+        let refusal = ApiRefusal::new(FaultClass::Invalid, error_message(response));
+        return Some(refusal.with_code("Quota Exception").explained(
+            "Dynu's limit for DNS records is reached; a free account can have four",
+            "delete a record that you no longer need at Dynu, or get a paid membership",
+        ));
+    }
+
     let code = response.number("/statusCode");
     let class = match code {
         Some(200) if response.status == 200 => return None,

@@ -26,7 +26,8 @@ const INFO: ProviderInfo = ProviderInfo {
         .also_from_env(&["MIKROTIK_BASEURL", "ROUTEROS_HOSTURL"]),
         AccountField::plain(
             "username",
-            "the name of a user in a group with the policies read, write and rest-api",
+            "the name of a user in a group with the policies read, write, rest-api and, before \
+             RouterOS 7.26, api",
         )
         .also_from_env(&["ROUTEROS_USERNAME"]),
     ],
@@ -39,6 +40,7 @@ pub(super) const ROW: RestProvider = RestProvider {
     api: RestApi {
         base_url: |account| server_url(account, "/rest"),
         auth: ApiAuth::Basic("username", "password"),
+        refusal,
         ..RestApi::DEFAULT
     },
     zones: None,
@@ -108,6 +110,20 @@ fn seconds(text: &str) -> Option<u32> {
 
 fn entry(new: &NewRecord<'_>) -> Value {
     json!({ member(new.key.rtype): new.value }).with_optional("ttl", new.ttl.map(time))
+}
+
+/// `message` only repeats the HTTP status. A missing policy has status 500, and the error number 9
+/// at the end of `detail`.
+fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
+    let refusal = ApiRefusal::from_members(response, &["/detail"], &[])?;
+    if !response.text_or_empty("/detail").ends_with("(9)") {
+        return Some(refusal);
+    }
+
+    Some(refusal.with_class(FaultClass::Denied).explained(
+        "the user's group in RouterOS lacks a policy",
+        "give the group the policies read, write, api and rest-api, under System, Users, Groups",
+    ))
 }
 
 fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
