@@ -3,10 +3,12 @@
 
 use crate::fake::{Fake, Features, Reply, unknown, with};
 use crate::fake_request::Asked;
-use crate::running_fake::{NAME, World, key};
+use crate::intercepted::{intercepted, rewritten};
+use crate::running_fake::{NAME, World, key, name};
 use crate::store::Store;
 use dynflare_core::fault::FaultClass;
 use dynflare_core::record::RecordType::A;
+use dynflare_testkit::folder::Folder;
 use dynflare_testkit::http_server::reply;
 use serde_json::json;
 use std::net::IpAddr;
@@ -176,4 +178,81 @@ async fn ends_its_session() {
     let (last, _) = state.asked.last().expect("there were requests");
     assert_eq!((last.method.as_str(), last.path.as_str()), ("DELETE", "/auth"));
     assert_eq!(last.header("x-ftl-sid"), Some(SID));
+}
+
+/// The replies are those of Pi-hole FTL 6.4.1.
+#[tokio::test]
+async fn refusals_name_their_cause_and_remedy() {
+    const NO_CODE: &str = "No 2FA token found in JSON payload";
+    const FIXED: &str = "Config items set via environment variables cannot be changed via the API";
+    let wrong_password: fn(&str) -> Reply = |message| {
+        with(401, &json!({ "session": { "valid": false, "sid": null, "message": message } }))
+    };
+    let bad_request: fn(&str) -> Reply = |message| failed(400, "bad_request", message);
+
+    for (method, refusal, message, class, hint) in [
+        ("POST", wrong_password, "password incorrect", FaultClass::Denied, "`password`"),
+        ("POST", bad_request, NO_CODE, FaultClass::Denied, "use an app password"),
+        ("PUT", bad_request, FIXED, FaultClass::Invalid, "unset `FTLCONF_dns_hosts`"),
+    ] {
+        let fake =
+            intercepted(&PiHole, move |asked| (asked.method == method).then(|| refusal(message)));
+        let world = World::new(fake).await;
+        let fault = world.put(&key(NAME, A), &["192.0.2.1"], 60).await.expect_err("a refusal");
+
+        assert_eq!((fault.class, fault.said.as_deref()), (class, Some(message)));
+        assert!(fault.hint.as_ref().is_some_and(|text| text.contains(hint)), "{fault:?}");
+    }
+}
+
+#[tokio::test]
+async fn the_last_name_of_an_alias_entry_is_its_target() {
+    for end in ["other.example.org", "other.example.org,300"] {
+        let world = World::filled(&PiHole, |store| {
+            store.add("one.example.org,two.example.org", "CNAME", end, 0);
+        })
+        .await;
+        let zone = world.zone().await;
+
+        for alias in ["one.example.org", "two.example.org"] {
+            let target = world.adapter.find_alias(&zone, &name(alias)).await;
+            assert_eq!(target.as_deref(), Some("other.example.org"), "{alias}");
+        }
+        assert_eq!(world.adapter.find_alias(&zone, &name("other.example.org")).await, None);
+    }
+}
+
+#[tokio::test]
+async fn an_entry_with_several_names_must_be_split() {
+    let world = World::filled(&PiHole, |store| {
+        store.add("home.example.org nas.example.org", "A", "192.0.2.1", 0);
+    })
+    .await;
+    let fault = world.put(&key(NAME, A), &["192.0.2.2"], 60).await.expect_err("a shared entry");
+
+    assert_eq!((fault.class, world.writes()), (FaultClass::Invalid, 0));
+    assert!(fault.hint.is_some_and(|hint| hint.starts_with("split the entry")));
+}
+
+#[tokio::test]
+async fn only_a_pihole_with_a_password_needs_one() {
+    let without_password = rewritten(&PiHole, |reply| reply);
+    for (fake, expected) in [(without_password, &["192.168.1.2"][..]), (&PiHole, &[])] {
+        let world = World::new(fake).await;
+        let folder = Folder::new();
+        let config = format!(
+            "version = 1\nrecords = ['pihole:example.org:A:home?source=192.168.1.2']\n\
+             confirm = false\nproviders.pihole = {{ server = 'pi.hole', base_url = '{}' }}\n",
+            world.base()
+        );
+
+        let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_dynflare"));
+        command.args(["update", "--config"]).arg(folder.file("dynflare.toml", &config));
+        command.env_clear().env("STATE_DIRECTORY", folder.path().join("state"));
+        let output = command.output().await.expect("the program starts");
+
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(world.values(NAME, "A"), expected, "{errors}");
+        assert_eq!(errors.contains("`password`"), expected.is_empty(), "{errors}");
+    }
 }

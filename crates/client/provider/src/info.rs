@@ -444,7 +444,7 @@ pub struct AccountField {
     pub aliases: &'static [&'static str],
     /// Whether its value can have several lines.
     pub lines: FieldLines,
-    /// Its part in a choice of credentials, of which an account needs one.
+    /// Its part in a choice of credentials, of which an account usually needs one.
     pub choice: Option<FieldChoice>,
 }
 
@@ -508,6 +508,17 @@ impl AccountField {
         self.requirement == FieldRequirement::Required || self.choice == Some(FieldChoice::Usual)
     }
 
+    /// Whether the fields that are set show that the user wants an account with these fields. The
+    /// URL of a server does not if the account usually has a password, because other programs use
+    /// the same variables.
+    pub fn is_complete_account(fields: &[Self], is_set: impl Fn(&Self) -> bool) -> bool {
+        let mut required =
+            fields.iter().filter(|field| field.requirement == FieldRequirement::Required);
+        let has_choice = fields.iter().any(|field| field.choice.is_some());
+        let mut deciding = fields.iter().filter(|field| !has_choice || field.choice.is_some());
+        required.all(&is_set) && deciding.any(&is_set)
+    }
+
     /// Also reads the field from these variables.
     #[must_use]
     pub(super) const fn also_from_env(self, variables: &'static [&'static str]) -> Self {
@@ -537,6 +548,13 @@ pub(crate) fn variable_name(provider: &str, key: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::AccountField;
+
+    #[test]
+    fn the_url_of_a_pihole_is_no_account_without_its_password() {
+        let fields = crate::registry::find("pihole").expect("a provider").fields;
+        assert!(AccountField::is_complete_account(fields, |_| true));
+        assert!(!AccountField::is_complete_account(fields, |field| field.key == "server"));
+    }
 
     #[test]
     fn the_variable_of_a_field_is_made_from_provider_and_key() {

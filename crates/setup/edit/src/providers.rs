@@ -100,9 +100,7 @@ fn has_credentials_in(environment: &Environment, info: &ProviderInfo) -> bool {
         secret_from_variables(&field.variables(info.id), field.key, field.lines, environment)
             .is_some()
     };
-    let mut required =
-        info.setup_fields().iter().filter(|field| field.requirement == FieldRequirement::Required);
-    info.setup_fields().iter().any(is_set) && required.all(is_set)
+    AccountField::is_complete_account(info.setup_fields(), is_set)
 }
 
 #[cfg(test)]

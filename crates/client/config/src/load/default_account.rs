@@ -6,7 +6,7 @@ use crate::reader::ConfigReader;
 use crate::record::RecordSettings;
 use dynflare_core::record_policy::FamilyRequirement;
 use dynflare_net::suggest;
-use dynflare_provider::registry::{self, AccountField, FieldRequirement, ProviderInfo};
+use dynflare_provider::registry::{self, AccountField, ProviderInfo};
 use dynflare_provider::update_url;
 use itertools::Itertools;
 use std::collections::BTreeSet;
@@ -158,9 +158,7 @@ impl ConfigReader<'_> {
         let is_complete = |info: &&ProviderInfo| {
             let is_set =
                 |field: &AccountField| self.environment.has_credential(&field.variables(info.id));
-            let mut required =
-                info.fields.iter().filter(|field| field.requirement == FieldRequirement::Required);
-            info.fields.iter().any(is_set) && required.all(is_set)
+            AccountField::is_complete_account(info.fields, is_set)
         };
 
         let names = self.environment.values.keys().map(String::as_str).collect_vec();

@@ -9,6 +9,7 @@
 //! Pi-hole allows 16 sessions at a time, including those of the web interface, and a session lasts
 //! half an hour.
 
+use crate::info::FieldChoice;
 use crate::rest::prelude::*;
 use dynflare_core::address::Family;
 use std::net::IpAddr;
@@ -25,8 +26,9 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::secret(
             "password",
             "an app password (recommended; it needs the Pi-hole setting webserver.api.app_sudo), \
-             or the password for the web interface",
+             or the password for the web interface; leave it out if Pi-hole has no password",
         )
+        .one_of(FieldChoice::Usual)
         .also_from_env(&["PIHOLE_PASSWORD_V6"]),
         AccountField::plain(
             "server",
@@ -44,10 +46,7 @@ pub(super) const ROW: RestProvider = RestProvider {
         texts: TextFormat::Unused,
         base_url: |account| Some(api_url(account.find_value("server")?)),
         auth: ApiAuth::SessionHeader("x-ftl-sid"),
-        login: Some(ApiLogin {
-            request: |account, _| Some(login_request(account)),
-            read: read_session,
-        }),
+        login: Some(ApiLogin { request: |account, _| login_request(account), read: read_session }),
         refusal,
         extras: &Extras,
         ..RestApi::DEFAULT
@@ -84,21 +83,26 @@ fn entry(entry: &str) -> String {
     format!("{HOSTS}/{}", percent_encode(entry))
 }
 
-/// The aliases with this name. An entry consists of a name, its target and optionally a TTL,
-/// separated by commas.
+/// The aliases with this name. An entry consists of one or more names, their target and optionally
+/// a TTL, separated by commas.
 fn aliases(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
     let mut items = Vec::new();
     for entry in response.items(ALIASES)? {
-        let (name, rest) = entry.text("")?.split_once(',').unwrap_or_default();
-        if query.has_name(name.trim()) {
-            items.push(ApiRecord::new(rest.split(',').next().unwrap_or_default().trim()));
+        let mut names = entry.text("")?.split(',').map(str::trim).collect_vec();
+        names.pop_if(|last| last.parse::<u32>().is_ok());
+
+        if let Some(target) = names.pop()
+            && names.iter().any(|name| query.has_name(name))
+        {
+            items.push(ApiRecord::new(target));
         }
     }
     Ok(items)
 }
 
-fn login_request(account: &ProviderAccount) -> LoginRequest {
-    LoginRequest::new(ApiRequest::post("/auth", json!({ "password": account.value("password") })))
+fn login_request(account: &ProviderAccount) -> Option<LoginRequest> {
+    let password = account.find_value("password")?;
+    Some(LoginRequest::new(ApiRequest::post("/auth", json!({ "password": password }))))
 }
 
 fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
@@ -109,7 +113,15 @@ fn read_session(response: &ApiResponse) -> Result<Session, InvalidResponse> {
 }
 
 fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
-    let refusal = ApiRefusal::from_status(response)?;
+    let refusal = ApiRefusal::from_members(response, &["/session/message"], &[])?;
+    // Only the text distinguishes the errors with the key `bad_request`.
+    if refusal.message.contains("2FA token") {
+        return Some(refusal.with_class(FaultClass::Denied).explained(
+            "Pi-hole requires a second factor with this password",
+            "use an app password, which you can create under Settings, Web interface / API",
+        ));
+    }
+
     let reason = response.text_or_empty("/error/hint");
     let hint = if reason.contains("app_sudo") {
         "app passwords can only change records if the Pi-hole setting `webserver.api.app_sudo` is \
@@ -117,6 +129,12 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
     } else if response.has_text("/error/key", "api_seats_exceeded") {
         "Pi-hole has too many open sessions: wait half an hour, or increase its setting \
          `webserver.api.max_sessions`"
+    } else if refusal.message.contains("environment variables") {
+        "unset `FTLCONF_dns_hosts` in Pi-hole's environment, and enter its records under Settings, \
+         Local DNS Records"
+    } else if refusal.class == FaultClass::Denied {
+        "check the credentials: `password` is an app password, or the password for Pi-hole's web \
+         interface"
     } else {
         return Some(refusal);
     };
@@ -141,12 +159,7 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<A
             continue;
         }
         if names.len() > 1 || entry.contains('#') {
-            let description = format!(
-                "the entry of {} contains other names or a comment: create a separate entry for \
-                 this name",
-                query.key.name
-            );
-            return Err(InvalidResponse(description));
+            return Ok(vec![ApiRecord::exclusive("")]);
         }
         items.push(ApiRecord { id: entry.to_owned(), ..ApiRecord::new(address.to_string()) });
     }
@@ -156,6 +169,13 @@ fn read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<A
 struct Extras;
 
 impl ApiExtras for Extras {
+    fn exclusive_entry_fault(&self, name: &DomainName) -> Option<Fault> {
+        let cause = format!("Pi-hole's entry for {name} also contains other names or a comment");
+        let hint = "split the entry in Pi-hole's setting `dns.hosts`, so that this hostname has a \
+                    line of its own";
+        Some(Fault::invalid(cause).with_hint(hint))
+    }
+
     fn logout_request(&self, session: &Session) -> Option<ApiRequest> {
         (!session.token.expose().is_empty()).then(|| ApiRequest::delete("/auth"))
     }
