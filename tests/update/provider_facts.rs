@@ -410,7 +410,7 @@ async fn namik_keeps_a_record_that_the_configuration_wants_to_delete() {
         machine.run("update").await.exits(0);
         assert_eq!(machine.take_queries().len(), 1);
 
-        machine.folder.file("address", "none");
+        machine.folder.file("address", "");
         machine.pass_time(HOUR);
         let ran = machine.run("update").await;
         assert!(machine.take_queries().is_empty(), "{ran:?}");

@@ -6,8 +6,9 @@ use crate::fake::{Fake, Reply};
 use crate::fake_request::Asked;
 use crate::intercepted::{intercepted, rewritten};
 use crate::interrupted::find_fake;
-use crate::running_fake::{NAME, World};
+use crate::running_fake::{NAME, World, key};
 use domain::utils::base64;
+use dynflare_core::record::RecordType::A;
 use dynflare_net::encoding::{from_form, from_percent, json};
 use dynflare_net::xml::escaped;
 use dynflare_provider::registry::FieldVisibility;
@@ -155,5 +156,29 @@ async fn a_changed_api_shows_in_the_entries_and_its_error_mentions_the_option() 
         let text = String::from_utf8_lossy(&output.stderr);
         assert!(Regex::new(evidence).expect("a pattern").is_match(&entries(&output)), "{text}");
         assert!(text.contains("report it with the output of `--debug`"), "{id}: {text}");
+    }
+}
+
+/// Faults also reach the history and notifications, which only know the configured secrets.
+#[tokio::test]
+async fn a_session_that_an_error_repeats_is_masked_in_the_fault() {
+    for id in WITH_SESSIONS {
+        let fake = find_fake(id);
+        let issued = Arc::new(Mutex::new(Vec::new()));
+        let log = Arc::clone(&issued);
+        let issuing = rewritten(fake, move |reply| {
+            log.lock().expect("the mutex is not poisoned").extend(issued_secrets(&reply));
+            reply
+        });
+        let repeating = intercepted(issuing, move |asked| {
+            let request = format!("{asked:?}");
+            let issued = issued.lock().expect("the mutex is not poisoned");
+            let session = issued.iter().find(|session| request.contains(*session))?;
+            Some(reply(400, format!("session {session} has failed")))
+        });
+
+        let world = World::new(repeating).await;
+        let fault = world.put(&key(NAME, A), &[ADDRESS], 3600).await.expect_err("a refusal");
+        assert_eq!(fault.said.as_deref(), Some("session *** has failed"), "{id}");
     }
 }

@@ -348,7 +348,7 @@ impl ApiClient {
             self.api.auth.authorize(&self.account, &mut request, &signing);
             request
         };
-        let reply = self.exchange(&self.client, authorized, effect).await?;
+        let reply = self.exchange(&self.client, authorized, session, effect).await?;
 
         if let Reply::Refused(response, refusal) = &reply
             && refusal.is_about_time()
@@ -356,7 +356,7 @@ impl ApiClient {
         {
             let offset = server_time.wrapping_sub((self.clock)()).cast_signed();
             self.clock_offset.store(offset, Ordering::Relaxed);
-            return self.exchange(&self.client, authorized, effect).await;
+            return self.exchange(&self.client, authorized, session, effect).await;
         }
         Ok(reply)
     }
@@ -367,12 +367,15 @@ impl ApiClient {
         &self,
         client: &Client,
         api_request: impl Fn() -> ApiRequest,
+        session: Option<&Session>,
         effect: RequestEffect,
     ) -> Result<Reply, Fault> {
         let attempt = || async {
             let request = http_request(&api_request(), self.api.extras.timeout())?;
             let response = client.send_with_effect(request, effect).await;
-            let response = ApiResponse::new(response.map_err(|error| error.into_fault(effect))?);
+            let mut response =
+                ApiResponse::new(response.map_err(|error| error.into_fault(effect))?);
+            response.session_token = session.map(|session| session.token.clone());
             Ok(match self.refusal(&response) {
                 None => Reply::Accepted(response),
                 Some(refusal) => Reply::Refused(response, refusal),
@@ -508,7 +511,7 @@ impl ApiClient {
         let other_client =
             base.clone().map(|base| Client::new(&self.network, base, ConnectionRoute::default()));
         let client = other_client.as_ref().unwrap_or(&self.client);
-        let reply = self.exchange(client, || request.clone(), RequestEffect::Read).await?;
+        let reply = self.exchange(client, || request.clone(), None, RequestEffect::Read).await?;
         let response = self.require_accepted(reply, RequestEffect::Read, RequestSubject::Zone)?;
         let session =
             (login.read)(&response).map_err(|error| self.invalid_response_fault(&error))?;
@@ -570,7 +573,7 @@ impl ApiClient {
         let mut fault =
             Fault::new(class, cause.map_or(description, str::to_owned)).with_status(status);
 
-        let message = self.account.mask_text(&message);
+        let message = self.account.mask_text(&response.mask_session(&message));
         if !message.is_empty() {
             fault = fault.with_reply(message);
         }

@@ -1,10 +1,15 @@
 //! A response of an API, and access to its documented fields.
 
+use crate::account::mask;
 use dynflare_net::html;
 use dynflare_net::http::HttpResponse;
+use dynflare_net::secret::Secret;
 use dynflare_net::xml::{Element, MissingXmlNode};
 use serde_json::Value;
 use std::time::Duration;
+
+/// Shorter parts of a session token are no secrets, but the name of a cookie or an account number.
+const MIN_SESSION_ID_LENGTH: usize = 9;
 
 /// A response with its parsed body.
 pub(super) struct ApiResponse {
@@ -12,6 +17,8 @@ pub(super) struct ApiResponse {
     /// The body as JSON; `Null` if it is not JSON.
     pub(super) json: Value,
     pub(super) http: HttpResponse,
+    /// The session token that the request contained. An error message may repeat it.
+    pub(super) session_token: Option<Secret>,
 }
 
 /// What is missing or invalid in a response.
@@ -33,12 +40,20 @@ impl From<MissingXmlNode> for InvalidResponse {
 impl ApiResponse {
     pub(super) fn new(http: HttpResponse) -> Self {
         let json = serde_json::from_slice(&http.body).unwrap_or(Value::Null);
-        Self { status: http.status, json, http }
+        Self { status: http.status, json, http, session_token: None }
     }
 
     /// The body as text.
     pub(super) fn body_text(&self) -> String {
         String::from_utf8_lossy(&self.http.body).into_owned()
+    }
+
+    /// Masks the session token in a text of this response. If the token is a cookie, the text may
+    /// contain only its value.
+    pub(super) fn mask_session(&self, text: &str) -> String {
+        let token = self.session_token.as_ref().map(Secret::expose).unwrap_or_default();
+        let forms = token.split('=').chain([token]);
+        mask(text, forms.filter(|form| form.len() >= MIN_SESSION_ID_LENGTH))
     }
 
     /// Whether it has status 503 with an HTML page or no body. Proxies in front of APIs enforce
