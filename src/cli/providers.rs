@@ -30,7 +30,7 @@ pub(super) fn run(id: Option<&str>, output: &Output) -> Exit {
         }
         (OutputFormat::Text, None) => {
             let rows = chosen.into_iter().map(|info| {
-                [info.id, info.name, access(info), &info.evidence.to_string()]
+                [info.id, info.name, access(info), &info.evidence_text()]
                     .map(str::to_owned)
                     .to_vec()
             });
@@ -87,7 +87,7 @@ fn page(info: &ProviderInfo, output: &Output) {
         ("limits", info.rates.iter().join(", ")),
         ("warning", info.warning.unwrap_or_default().to_owned()),
         ("note", info.note.unwrap_or_default().to_owned()),
-        ("verified", info.evidence.to_string()),
+        ("verified", info.evidence_text()),
         ("API", info.docs.to_owned()),
         ("credentials", info.credential_page.unwrap_or_default().to_owned()),
     ];
@@ -133,7 +133,7 @@ fn value(info: &ProviderInfo) -> Value {
         "wildcard": info.capabilities.wildcard,
         "apex": info.capabilities.apex,
         "zone_auto": info.capabilities.zone_lookup,
-        "verified": info.evidence.to_string(),
+        "verified": info.evidence_text(),
         "docs": info.docs,
         "console": info.credential_page,
         "variables": variables,

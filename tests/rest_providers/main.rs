@@ -58,6 +58,12 @@ fn every_provider_marked_as_recorded_has_recorded_exchanges() {
 }
 
 #[test]
+fn the_readme_counts_the_trials_with_real_servers() {
+    let count = registry::all().iter().filter(|info| info.server_trial.is_some()).count();
+    assert!(include_str!("../../README.md").contains(&format!(" {count} providers also had one")));
+}
+
+#[test]
 fn old_recordings_have_the_year_of_their_last_comparison() {
     for info in registry::all() {
         if let registry::ProviderTestEvidence::Recorded(years) = info.evidence {

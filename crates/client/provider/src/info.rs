@@ -70,6 +70,9 @@ pub struct ProviderInfo {
     pub(crate) example_target: Option<(&'static str, &'static str)>,
     /// What the adapter was tested against.
     pub evidence: ProviderTestEvidence,
+    /// The provider's own server software, if version 0.8.0 ran against it in one trial, and what
+    /// was replaced in it. The tests do not run that server.
+    pub server_trial: Option<&'static str>,
 }
 
 /// A provider's own version of [`ProviderInfo::check_ttl`].
@@ -280,6 +283,7 @@ impl ProviderInfo {
         example_account: None,
         example_target: None,
         evidence: ProviderTestEvidence::OtherClients,
+        server_trial: None,
     };
 
     /// The address families of a name without a type.
@@ -396,6 +400,12 @@ impl ProviderInfo {
         let mut clauses =
             fields.iter().map(|field| format!("`{}` is {}", field.key, field.description));
         format!("check the credentials: {}", clauses.join("; "))
+    }
+
+    /// What the adapter was tested against, in a few words.
+    pub fn evidence_text(&self) -> String {
+        let trial = if self.server_trial.is_some() { "; one trial with its server" } else { "" };
+        format!("{}{trial}", self.evidence)
     }
 
     /// The minimum TTL as text.

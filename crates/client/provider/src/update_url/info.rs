@@ -129,6 +129,7 @@ fn provider_info(definition: &'static UpdateUrlDefinition) -> ProviderInfo {
             .map(|example| (example.zone.as_str(), example.name.as_str())),
         evidence: parse_evidence(&definition.stored.verified)
             .expect("invariant: the definition is checked"),
+        server_trial: definition.stored.server_trial.as_deref(),
         example_account: None,
         ..OWN
     }

@@ -26,6 +26,8 @@ pub(crate) struct StoredDefinition {
     pub(super) credential_page: Option<String>,
     /// What the definition was tested against.
     pub(super) verified: String,
+    /// See [`ProviderInfo::server_trial`](crate::registry::ProviderInfo::server_trial).
+    pub(super) server_trial: Option<String>,
     /// Zone and name in the example record, if the usual ones do not fit.
     pub(super) example: Option<StoredExample>,
     pub(super) like: Option<BaseProtocol>,

@@ -32,6 +32,10 @@ other clients, from their tests, or from the provider's own source. Those that a
 were published only as a code or a message, and the rest is from the documentation. If a section \
 names neither published replies nor recordings nor a server, no real reply was compared.";
 
+const TRIALS: &str = "\
+Each of the following providers also ran in one trial with its own server software and Dynflare \
+0.8.0, partly with replaced components. These servers are not part of the test suite";
+
 const CLOUDFLARE_NOTE: &str = "
 Without `CLOUDFLARE_EMAIL`, the variable `CLOUDFLARE_API_KEY` is an API token. It can also contain \
 the e-mail address, if `CLOUDFLARE_API_SECRET` contains the global API key.
@@ -51,6 +55,11 @@ pub(super) fn page() -> String {
     let live: Vec<&str> = live.map(|info| info.name).collect();
     let live = if live.is_empty() { "none".to_owned() } else { live.join(", ") };
     write_to(&mut page, format_args!("\nProviders with this grade: {live}.\n"));
+
+    let tried = all.iter().filter(|info| info.server_trial.is_some());
+    let tried = tried.map(|info| info.name).join(", ");
+    write_to(&mut page, format_args!("\n{TRIALS}: {tried}.\n"));
+
     let rows = all.iter().map(|info| {
         let title = heading(info.name);
         vec![format!("[{title}](#{})", anchor(&title)), format!("`{}`", info.id)]
@@ -114,6 +123,9 @@ fn add_provider(info: &ProviderInfo, page: &mut String) {
     let replies =
         published_replies(info.id).map(|replies| format!("; {replies}")).unwrap_or_default();
     write_to(page, format_args!("* Tested with: {evidence}{replies}\n"));
+    if let Some(server) = info.server_trial {
+        write_to(page, format_args!("* One trial of Dynflare 0.8.0 with: {server}\n"));
+    }
     let docs = match info.docs.strip_prefix(OWN_PAGES) {
         Some(page) => format!("[Guide](../{page})"),
         None => format!("[Documentation]({})", info.docs),

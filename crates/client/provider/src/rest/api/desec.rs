@@ -33,6 +33,10 @@ const INFO: ProviderInfo = ProviderInfo {
     credential_page: Some("https://desec.io/tokens"),
     fields: &[AccountField::secret("token", "an API token, created under Token Management")],
     evidence: ProviderTestEvidence::Recorded("2025"),
+    server_trial: Some(
+        "deSEC's source of August 2026 with PostgreSQL and PowerDNS, without its cache and \
+         secondary servers",
+    ),
     ..ProviderInfo::DEFAULT
 };
 

@@ -36,6 +36,7 @@ const INFO: ProviderInfo = ProviderInfo {
         )
         .also_from_env(&["PIHOLE_URL", "PIHOLE_BASE_URL"]),
     ],
+    server_trial: Some("Pi-hole FTL 6.4.1, without TLS"),
     ..ProviderInfo::DEFAULT
 };
 
