@@ -8,8 +8,8 @@ use dynflare_net::xml::{Element, MissingXmlNode};
 use serde_json::Value;
 use std::time::Duration;
 
-/// Shorter parts of a session token are no secrets, but the name of a cookie or an account number.
-const MIN_SESSION_ID_LENGTH: usize = 9;
+/// A shorter session token is no secret, but the number of an account.
+const MIN_SESSION_ID_LENGTH: usize = 8;
 
 /// A response with its parsed body.
 pub(super) struct ApiResponse {
@@ -52,7 +52,8 @@ impl ApiResponse {
     /// contain only its value.
     pub(super) fn mask_session(&self, text: &str) -> String {
         let token = self.session_token.as_ref().map(Secret::expose).unwrap_or_default();
-        let forms = token.split('=').chain([token]);
+        let (_, cookie_value) = token.split_once('=').unwrap_or_default();
+        let forms = [token, cookie_value].into_iter();
         mask(text, forms.filter(|form| form.len() >= MIN_SESSION_ID_LENGTH))
     }
 
