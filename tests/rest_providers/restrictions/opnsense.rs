@@ -101,10 +101,13 @@ async fn the_write_test_only_runs_before_the_wildcard_exists() {
     lan.assert_succeeds("doctor --write --yes").await;
     lan.assert_succeeds("update").await;
 
-    let writes = lan.world.writes();
     lan.assert_fails("doctor --write --yes", "not tested, because a wildcard").await;
-    assert_eq!(lan.world.writes(), writes);
     assert_eq!(lan.names(), [WILDCARD]);
+
+    let state = lan.world.state.lock().expect("the mutex is not poisoned");
+    let created = state.asked.iter().filter(|(asked, _)| asked.path.ends_with("/addHostOverride"));
+    let hosts: Vec<&str> = created.map(|(asked, _)| asked.text("/host/hostname")).collect();
+    assert_eq!(hosts, ["dynflare-write-test", "*"]);
 }
 
 #[tokio::test]

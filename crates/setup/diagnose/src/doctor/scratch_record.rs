@@ -116,13 +116,11 @@ impl<'a> ScratchRecord<'a> {
         Ok(())
     }
 
-    /// The wildcard that allows no record with this name, if [`Self::prepare`] has found one.
-    pub(super) fn excluding_wildcard(&self) -> Option<DomainName> {
-        let Adapter::RrSets(adapter) = self.setup.adapter(&self.record)? else { return None };
-        match adapter.restriction(self.record.template.key())? {
-            RecordRestriction::BelowWildcard(wildcard, _) => Some(wildcard),
-            RecordRestriction::Conflict(_) | RecordRestriction::ExcludesHostnames => None,
-        }
+    /// Whether [`Self::prepare`] has found a wildcard that allows no record with this name.
+    pub(super) fn is_excluded_by_wildcard(&self) -> bool {
+        let Some(Adapter::RrSets(adapter)) = self.setup.adapter(&self.record) else { return false };
+        let restriction = adapter.restriction(self.record.template.key());
+        matches!(restriction, Some(RecordRestriction::BelowWildcard(..)))
     }
 
     /// Deletes the record. Tries again after a temporary failure.

@@ -206,10 +206,10 @@ impl<'a> WriteTests<'a> {
             &format!("cannot check whether {name} is free"),
             record.prepare().await,
         )?;
-        if let Some(wildcard) = record.excluding_wildcard() {
+        if record.is_excluded_by_wildcard() {
             let reason = "a wildcard at the provider allows no test record below it";
-            let hint = format!("disable {wildcard} at the provider while you run this test");
-            results.note_untested(ProblemLevel::Warning, reason, &hint);
+            let hint = "run `dynflare update`, which shows whether your own records work";
+            results.note_untested(ProblemLevel::Warning, reason, hint);
             return None;
         }
 
