@@ -560,13 +560,6 @@ mod tests {
     use super::AccountField;
 
     #[test]
-    fn the_url_of_a_pihole_is_no_account_without_its_password() {
-        let fields = crate::registry::find("pihole").expect("a provider").fields;
-        assert!(AccountField::is_complete_account(fields, |_| true));
-        assert!(!AccountField::is_complete_account(fields, |field| field.key == "server"));
-    }
-
-    #[test]
     fn the_variable_of_a_field_is_made_from_provider_and_key() {
         let field = AccountField::secret("api_token", "a token").also_from_env(&["EXAMPLE_AUTH"]);
         assert_eq!(field.variables("hetzner-dns"), ["HETZNER_DNS_API_TOKEN", "EXAMPLE_AUTH"]);

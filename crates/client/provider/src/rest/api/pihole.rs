@@ -184,6 +184,14 @@ impl ApiExtras for Extras {
 
 #[cfg(test)]
 mod tests {
+    use super::{AccountField, INFO};
+
+    #[test]
+    fn a_variable_with_the_url_is_no_account_without_the_password() {
+        assert!(AccountField::is_complete_account(INFO.fields, |_| true));
+        assert!(!AccountField::is_complete_account(INFO.fields, |field| field.key == "server"));
+    }
+
     #[test]
     fn the_url_of_the_web_interface_leads_to_the_api() {
         for (server, expected) in [
