@@ -1,7 +1,9 @@
 //! Network errors, with their messages, hints and fault classes.
 
+use crate::local_names::{is_default_device_name, is_local_name};
 use crate::{http_date, resolv_conf};
 use dynflare_core::address::Family;
+use dynflare_core::dns_finding::is_local_address;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::quantity::format_size;
 use std::io;
@@ -327,6 +329,10 @@ impl NetError {
             }
             Self::BindingFailed { hint, .. } => *hint,
             Self::Certificate { name, reason } => match reason {
+                ServerCertificateError::UnknownIssuer if is_own_server(name) => Some(
+                    "set `ca_file` or SSL_CERT_FILE to a copy of the server's certificate if it \
+                     is self-signed, or else to the certificate of the authority that issued it",
+                ),
                 ServerCertificateError::UnknownIssuer => Some(
                     "update the package `ca-certificates`, or the image of a container; for your \
                      own authority, add its certificate with `ca_file` or SSL_CERT_FILE; \
@@ -355,6 +361,15 @@ impl NetError {
             Self::Proxy { reason, .. } => Some(reason.hint()),
             _ => None,
         }
+    }
+}
+
+/// Whether a server has a private address or name, for which no public authority issues
+/// certificates.
+fn is_own_server(host: &str) -> bool {
+    match host.parse() {
+        Ok(address) => is_local_address(address),
+        Err(_) => is_local_name(host) || is_default_device_name(host),
     }
 }
 
@@ -449,6 +464,21 @@ mod tests {
             ),
         ] {
             assert_eq!(error.to_string(), expected);
+        }
+    }
+
+    #[test]
+    fn the_first_advice_for_an_unknown_issuer_depends_on_where_the_server_is() {
+        let hint = |name: &str| {
+            let reason = ServerCertificateError::UnknownIssuer;
+            NetError::Certificate { name: name.to_owned(), reason }.hint().expect("a hint")
+        };
+
+        for name in ["192.168.1.2", "fd00::2", "nas", "nas.lan", "pi.hole", "router.localdomain"] {
+            assert!(hint(name).starts_with("set `ca_file`"), "{name}");
+        }
+        for name in ["203.0.113.7", "api.example.com"] {
+            assert!(hint(name).starts_with("update the package `ca-certificates`"), "{name}");
         }
     }
 

@@ -35,6 +35,7 @@ pub mod http_server;
 pub mod idn;
 pub mod interfaces;
 pub mod local_address;
+mod local_names;
 pub mod own_machine;
 pub mod port_probe;
 pub mod process_limits;

@@ -3,12 +3,10 @@
 use crate::base_url::UrlScheme;
 use crate::encoding::is_decimal;
 use crate::local_address::is_in_local_network;
+use crate::local_names::is_local_name;
 use crate::proxy::Proxy;
 use dynflare_core::address::{Family, Prefix};
 use std::net::IpAddr;
-
-/// The suffixes of names that only exist in the own network (RFC 6762, RFC 8375, and common use).
-const LOCAL_SUFFIXES: [&str; 5] = [".home.arpa", ".internal", ".lan", ".local", ".localhost"];
 
 /// The proxies for connections. The default uses none.
 #[derive(Debug, Default)]
@@ -151,7 +149,7 @@ impl Exception {
 fn is_in_own_network(host: &str, address: Option<IpAddr>) -> bool {
     match address {
         Some(address) => is_in_local_network(address),
-        None => !host.contains('.') || LOCAL_SUFFIXES.iter().any(|suffix| host.ends_with(suffix)),
+        None => is_local_name(host),
     }
 }
 
