@@ -19,16 +19,16 @@ const INFO: ProviderInfo = ProviderInfo {
     source_operator: Some("google"),
     types: ALL_TYPES,
     usual_mistakes: Some(
-        "the Cloud DNS API is not enabled; the service account lacks the role DNS Administrator; \
-         the zone is in another project, and `project` is not set",
+        "the Cloud DNS API is not enabled; the service account lacks the role DNS Administrator \
+         for the project; the zone is in another project, and `project` is not set",
     ),
     docs: "https://cloud.google.com/dns/docs/reference/rest/v1",
     credential_page: Some("https://console.cloud.google.com/iam-admin/serviceaccounts"),
     fields: &[
         AccountField::key_file(
             "service_account",
-            "the complete JSON key of a service account with the role DNS Administrator; \
-             enable the Cloud DNS API",
+            "the complete JSON key of a service account with the role DNS Administrator for the \
+             project; enable the Cloud DNS API",
         )
         .also_from_env(&["GCE_SERVICE_ACCOUNT"]),
         AccountField::plain(
@@ -169,8 +169,8 @@ fn refusal(response: &ApiResponse) -> Option<ApiRefusal> {
             "enable the Cloud DNS API for the project that Google names in its reply",
         ),
         Some("forbidden") => refusal.with_hint(
-            "give the service account the role DNS Administrator; \
-             if the zone is in another project, set `project`",
+            "give the service account the role DNS Administrator for the project, and not only \
+             for the zone; if the zone is in another project, set `project`",
         ),
         _ => refusal,
     })

@@ -16,6 +16,10 @@ const INFO: ProviderInfo = ProviderInfo {
     id: "wedos",
     name: "WEDOS",
     min_ttl: 300,
+    warning: Some(
+        "WEDOS's API only accepts requests from the IP addresses listed in the account, so \
+         updates fail as soon as this machine gets an address that is not on the list",
+    ),
     docs: "https://kb.wedos.com/en/wapi-api-interface/wapi-manual/",
     credential_page: Some("https://client.wedos.com/client/wapi.html"),
     fields: &[
