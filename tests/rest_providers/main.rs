@@ -7,6 +7,7 @@
 #[macro_use]
 mod applicability;
 mod cases;
+mod commands;
 mod fake;
 mod fake_request;
 mod fakes;
@@ -21,6 +22,7 @@ mod mistakes;
 mod overload;
 mod peers;
 mod public_and_local;
+mod quotas;
 mod real_replies;
 mod recorded;
 mod request_counts;

@@ -9,7 +9,7 @@ use std::time::Duration;
 /// list of zones.
 const REQUESTS: [(&str, [usize; 4]); 8] = [
     // 20,000 calls a month allow a run with two requests every five minutes.
-    ("godaddy", [2, 8, 9, 57]),
+    ("godaddy", [2, 8, 2, 50]),
     ("gandi", [2, 6, 9, 41]),
     // Includes one request for the progress of each change.
     ("hetzner-cloud", [2, 8, 9, 57]),

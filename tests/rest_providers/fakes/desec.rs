@@ -9,6 +9,7 @@ use crate::store::{Store, absolute, page, relative};
 use dynflare_core::plan::RrSetReplacement;
 use dynflare_core::record::RecordType;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 pub(crate) struct Desec;
 
@@ -19,7 +20,8 @@ fn least(zone: &str) -> u32 {
 }
 
 /// The number of zones per page. The real API uses 500.
-const PAGE: usize = 100;
+const ZONE_PAGE: usize = 100;
+const RRSET_PAGE: usize = 500;
 
 fn not_found() -> Reply {
     with(404, &json!({ "detail": "Not found." }))
@@ -36,6 +38,49 @@ fn values(set: &Value, zone: &str, rtype: &str) -> Option<Vec<String>> {
         .iter()
         .map(|value| HostNames::Dotted.read_quoted(rtype, value.as_str()?, zone))
         .collect()
+}
+
+/// The requested page of a list. Only a list that fits on one page is returned without `cursor`.
+fn paginated(items: &[Value], size: usize, asked: &Asked) -> Reply {
+    let number = match asked.asks("cursor") {
+        None if items.len() > size => {
+            return with(400, &json!({ "detail": "Pagination required." }));
+        }
+        None => return with(200, &json!(items)),
+        Some("") => 1,
+        Some(cursor) => cursor.trim_start_matches(':').parse().expect("a cursor from a link"),
+    };
+
+    let url = format!("https://desec.io/api/v1{}?cursor=", asked.path);
+    let mut links = vec![format!("<{url}>; rel=\"first\"")];
+    if number > 1 {
+        links.push(format!("<{url}%3A{}>; rel=\"prev\"", number - 1));
+    }
+    if number * size < items.len() {
+        links.push(format!("<{url}%3A{}>; rel=\"next\"", number + 1));
+    }
+
+    let mut reply = with(200, &Value::Array(page(items, number, size)));
+    reply.headers_mut().insert("link", links.join(", ").parse().expect("a header"));
+    reply
+}
+
+/// The RRsets that match the optional filters of a request.
+fn rrsets(store: &Store, zone: &str, asked: &Asked) -> Vec<Value> {
+    let name = asked.asks("subname").map(|name| absolute(name, zone));
+    let mut sets = BTreeMap::new();
+    for record in store.of(zone, name.as_deref(), asked.asks("type")) {
+        let set = sets.entry((&record.name, &record.rtype)).or_insert_with(|| {
+            json!({
+                "domain": zone, "subname": relative(&record.name, zone, ""),
+                "name": format!("{}.", record.name), "type": record.rtype, "ttl": record.ttl,
+                "records": [],
+            })
+        });
+        let value = HostNames::Dotted.show_quoted(&record.rtype, &record.value, zone);
+        set["records"].as_array_mut().expect("a list").push(value.into());
+    }
+    sets.into_values().collect()
 }
 
 /// Changes several RRsets: all or none.
@@ -92,45 +137,19 @@ impl Fake for Desec {
         let (method, route) = asked.route();
         match (method, route.as_slice()) {
             ("GET", ["domains", ""]) => {
-                let Some(cursor) = asked.asks("cursor") else { return unknown(asked) };
-                let number =
-                    cursor.strip_prefix(':').and_then(|cursor| cursor.parse().ok()).unwrap_or(1);
                 let zones: Vec<Value> = store
                     .zones
                     .iter()
                     .map(|zone| json!({ "name": zone.name, "minimum_ttl": least(&zone.name) }))
                     .collect();
-                let mut reply = with(200, &Value::Array(page(&zones, number, PAGE)));
-                let place = "https://desec.io/api/v1/domains/?cursor=";
-                let mut links = format!("<{place}>; rel=\"first\"");
-                if number > 1 {
-                    links = format!("{links}, <{place}%3A{}>; rel=\"prev\"", number - 1);
-                }
-                if number * PAGE < zones.len() {
-                    links = format!("{links}, <{place}%3A{}>; rel=\"next\"", number + 1);
-                }
-                reply.headers_mut().insert("link", links.parse().expect("a header"));
-                reply
+                paginated(&zones, ZONE_PAGE, asked)
             }
             (_, ["domains", zone, ..]) if store.zone(zone).is_none() => not_found(),
             ("GET", ["domains", zone, ""]) => {
                 with(200, &json!({ "name": zone, "minimum_ttl": least(zone) }))
             }
             ("GET", ["domains", zone, "rrsets", ""]) => {
-                let (Some(name), Some(rtype)) = (asked.asks("subname"), asked.asks("type")) else {
-                    return unknown(asked);
-                };
-                let records = store.of(zone, Some(&absolute(name, zone)), Some(rtype));
-                let Some(first) = records.first() else { return with(200, &json!([])) };
-                let shown = records
-                    .iter()
-                    .map(|record| HostNames::Dotted.show_quoted(rtype, &record.value, zone));
-                let values: Vec<String> = shown.collect();
-                let name = relative(&first.name, zone, "");
-                let set = json!({ "domain": zone, "subname": name,
-                    "name": format!("{}.", first.name),
-                    "type": rtype, "ttl": first.ttl, "records": values });
-                with(200, &json!([set]))
+                paginated(&rrsets(store, zone, asked), RRSET_PAGE, asked)
             }
             ("POST", ["domains", zone, "rrsets", ""]) => {
                 let (name, rtype) = (absolute(asked.text("/subname"), zone), asked.text("/type"));

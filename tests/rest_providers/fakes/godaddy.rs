@@ -126,6 +126,16 @@ fn error(status: u16, code: &str, message: &str) -> Reply {
     with(status, &json!({ "code": code, "message": message }))
 }
 
+fn classic_list(records: &[&FakeRecord]) -> Reply {
+    let shown = records.iter().map(|record| {
+        json!({
+            "data": record.value, "name": relative(&record.name, &record.zone, "@"),
+            "ttl": record.ttl, "type": record.rtype,
+        })
+    });
+    with(200, &shown.collect())
+}
+
 impl Fake for ClassicGoDaddy {
     fn id(&self) -> &'static str {
         "godaddy"
@@ -178,14 +188,12 @@ impl Fake for ClassicGoDaddy {
             ),
             ("GET", ["domains", zone, "records", rtype, name]) => {
                 let records = store.of(zone, Some(&absolute(name, zone)), Some(rtype));
-                let shown = records.iter().map(|record| {
-                    json!({
-                        "data": record.value, "name": relative(&record.name, zone, "@"),
-                        "ttl": record.ttl,
-                        "type": record.rtype,
-                    })
-                });
-                with(200, &shown.collect())
+                classic_list(&records)
+            }
+            ("GET", ["domains", zone, "records"]) => {
+                let size = asked.number("limit").unwrap_or(500).min(500);
+                let number = asked.number("offset").unwrap_or(1);
+                classic_list(&page(&store.of(zone, None, None), number, size))
             }
             ("PUT", ["domains", zone, "records", rtype, name]) => {
                 let records = asked.json.as_array().cloned().unwrap_or_default();

@@ -49,6 +49,7 @@ mod paths;
 mod privacy;
 mod provider_support;
 mod proxies;
+mod quotas;
 mod reader;
 pub mod record;
 mod record_policy;

@@ -9,6 +9,7 @@ use crate::origin::{Origin, Setting};
 use crate::page_address::{DEFAULT_PAGE_PORT, PageAddress};
 use crate::paths::NamedFile;
 use crate::proxies::ProxySettings;
+use crate::quotas::QuotaUsage;
 use crate::record::RecordSettings;
 use crate::record_sources::RecordSources;
 use crate::secret_detection::secret_like_words;
@@ -21,6 +22,7 @@ use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::ReleaseScope;
 use dynflare_messages::clean::Cleaner;
 use dynflare_messages::container;
+use dynflare_messages::problem::Problem;
 use dynflare_net::file_versions::FileVersions;
 use dynflare_net::resource::Resource;
 use dynflare_net::secret::Secret;
@@ -116,6 +118,8 @@ pub struct Settings {
     pub loaded_files: FileVersions,
     /// The programs that have printed secrets.
     pub secret_programs: Vec<String>,
+    /// What the records need of their providers' quotas.
+    pub(super) quota_usage: Vec<QuotaUsage>,
     /// All files that the configuration names.
     pub(super) named_files: Vec<NamedFile>,
     /// Whether variables of another client are set.
@@ -183,6 +187,20 @@ impl Settings {
     /// Opens every file that the configuration names, and returns the problems.
     pub fn check_files(&self) -> Vec<Diagnostic> {
         self.named_files.iter().filter_map(NamedFile::check).collect()
+    }
+
+    /// A warning for each account whose quota the generated cron line would exceed.
+    pub fn cron_quota_warnings(&self) -> Vec<Problem> {
+        self.quota_usage.iter().filter_map(QuotaUsage::cron_warning).collect()
+    }
+
+    /// A note for each account whose quota the daemon would exceed.
+    pub(super) fn daemon_quota_notes(&self) -> Vec<Diagnostic> {
+        // An audit is part of a regular check, and only an interval tells how many there are.
+        let Schedule::Every(interval) = self.schedule.value else { return Vec::new() };
+        let interval = interval.max(self.general.audit_interval.value);
+
+        self.quota_usage.iter().filter_map(|usage| usage.daemon_note(interval)).collect()
     }
 
     /// The safety limits, with the address blocks of `allow` and `deny`.

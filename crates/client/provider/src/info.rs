@@ -2,6 +2,7 @@
 //! providers.
 
 use crate::budgets::RequestRate;
+use crate::quota::RequestQuota;
 use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
 use dynflare_core::address::Family;
 use dynflare_core::record::RecordType;
@@ -43,6 +44,8 @@ pub struct ProviderInfo {
     pub(crate) unknown_features: &'static [ProviderFeature],
     /// The limits for requests that it documents. Dynflare paces its requests to stay within them.
     pub rates: &'static [RequestRate],
+    /// Its limit for a day or a month. Users are told if their configuration would exceed it.
+    pub quota: Option<RequestQuota>,
     /// What can go wrong, as a sentence in lower case. Users see it before their first update.
     pub warning: Option<&'static str>,
     /// What else users may not expect, as a sentence in lower case.
@@ -272,6 +275,7 @@ impl ProviderInfo {
         is_ipv6_on_request: false,
         unknown_features: &[],
         rates: &[],
+        quota: None,
         warning: None,
         note: None,
         usual_mistakes: None,

@@ -23,6 +23,7 @@ mod json_body;
 pub mod name_servers;
 pub mod permissions;
 pub mod push;
+mod quota;
 pub mod registry;
 pub mod rest;
 mod restriction;
@@ -38,6 +39,7 @@ pub use account_settings::AccountSettings;
 pub use budgets::{RequestBudgets, RequestRate};
 pub use permissions::CredentialPermissions;
 pub use push::PushAdapter;
+pub use quota::RequestQuota;
 pub use rest::SharedResponses;
 pub use restriction::{RecordRestriction, is_below_wildcard};
 
@@ -220,6 +222,16 @@ pub trait RrSetAdapter: Send + Sync {
     /// it cannot be read, or if [`RrSetAdapter::get`] fails because of it.
     async fn find_alias(&self, _zone: &ProviderZone, _name: &DomainName) -> Option<String> {
         None
+    }
+
+    /// Like [`RrSetAdapter::find_alias`], for one of several names that are read at the same time.
+    async fn find_alias_shared(
+        &self,
+        zone: &ProviderZone,
+        name: &DomainName,
+        _responses: &SharedResponses,
+    ) -> Option<String> {
+        self.find_alias(zone, name).await
     }
 
     /// Whether name servers that everybody can ask publish the zones. They show whether a zone

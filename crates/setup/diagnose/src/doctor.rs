@@ -149,9 +149,10 @@ pub async fn run(
     } else {
         "running the checks that need no account"
     };
+    let cron_warnings = config.settings().map(Settings::cron_quota_warnings).unwrap_or_default();
     let mut findings = progress::show_while(message, &output, config.check(arguments)).await;
 
-    service::add_daemon_problems(&mut findings, &folders).await;
+    service::add_daemon_problems(&mut findings, &folders, cron_warnings).await;
     let config_file = config::config_path(environment, &invocation.arguments);
     let daemon_config = DaemonConfig::find_in(&folders, config_file.as_deref()).await;
     findings.extend(service::judge_daemon_config(&daemon_config));

@@ -13,7 +13,9 @@ use dynflare_provider::push::OmittedFamily;
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::registry::{self, ProviderInfo};
 use dynflare_provider::zone_guess::guess_zone;
-use dynflare_provider::{Adapter, CredentialPermissions, ProviderZone, RecordFilter, name_servers};
+use dynflare_provider::{
+    Adapter, CredentialPermissions, ProviderZone, RecordFilter, SharedResponses, name_servers,
+};
 use dynflare_round_setup as round_setup;
 use dynflare_round_setup::open_adapters::OpenAdapters;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -157,8 +159,11 @@ pub async fn zone(
 
 /// Reads the records of all places, with one listing per zone if the provider has that.
 pub(crate) async fn records(places: &[RecordPlace]) -> Vec<LookupResult> {
-    let mut results = find_zones(places).await;
+    with_records(find_zones(places).await).await
+}
 
+/// Adds the records to the results of [`find_zones`].
+pub(crate) async fn with_records(mut results: Vec<LookupResult>) -> Vec<LookupResult> {
     let mut by_zone: HashMap<_, Vec<&mut LookupResult>> = HashMap::new();
     for result in &mut results {
         if let Ok(Some(found)) = result {
@@ -215,7 +220,7 @@ async fn fill_in_records(mut results: Vec<&mut LookupResult>) {
 }
 
 /// The results without their records. An account that fails is not asked again.
-async fn find_zones(places: &[RecordPlace]) -> Vec<LookupResult> {
+pub(crate) async fn find_zones(places: &[RecordPlace]) -> Vec<LookupResult> {
     let mut failures: BTreeMap<&str, Fault> = BTreeMap::new();
     let mut results = Vec::new();
     for place in places {
@@ -252,8 +257,10 @@ async fn list(
     match adapter {
         Adapter::Records(records) => records.list_records(zone, RecordFilter::Keys(keys)).await,
         Adapter::RrSets(rrsets) => {
-            let sets =
-                stream::iter(keys).map(|key| rrsets.get(zone, key)).buffered(PARALLEL_REQUESTS);
+            let responses = SharedResponses::new(keys);
+            let sets = stream::iter(keys)
+                .map(|key| rrsets.get_shared(zone, key, &responses))
+                .buffered(PARALLEL_REQUESTS);
             sets.map_ok(|set| records_of(&set)).try_concat().await
         }
         Adapter::Push(_) => Ok(Vec::new()),

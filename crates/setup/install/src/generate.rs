@@ -4,7 +4,7 @@ use dynflare_command::exit::Exit;
 use dynflare_command::options::{Invocation, OutputFormat};
 use dynflare_command::output::Output;
 use dynflare_command::output_file::{self, FileError, FileMode, FileToWrite};
-use dynflare_config::{ConfigArguments, connection_variables};
+use dynflare_config::{ConfigArguments, SecretsToRead, connection_variables};
 use dynflare_config::{Environment, belongs_to_other_client, default_config_paths};
 use dynflare_messages::problem::Problem;
 use dynflare_messages::shell;
@@ -88,6 +88,7 @@ pub fn run(
     warn_about_unused_arguments(invocation, output);
     if kind == DeploymentKind::Cron {
         warn_about_missing_variables(environment, output);
+        warn_about_quotas(environment, &invocation.arguments, output);
     }
     for warning in connection_warnings(environment, &invocation.arguments) {
         output.problem(&warning);
@@ -176,6 +177,15 @@ fn warn_about_missing_variables(environment: &Environment, output: &Output) {
         let title = format!("cron does not get the variables of your shell: {}", names.join(", "));
         let hint = "write their values into the configuration, or above the line in the crontab";
         output.problem(&Problem::warning(title).with_hint(hint));
+    }
+}
+
+/// The line can be generated before the configuration is written, so its errors are ignored.
+fn warn_about_quotas(environment: &Environment, arguments: &ConfigArguments, output: &Output) {
+    if let Ok((settings, _)) = dynflare_config::load(environment, arguments, SecretsToRead::None) {
+        for warning in settings.cron_quota_warnings() {
+            output.problem(&warning);
+        }
     }
 }
 

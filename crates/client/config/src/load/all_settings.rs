@@ -15,6 +15,7 @@ use crate::page_address::closed_page_notice;
 use crate::paths::NamedFile;
 use crate::privacy::AllowedOperators;
 use crate::proxies::ProxySettings;
+use crate::quotas::QuotaUsage;
 use crate::reader::{ConfigReader, SecretAccess};
 use crate::record::RecordSettings;
 use crate::relative_path::{parse_path, relative_path_notice};
@@ -112,6 +113,7 @@ impl<'a> ConfigReader<'a> {
         let Accounts { accounts, credential_sources, credential_overrides } =
             self.needed_accounts(&records, serve.as_ref(), secrets);
         let router_events = self.router_events(&pool.value);
+        let quota_usage = QuotaUsage::of_accounts(&records, layers);
 
         // The examples are complete, and become the patterns for discovered names.
         let examples = records.split_off(configured_count);
@@ -129,6 +131,7 @@ impl<'a> ConfigReader<'a> {
             restart_reason: None,
             refused_service_names: Vec::new(),
             named_files,
+            quota_usage,
             general,
             provider_ids: self.provider_ids(&records),
             records,
@@ -173,6 +176,7 @@ impl<'a> ConfigReader<'a> {
         settings.rows = effective::rows(&settings, layers);
         settings.paused = settings.records.extract_if(.., |record| record.is_paused).collect();
         self.add_all(leftovers);
+        self.add_all(settings.daemon_quota_notes());
         settings
     }
 

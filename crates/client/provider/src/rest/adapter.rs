@@ -24,7 +24,7 @@ use std::slice::from_ref;
 
 /// The maximum number of names and types in one request. All of them are read first, which must not
 /// take long.
-const MAX_BULK: usize = 20;
+pub(super) const MAX_BULK: usize = 20;
 
 /// An account at a provider with its own HTTP API.
 pub(super) struct RestAdapter {
@@ -60,7 +60,7 @@ impl RestAdapter {
     }
 
     fn query<'a>(&'a self, zone: &'a ProviderZone, key: &'a RrSetKey) -> RecordQuery<'a> {
-        RecordQuery { account: &self.client.account, zone, key, page: None, is_shared: false }
+        RecordQuery { account: &self.client.account, zone, key, page: None, listing: None }
     }
 
     /// Reads the records with this name and type. With `shared`, the responses may be those to
@@ -72,7 +72,8 @@ impl RestAdapter {
         shared: Option<&SharedResponses>,
     ) -> Result<ReadOutcome, Fault> {
         let row = self.client.row;
-        let query = RecordQuery { is_shared: shared.is_some(), ..self.query(zone, key) };
+        let listing = shared.map(|shared| shared.scope);
+        let query = RecordQuery { listing, ..self.query(zone, key) };
         let request = |page: Option<&str>| (row.list_records)(&RecordQuery { page, ..query });
         let read = |response: &ApiResponse, page: Option<&str>| {
             self.note_effect(zone, response);
@@ -118,6 +119,20 @@ impl RestAdapter {
             Some(min_ttl) => current.rrset(min_ttl),
             None => Ok(set),
         }
+    }
+
+    async fn read_alias(
+        &self,
+        zone: &ProviderZone,
+        name: &DomainName,
+        shared: Option<&SharedResponses>,
+    ) -> Option<String> {
+        if !self.client.api.has_aliases {
+            return None;
+        }
+
+        let key = RrSetKey { name: name.clone(), rtype: RecordType::Cname };
+        self.read(zone, &key, shared).await.ok()?.current.alias_target()
     }
 
     fn note_routing_lines(&self, key: &RrSetKey, current: &CurrentRecords) {
@@ -187,8 +202,9 @@ impl RestAdapter {
         steps: &[RrSetReplacement],
     ) -> Result<(), Fault> {
         let _guard = self.client.write_lock.lock().await;
-        let fresh = SharedResponses::default();
-        let reads = steps.iter().map(|step| self.read(zone, &step.expect.key, Some(&fresh)));
+        let keys: Vec<RrSetKey> = steps.iter().map(|step| step.expect.key.clone()).collect();
+        let fresh = SharedResponses::new(&keys);
+        let reads = keys.iter().map(|key| self.read(zone, key, Some(&fresh)));
         let outcomes = join_all(reads).await;
 
         let mut all_edits = Vec::new();
@@ -263,11 +279,16 @@ impl RrSetAdapter for RestAdapter {
     }
 
     async fn find_alias(&self, zone: &ProviderZone, name: &DomainName) -> Option<String> {
-        let key = RrSetKey { name: name.clone(), rtype: RecordType::Cname };
-        if !self.client.api.has_aliases {
-            return None;
-        }
-        self.read(zone, &key, None).await.ok()?.current.alias_target()
+        self.read_alias(zone, name, None).await
+    }
+
+    async fn find_alias_shared(
+        &self,
+        zone: &ProviderZone,
+        name: &DomainName,
+        responses: &SharedResponses,
+    ) -> Option<String> {
+        self.read_alias(zone, name, Some(responses)).await
     }
 
     fn has_public_zones(&self) -> bool {

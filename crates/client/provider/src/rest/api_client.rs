@@ -4,6 +4,7 @@ use crate::ProviderAccount;
 use crate::account::credential_header;
 use crate::budgets::{CredentialRequestBudget, LimitSignal, RequestBudgets};
 use crate::info::ProviderInfo;
+use crate::quota::RequestQuota;
 use crate::rest::auth::{ApiLogin, LoginRequest, Session, SigningContext};
 use crate::rest::paging::ListPage;
 use crate::rest::refusal::ApiRefusal;
@@ -129,7 +130,9 @@ impl ApiClient {
         let account_id = crate::rest::text::hex(&account.digest(b""));
         let total =
             RequestBudget::new(MAX_REQUESTS, BUDGET_PERIOD).with_reserve(RESERVED_FOR_WRITES);
-        let fresh = CredentialRequestBudget::new(total, account.provider.rates);
+        let mut rates = account.provider.rates.to_vec();
+        rates.extend(account.provider.quota.and_then(RequestQuota::enforced_rate));
+        let fresh = CredentialRequestBudget::new(total, &rates);
 
         Self {
             row,

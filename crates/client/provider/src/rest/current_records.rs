@@ -366,7 +366,7 @@ mod tests {
         let key = RrSetKey { name: name("home.example.org"), rtype: RecordType::A };
         let account = ProviderAccount { provider: provider.info, base: None, fields: [].into() };
         let query =
-            RecordQuery { account: &account, zone: &zone, key: &key, page: None, is_shared: false };
+            RecordQuery { account: &account, zone: &zone, key: &key, page: None, listing: None };
         CurrentRecords::new(provider, &query, records.to_vec())
     }
 

@@ -163,13 +163,7 @@ mod tests {
         let key = RrSetKey { name: name("www.example.org"), rtype: RecordType::A };
         pointers.read_records(
             list,
-            &RecordQuery {
-                account: &account,
-                zone: &zone,
-                key: &key,
-                page: None,
-                is_shared: false,
-            },
+            &RecordQuery { account: &account, zone: &zone, key: &key, page: None, listing: None },
         )
     }
 

@@ -26,7 +26,7 @@ pub(super) use crate::rest::row::{
 pub(super) use crate::rest::text::{
     character_strings, name_segment, nearest, percent_encode, server_base_url, server_url,
 };
-pub(super) use crate::{ProviderAccount, ProviderZone, RequestRate};
+pub(super) use crate::{ProviderAccount, ProviderZone, RequestQuota, RequestRate};
 pub(super) use dynflare_core::fault::{Fault, FaultClass};
 pub(super) use dynflare_core::name::DomainName;
 pub(super) use dynflare_core::record::{RecordType, RrSetKey};

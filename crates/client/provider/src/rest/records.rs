@@ -2,6 +2,7 @@
 //! records.
 
 use crate::rest::response::JsonExt;
+use crate::rest::shared_responses::ListingScope;
 use crate::rest::text::{name_segment, parse_name};
 use crate::{ProviderAccount, ProviderZone};
 use dynflare_core::record::RrSetKey;
@@ -17,8 +18,8 @@ pub(super) struct RecordQuery<'a> {
     /// [`ListPage::next`](crate::rest::paging::ListPage::next) of the previous page; `None` for the
     /// first one.
     pub(super) page: Option<&'a str>,
-    /// Whether other records are read at the same time, and equal requests are sent only once.
-    pub(super) is_shared: bool,
+    /// What is read at the same time, if equal requests are sent only once.
+    pub(super) listing: Option<ListingScope>,
 }
 
 impl<'a> RecordQuery<'a> {
@@ -51,7 +52,23 @@ impl<'a> RecordQuery<'a> {
     /// Whether the request should ask for both A and AAAA if the API can do that, so that they
     /// share one response.
     pub(super) fn is_for_both_families(&self) -> bool {
-        self.is_shared && self.key.rtype.is_address()
+        self.listing.is_some() && self.key.rtype.is_address()
+    }
+
+    /// The relative name, unless the listing has other names, too. An API with a quota uses this
+    /// filter and [`Self::type_filter`], so that the whole listing shares one request.
+    pub(super) fn name_filter(&self, apex: &'a str) -> Option<&'a str> {
+        (self.listing != Some(ListingScope::Zone)).then(|| self.relative_name(apex))
+    }
+
+    /// The type, unless the listing has other RRsets, too.
+    pub(super) fn type_filter(&self) -> Option<&'static str> {
+        self.is_only_rrset().then(|| self.rtype())
+    }
+
+    /// Whether no other RRset is read at the same time.
+    pub(super) fn is_only_rrset(&self) -> bool {
+        matches!(self.listing, None | Some(ListingScope::RrSet))
     }
 
     /// Whether an API's word for a record type is the requested type.
@@ -309,7 +326,7 @@ mod tests {
                 zone: &zone,
                 key: &key,
                 page: None,
-                is_shared: false,
+                listing: None,
             };
             assert_eq!(query.relative_name("@"), short);
             assert!(query.has_relative_name(short) && !query.has_relative_name("other"));

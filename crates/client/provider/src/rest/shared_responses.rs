@@ -4,6 +4,8 @@
 use crate::rest::request::ApiRequest;
 use crate::rest::response::ApiResponse;
 use dynflare_core::fault::Fault;
+use dynflare_core::record::RrSetKey;
+use itertools::Itertools;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use tokio::sync::OnceCell;
@@ -11,14 +13,39 @@ use tokio::sync::OnceCell;
 /// The result of a request, as soon as it has one.
 type SharedResult = Arc<OnceCell<Result<Arc<ApiResponse>, Fault>>>;
 
+/// The smallest part of a zone that contains all RRsets of a listing.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ListingScope {
+    RrSet,
+    Name,
+    Zone,
+}
+
+impl ListingScope {
+    pub(super) fn of(keys: &[RrSetKey]) -> Self {
+        if keys.iter().all_equal() {
+            Self::RrSet
+        } else if keys.iter().map(|key| &key.name).all_equal() {
+            Self::Name
+        } else {
+            Self::Zone
+        }
+    }
+}
+
 /// The responses to the reads of one listing at one account. They are never renewed, so each
 /// listing needs its own.
-#[derive(Default)]
 pub struct SharedResponses {
+    pub(super) scope: ListingScope,
     results: Mutex<Vec<(ApiRequest, SharedResult)>>,
 }
 
 impl SharedResponses {
+    /// Starts a listing of these RRsets, which are in one zone.
+    pub fn new(keys: &[RrSetKey]) -> Self {
+        Self { scope: ListingScope::of(keys), results: Mutex::default() }
+    }
+
     /// The result of an equal request, or else that of `send`. A fault is shared, too.
     pub(super) async fn get_or_send(
         &self,

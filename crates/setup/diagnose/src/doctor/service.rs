@@ -1,22 +1,28 @@
 //! Checks of the running daemon and of the installed service.
 
 use crate::findings::Finding;
-use crate::findings::FindingSubject::{OtherClients, Service};
+use crate::findings::FindingSubject::{Configuration, OtherClients, Service};
 use dynflare_command::daemon_config::DaemonConfig;
 use dynflare_command::machine_report::MachineReport;
 use dynflare_command::state_dirs::StateDirs;
 use dynflare_command::status;
-use dynflare_messages::problem::ProblemLevel;
+use dynflare_messages::problem::{Problem, ProblemLevel};
 
 /// Adds the daemon's problems that are not among the findings yet, or that the service does not
-/// answer.
-pub(super) async fn add_daemon_problems(findings: &mut Vec<Finding>, folders: &StateDirs) {
+/// answer. Without either, Dynflare probably runs from cron, so the `cron_warnings` apply.
+pub(super) async fn add_daemon_problems(
+    findings: &mut Vec<Finding>,
+    folders: &StateDirs,
+    cron_warnings: Vec<Problem>,
+) {
     let Some(daemon) = status::of_daemon(folders).await else {
         if folders.have_installed_service() {
             findings.push(
                 Finding::error(Service, status::silent_service())
                     .hint(status::STOPPED_SERVICE_HINT),
             );
+        } else {
+            findings.extend(cron_warnings.into_iter().map(cron_note));
         }
         return;
     };
@@ -29,6 +35,11 @@ pub(super) async fn add_daemon_problems(findings: &mut Vec<Finding>, folders: &S
             findings.push(finding);
         }
     }
+}
+
+/// The user's own cron job may run less often than the generated one, so this is only a note.
+fn cron_note(warning: Problem) -> Finding {
+    Finding::prominent_note(Configuration, warning.title).optional_hint(warning.explanation.hint)
 }
 
 /// The finding if the daemon does not use the configuration that was checked.

@@ -18,7 +18,7 @@ use dynflare_edit::EditError;
 use dynflare_edit::draft::ConfigDraft;
 use dynflare_edit::transaction::lock_for_saving;
 use dynflare_install::argument_settings::arguments_for;
-use dynflare_install::generate::connection_warnings;
+use dynflare_install::generate::{DeploymentKind, connection_warnings};
 use dynflare_install::service::NewServiceConfig;
 use dynflare_messages::container;
 use dynflare_messages::problem::Problem;
@@ -109,6 +109,9 @@ pub(super) async fn write(
     let mut notes = Vec::from_iter(missing_settings_warning(draft, &written));
     if settings.general.privacy.origin == Origin::Default {
         notes.push(Problem::note(PRIVACY_NOTE));
+    }
+    if matches!(choices.start, StartMethod::Files(DeploymentKind::Cron)) {
+        notes.extend(settings.cron_quota_warnings());
     }
 
     // Root's `service install` has the same variables, and names them itself.

@@ -80,6 +80,11 @@ fn add_provider(info: &ProviderInfo, page: &mut String) {
     if let Some(warning) = info.warning {
         write_to(page, format_args!("\n**Warning: {warning}.**\n"));
     }
+    if let Some(quota) = info.quota {
+        let advice = "A cron job can exceed this [quota](retries.md#quotas); `dynflare doctor` \
+                      tells you whether yours would.";
+        write_to(page, format_args!("\n{} allows {quota}. {advice}\n", info.name));
+    }
     if let Some(note) = info.note {
         write_to(page, format_args!("\nNote: {note}.\n"));
     }

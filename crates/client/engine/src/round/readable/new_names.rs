@@ -13,6 +13,7 @@ use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RrSetReplacement};
 use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_provider::SharedResponses;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -49,6 +50,8 @@ pub(super) async fn reconsider(
 
     let zone = &zone.identity;
     let deadline = Instant::now() + LIMIT;
+    let keys: Vec<RrSetKey> = names.values().copied().cloned().collect();
+    let responses = &SharedResponses::new(&keys);
     let mut alias_lookups = Vec::new();
     let mut delegation_lookups = Vec::new();
     for (name, key) in names {
@@ -59,7 +62,8 @@ pub(super) async fn reconsider(
             let lookup = dns.name_servers.find_delegation(&zone.name, key, deadline);
             delegation_lookups.push((name.clone(), lookup));
         }
-        alias_lookups.push((name.clone(), async move { adapter.find_alias(zone, name).await }));
+        let lookup = async move { adapter.find_alias_shared(zone, name, responses).await };
+        alias_lookups.push((name.clone(), lookup));
     }
     let (aliases, delegations) =
         tokio::join!(run_all(alias_lookups), run_lookups(delegation_lookups, deadline));

@@ -51,7 +51,7 @@ impl<'a> ReadableZone<'a> {
                 ExistingRecords::Records(isolate(list).await.flatten().map(by_name))
             }
             ReadableAdapter::RrSets(adapter) => {
-                let responses = &SharedResponses::default();
+                let responses = &SharedResponses::new(&keys);
                 let read = |key: RrSetKey| {
                     (key.clone(), async move { adapter.get_shared(zone, &key, responses).await })
                 };

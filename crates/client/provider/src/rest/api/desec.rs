@@ -22,10 +22,10 @@ const INFO: ProviderInfo = ProviderInfo {
     rates: &[
         RequestRate::requests(10, 1),
         RequestRate::requests(50, 60),
-        RequestRate::requests(2_000, 86_400),
         RequestRate::writes(2, 1),
         RequestRate::writes(15, 60),
     ],
+    quota: Some(RequestQuota::daily(2_000)),
     note: Some(
         "most domains get a TTL of at least an hour here, and one of a minute with `desec-dyndns`",
     ),
@@ -60,12 +60,12 @@ pub(super) const ROW: RestProvider = RestProvider {
         },
         read: ZoneListReader::Names { list: "", name: "/name", next: NextPage::InLink("cursor") },
     }),
-    list_records: |query| {
-        ApiRequest::get(format!("/domains/{}/rrsets/", query.zone.id))
-            .query("subname", query.relative_name(""))
-            .query("type", query.key.rtype)
+    list_records: records_request,
+    read_records: RecordListReader::Json {
+        list: "",
+        item: RRSET,
+        next: NextPage::InLink("cursor"),
     },
-    read_records: RecordListReader::Json { list: "", item: RRSET, next: NextPage::None },
     writes: ApiWrites::RrSets {
         replace: replace_request,
         delete: |set| ApiRequest::patch(path(set), json!({ "records": [] })),
@@ -85,6 +85,15 @@ const RRSET: RecordPointers = RecordPointers {
 
 fn path(query: &RecordQuery<'_>) -> String {
     format!("/domains/{}/rrsets/{}/{}/", query.zone.id, query.name_segment(), query.rtype())
+}
+
+/// deSEC refuses to list more than 500 RRsets without `cursor`, which is empty for the first page.
+fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
+    let request = ApiRequest::get(format!("/domains/{}/rrsets/", query.zone.id));
+    match query.name_filter("") {
+        Some(name) => request.query("subname", name).optional_query("type", query.type_filter()),
+        None => request.query("cursor", query.page.unwrap_or_default()),
+    }
 }
 
 fn replace_request(set: &NewRrSet<'_>) -> ApiRequest {

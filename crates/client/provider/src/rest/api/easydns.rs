@@ -15,10 +15,8 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "easyDNS",
     min_ttl: 300,
     capabilities: ProviderCapabilities::NAMED_ZONES,
-    rates: &[RequestRate::requests(1, 1), RequestRate::requests(500, 86_400)],
-    note: Some(
-        "easyDNS allows 500 requests a day; with more than 15 records, increase `audit_interval`",
-    ),
+    rates: &[RequestRate::requests(1, 1)],
+    quota: Some(RequestQuota::daily(500)),
     usual_mistakes: Some(
         "`token` and `key` are swapped, which easyDNS reports as too many requests; the \
          credentials are for the sandbox",

@@ -15,6 +15,8 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "GoDaddy",
     min_ttl: 600,
     rates: &[RequestRate::requests(60, 60), RequestRate::requests(600, 1_380)],
+    // This is known at second hand, and GoDaddy may not enforce it.
+    quota: Some(RequestQuota::monthly(20_000)),
     docs: "https://developer.godaddy.com/doc/endpoint/domains",
     credential_page: Some("https://developer.godaddy.com/personal-access-token"),
     fields: &[
@@ -108,8 +110,8 @@ const CLASSIC: RestProvider = RestProvider {
             next: NextPage::InResponse(classic_marker),
         },
     }),
-    list_records: |query| ApiRequest::get(path(query)),
-    read_records: RecordListReader::CustomIfFound(classic_read_records),
+    list_records: classic_records_request,
+    read_records: RecordListReader::CustomPage(classic_read_records),
     writes: ApiWrites::RrSets {
         replace: |set| {
             let records = set.map_values(|value| json!({ "data": value, "ttl": set.ttl }));
@@ -137,8 +139,9 @@ fn records_path(zone: &ProviderZone) -> String {
 const RECORD: RecordPointers =
     RecordPointers { id: Some("/recordId"), value: "/data", ..RecordPointers::DEFAULT };
 
-/// The maximum page size for zones in API v1.
+/// The maximum page sizes of API v1.
 const CLASSIC_ZONES: usize = 1000;
+const CLASSIC_RECORDS: usize = 500;
 
 fn path(query: &RecordQuery<'_>) -> String {
     format!("/domains/{}/records/{}/{}", query.zone.id, query.key.rtype, query.name_segment())
@@ -184,13 +187,13 @@ fn next_link(response: &ApiResponse) -> Option<String> {
     Some(query.to_owned())
 }
 
-/// Without `type`, the API returns all records of the name. `GoDaddy`'s own client relies on that:
-/// <https://github.com/godaddy/cli/blob/20d16a9/rust/src/dns/conflicts.rs>.
+/// Both filters are optional. `GoDaddy`'s own client relies on that:
+/// <https://github.com/godaddy/cli/blob/20d16a9/rust/src/dns/conflicts.rs> and
+/// <https://github.com/godaddy/cli/blob/167b266/rust/src/dns/list.rs>.
 fn records_request(query: &RecordQuery<'_>) -> ApiRequest {
-    let rtype = if query.is_for_both_families() { None } else { Some(query.rtype()) };
     ApiRequest::get(records_path(query.zone))
-        .optional_query("type", rtype)
-        .query("name", query.relative_name("@"))
+        .optional_query("type", query.type_filter())
+        .optional_query("name", query.name_filter("@"))
         .query("pageSize", RECORDS)
         .query("page", page_number(query.page))
 }
@@ -234,8 +237,26 @@ fn classic_marker(response: &ApiResponse) -> Option<String> {
     (all.len() >= CLASSIC_ZONES).then(|| last.to_owned())
 }
 
-fn classic_read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> ListResult<ApiRecord> {
-    RecordPointers { id: None, ..RECORD }.read_records(response.items("")?, query)
+/// API v1 cannot filter by the name alone. Other clients send the number of a page as `offset`.
+fn classic_records_request(query: &RecordQuery<'_>) -> ApiRequest {
+    if query.is_only_rrset() {
+        return ApiRequest::get(path(query));
+    }
+
+    ApiRequest::get(format!("/domains/{}/records", query.zone.id))
+        .query("limit", CLASSIC_RECORDS)
+        .optional_query("offset", query.page)
+}
+
+fn classic_read_records(query: &RecordQuery<'_>, response: &ApiResponse) -> PageResult<ApiRecord> {
+    if response.status == 404 && query.is_only_rrset() {
+        return Ok(ListPage::last(Vec::new()));
+    }
+
+    let all = response.items("")?;
+    let records = RecordPointers { id: None, ..RECORD }.read_records(all, query)?;
+    let has_next = !query.is_only_rrset() && all.len() >= CLASSIC_RECORDS;
+    Ok(ListPage::numbered(records, query.page, has_next))
 }
 
 #[cfg(test)]

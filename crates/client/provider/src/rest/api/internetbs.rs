@@ -11,10 +11,8 @@ const INFO: ProviderInfo = ProviderInfo {
     id: "internetbs",
     name: "Internet.bs",
     min_ttl: 300,
-    note: Some(
-        "Internet.bs allows about 3,000 requests a month; with more than 3 records, increase \
-         `audit_interval`",
-    ),
+    // The number is approximate.
+    quota: Some(RequestQuota::monthly(3_000)),
     docs: "https://internetbs.net/internet-bs-api.pdf",
     fields: &[
         AccountField::secret("api_key", "the API key of the account")

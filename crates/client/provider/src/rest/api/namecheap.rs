@@ -20,11 +20,8 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "Namecheap",
     min_ttl: 60,
     // <https://github.com/namecheap/go-namecheap-sdk>
-    rates: &[
-        RequestRate::requests(20, 60),
-        RequestRate::requests(700, 3_600),
-        RequestRate::requests(8_000, 86_400),
-    ],
+    rates: &[RequestRate::requests(20, 60), RequestRate::requests(700, 3_600)],
+    quota: Some(RequestQuota::daily(8_000)),
     warning: Some(
         "Namecheap's API only accepts requests from the IPv4 addresses listed in the account, so \
          updates fail as soon as this machine's address changes; use the provider \

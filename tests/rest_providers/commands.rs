@@ -1,0 +1,83 @@
+//! Runs the program's commands with an account at a fake provider.
+
+use crate::fake::Fake;
+use crate::running_fake::World;
+use dynflare_testkit::folder::Folder;
+use std::process::Stdio;
+use tokio::process::Command;
+
+/// The IP address that the commands detect.
+pub(crate) const ADDRESS: &str = "203.0.113.7";
+
+/// A user whose credentials are in environment variables.
+pub(crate) struct User {
+    pub(crate) world: World,
+    fake: &'static dyn Fake,
+    folder: Folder,
+}
+
+/// The result of a command.
+#[derive(Debug)]
+pub(crate) struct CommandOutcome {
+    pub(crate) is_success: bool,
+    /// Both of its outputs, as one line.
+    pub(crate) text: String,
+}
+
+impl CommandOutcome {
+    #[track_caller]
+    pub(crate) fn assert_shows(&self, expected: &str) {
+        assert!(self.text.contains(expected), "`{expected}` is not in: {}", self.text);
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_lacks(&self, unexpected: &str) {
+        assert!(!self.text.contains(unexpected), "`{unexpected}` is in: {}", self.text);
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_success(&self) {
+        assert!(self.is_success, "{}", self.text);
+    }
+}
+
+impl User {
+    pub(crate) async fn new(fake: &'static dyn Fake) -> Self {
+        Self { world: World::new(fake).await, fake, folder: Folder::new() }
+    }
+
+    /// Writes a configuration with these records and further settings.
+    pub(crate) fn configure(&self, records: &[impl AsRef<str>], settings: &str) {
+        let records: Vec<&str> = records.iter().map(AsRef::as_ref).collect();
+        let account =
+            format!("[providers.{}]\nbase_url = \"{}\"", self.fake.id(), self.world.base());
+        let text = format!("version = 1\nrecords = {records:?}\n{settings}\n{account}\n");
+        self.folder.file("dynflare.toml", &text);
+    }
+
+    pub(crate) async fn init(&self, words: &str) -> CommandOutcome {
+        let account = format!("--provider {} --base-url {}", self.fake.id(), self.world.base());
+        self.run(&format!("init {account} --type A --yes {words}")).await
+    }
+
+    /// Runs the program with these words, which are separated by spaces.
+    pub(crate) async fn run(&self, words: &str) -> CommandOutcome {
+        let folder = self.folder.path();
+        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
+        command.args(words.split(' ')).current_dir(folder).env_clear().stdin(Stdio::null());
+        command.env("DYNFLARE_CONFIG", folder.join("dynflare.toml"));
+        command.env("STATE_DIRECTORY", folder.join("state"));
+
+        let source = self.folder.file("address", ADDRESS);
+        command.env("DYNFLARE_POOL", format!("file:{}", source.display()));
+        command.envs([("DYNFLARE_QUORUM", "1"), ("DYNFLARE_ALLOW", "203.0.113.0/24")]);
+        for (key, value) in self.fake.fields() {
+            command.env(format!("{}_{key}", self.fake.id()).to_uppercase(), value);
+        }
+
+        let output = command.output().await.expect("the program can be started");
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).expect("a text");
+        let words: Vec<&str> = text.split_whitespace().collect();
+        CommandOutcome { is_success: output.status.success(), text: words.join(" ") }
+    }
+}

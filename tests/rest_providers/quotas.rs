@@ -1,0 +1,141 @@
+//! Dynflare stays within the requests that a provider allows in a day or a month, or says so
+//! beforehand.
+
+use crate::commands::User;
+use crate::fake::Fake;
+use crate::fakes::godaddy::ClassicGoDaddy;
+use crate::interrupted::find_fake;
+use crate::running_fake::{NAME, World, key};
+use crate::zone_round::{NEW, OLD, ZoneRounds};
+use dynflare_core::record::RecordType;
+use dynflare_provider::{SharedResponses, rest};
+
+/// The APIs that list a zone for several hostnames, with the number of pages for 1,200 RRsets.
+fn listing_fakes() -> [(&'static dyn Fake, usize); 3] {
+    [(find_fake("desec"), 3), (find_fake("godaddy"), 13), (&ClassicGoDaddy, 3)]
+}
+
+fn hostnames(count: usize) -> Vec<String> {
+    (0..count).map(|number| format!("host{number}.example.org")).collect()
+}
+
+fn requests(world: &World) -> usize {
+    world.state.lock().expect("the mutex is not poisoned").asked.len()
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_run_without_changes_needs_two_requests_for_30_hostnames() {
+    for (fake, _) in listing_fakes() {
+        let rounds = ZoneRounds::new(fake, 30, 30).await;
+        rounds.complete(OLD).await;
+        assert_eq!(rounds.requests(), 2, "{}", fake.id());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn creating_30_hostnames_stays_far_below_desecs_50_requests_a_minute() {
+    let rounds = ZoneRounds::new(find_fake("desec"), 30, 0).await;
+    rounds.complete(NEW).await;
+
+    // The zones, the records before and after, the minimum TTL, the aliases, and three batches.
+    assert_eq!(rounds.requests(), 5 + 3 * 2);
+}
+
+#[tokio::test]
+async fn a_large_zone_is_read_completely_but_not_for_a_single_record() {
+    let mut names = hostnames(1_200);
+    names.sort();
+
+    for (fake, pages) in listing_fakes() {
+        let world = World::filled(fake, |store| {
+            for name in &names {
+                store.add(name, "A", "192.0.2.1", 3600);
+            }
+        })
+        .await;
+        let zone = world.zone().await;
+
+        let keys = [0, 498, 499, 500, 999, 1_199].map(|index| key(&names[index], RecordType::A));
+        let responses = SharedResponses::new(&keys);
+        for key in &keys {
+            let set = world.adapter.get_shared(&zone, key, &responses).await.expect("a listing");
+            assert_eq!(set.values, ["192.0.2.1"], "{} {key}", fake.id());
+        }
+        assert_eq!(requests(&world), pages, "{}", fake.id());
+
+        let responses = SharedResponses::new(&keys[..1]);
+        world.adapter.get_shared(&zone, &keys[0], &responses).await.expect("a listing");
+        assert_eq!(requests(&world), pages + 1, "{}", fake.id());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_estimates_agree_with_the_requests_of_a_run() {
+    for row in rest::ROWS.iter().filter(|row| row.info.quota.is_some()) {
+        for count in [1, 4] {
+            let case = format!("{count} at {}", row.info.id);
+            let rounds = ZoneRounds::new(find_fake(row.info.id), count, count).await;
+            let estimate = row.estimate_requests(rounds.keys.iter().map(|key| (None, key)));
+
+            rounds.complete(OLD).await;
+            let unchanged = rounds.requests();
+            assert_eq!(unchanged, estimate.zone_lookups + estimate.reads, "{case}");
+
+            // Here both addresses are known at once, so deSEC gets one batch instead of two.
+            let saved = if row.info.id == "desec" { 2 } else { 0 };
+            rounds.complete(NEW).await;
+            let changed = rounds.requests() - unchanged;
+            assert_eq!(changed + saved, estimate.reads + estimate.address_change, "{case}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn generate_cron_only_warns_if_its_line_would_exceed_the_quota() {
+    let two_zones = ["easydns:example.org:A:home", "easydns:example.net:A:home"].map(String::from);
+    for (id, records, expected) in [
+        ("desec", hostnames(30), None),
+        ("godaddy", hostnames(4), None),
+        ("godaddy", hostnames(30), Some("GoDaddy allows 20000 requests a month")),
+        ("easydns", two_zones[..1].to_vec(), None),
+        ("easydns", two_zones.to_vec(), Some("needs about 580 for the account `easydns`")),
+        ("internetbs", hostnames(1), Some("or run the job hourly")),
+        ("internetbs", hostnames(15), Some("set `audit_interval = \"2h\"`")),
+        ("internetbs", hostnames(30), Some("make the others CNAME records")),
+    ] {
+        let user = User::new(find_fake(id)).await;
+        user.configure(&records, "");
+
+        let outcome = user.run("generate cron").await;
+        outcome.assert_success();
+        outcome.assert_shows("*/5 * * * *");
+        match expected {
+            Some(text) => outcome.assert_shows(text),
+            None => outcome.assert_lacks(" allows "),
+        }
+        assert_eq!(requests(&user.world), 0);
+    }
+}
+
+#[tokio::test]
+async fn init_and_doctor_name_the_quota_that_a_cron_job_would_exceed() {
+    let message = "Internet.bs allows 3000 requests a month, but a cron job";
+    let user = User::new(find_fake("internetbs")).await;
+
+    user.init(&format!("{NAME} --generate cron")).await.assert_shows(message);
+    user.run("doctor").await.assert_shows(message);
+}
+
+#[tokio::test]
+async fn the_recommended_audit_interval_ends_the_note_about_the_service() {
+    let setting = "audit_interval = \"2h\"";
+    let user = User::new(find_fake("internetbs")).await;
+
+    user.configure(&hostnames(15), "");
+    user.run("check").await.assert_shows(setting);
+
+    user.configure(&hostnames(15), setting);
+    let outcome = user.run("check").await;
+    outcome.assert_success();
+    outcome.assert_lacks(" allows ");
+}
