@@ -32,6 +32,7 @@ mod signature_check;
 mod signatures;
 mod store;
 mod surprises;
+mod zone_permissions;
 mod zone_round;
 
 use dynflare_provider::{registry, rest};

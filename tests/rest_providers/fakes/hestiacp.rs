@@ -2,6 +2,7 @@
 
 use crate::fake::{Fake, Features, Reply};
 use crate::fake_request::Asked;
+use crate::intercepted::intercepted;
 use crate::store::{FakeRecord, Store, absolute, relative};
 use dynflare_testkit::http_server::reply;
 use serde_json::{Map, Value, json};
@@ -25,6 +26,14 @@ fn exit(code: u32, output: &str) -> Reply {
 
 fn list(entries: impl Iterator<Item = (String, Value)>) -> Reply {
     exit(0, &Value::Object(entries.collect::<Map<_, _>>()).to_string())
+}
+
+/// The API for a key with the permission `update-dns-records`.
+pub(crate) fn with_update_permission() -> &'static dyn Fake {
+    intercepted(&HestiaCp, |asked| match asked.field("cmd") {
+        Some("v-list-dns-records" | "v-change-dns-record") => None,
+        _ => Some(exit(10, "Error: the key may not run this command")),
+    })
 }
 
 impl Fake for HestiaCp {

@@ -29,6 +29,14 @@ fn shown(record: &FakeRecord) -> Value {
     })
 }
 
+/// The API for a consumer key that only has access to `/domain/zone/*`.
+pub(crate) fn without_zone_list() -> &'static dyn Fake {
+    intercepted(&Ovh, |asked| {
+        let body = json!({ "message": "This call has not been granted" });
+        (asked.path == "/domain/zone").then(|| with(403, &body))
+    })
+}
+
 impl Fake for Ovh {
     fn id(&self) -> &'static str {
         "ovh"

@@ -194,6 +194,11 @@ pub trait RrSetAdapter: Send + Sync {
         None
     }
 
+    /// Whether the credentials must be allowed to list zones even if a record names its zone.
+    fn needs_zone_list(&self) -> bool {
+        false
+    }
+
     /// The RRset with this name and type; empty if it does not exist.
     async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault>;
 

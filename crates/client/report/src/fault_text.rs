@@ -118,17 +118,17 @@ pub fn credential_hint(advice: Hint, account: &str, source: &CredentialSource) -
     let action = HintAction::LogIn(account.to_owned());
 
     // Credentials that have worked rarely lack a permission, so replacing them comes first.
-    let is_general = *advice == source.general_advice || *advice == *FaultClass::Denied.remedy();
+    let has_general_advice = advice.starts_with(&source.general_advice);
+    let is_general = has_general_advice || *advice == *FaultClass::Denied.remedy();
+    let detail: &str = if has_general_advice { &advice } else { &source.general_advice };
     match (source.can_log_in, is_general) {
         (true, true) => Hint::command(format!("{login} to enter new credentials"), action)
-            .with_detail(&source.general_advice)
+            .with_detail(detail)
             .with_detail(origin),
         (true, false) => {
             advice.and_command(format!("for new credentials, {login}"), action).with_detail(origin)
         }
-        (false, true) => {
-            Hint::from("replace the credentials").and(origin).with_detail(&source.general_advice)
-        }
+        (false, true) => Hint::from("replace the credentials").and(origin).with_detail(detail),
         (false, false) => advice.and(origin),
     }
 }

@@ -145,12 +145,22 @@ pub async fn with_new_credentials(
 
     // Its names are paused, or come from services.
     let (adapter, settings) = lookup::open(&edit.draft, account)?;
-    let listed = lookup::zones(adapter.as_ref()).await;
-    let listed =
-        listed.map_err(|fault| EditError::of_fault("cannot list the zones", &fault, &settings))?;
-    let untested = if listed.is_some() { "writing was" } else { "the credentials were" };
+    let untested = match lookup::zones(adapter.as_ref()).await {
+        Ok(Some(_)) => "writing was",
+        Ok(None) => "the credentials were",
+        Err(_) if can_read_paused_record(account, &settings, &edit.draft).await => "writing was",
+        Err(fault) => return Err(EditError::of_fault("cannot list the zones", &fault, &settings)),
+    };
     edit.note(format!("{untested} not tested, because no name uses the account now"));
 
     edit.draft.check_valid()?;
     Ok(edit)
+}
+
+/// Tests credentials that may not list zones, with a record that names its zone.
+async fn can_read_paused_record(account: &str, settings: &Settings, draft: &ConfigDraft) -> bool {
+    let record =
+        settings.paused.iter().find(|record| record.account == account && record.zone.is_some());
+    let places = lookup::places(record, settings, &draft.adapters);
+    lookup::records(&places).await.iter().any(Result::is_ok)
 }

@@ -174,8 +174,10 @@ fn explain_refusal(AccountRefusal { account, error, .. }: &AccountRefusal) -> Ex
     }
 
     let command = format!("run `dynflare login {}`", quote(account));
+    let advice = error.problems().into_iter().filter_map(|one| one.explanation.hint).join("; ");
     let hint = Hint::from("if this name belongs to it, replace them first")
-        .and_command(command, HintAction::LogIn(account.clone()));
+        .and_command(command, HintAction::LogIn(account.clone()))
+        .with_detail(advice);
     let short_cause = Some(format!("the credentials of the account `{account}` were rejected"));
     Explanation { cause, short_cause, hint: Some(hint) }
 }

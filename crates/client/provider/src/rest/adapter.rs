@@ -261,6 +261,10 @@ impl RrSetAdapter for RestAdapter {
         Some(Box::pin(self.all_zones()))
     }
 
+    fn needs_zone_list(&self) -> bool {
+        self.client.row.zones.is_some_and(|list| list.is_used_by_search(&self.client.account))
+    }
+
     async fn get(&self, zone: &ProviderZone, key: &RrSetKey) -> Result<RrSet, Fault> {
         self.read_rrset(zone, key, None).await
     }

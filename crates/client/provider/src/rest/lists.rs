@@ -28,6 +28,22 @@ pub(super) struct ZoneList {
     pub(super) read: ZoneListReader,
 }
 
+impl ZoneList {
+    /// Whether a zone whose name is known is also found through this list, with or without a
+    /// filter.
+    pub(super) fn is_used_by_search(self, account: &ProviderAccount) -> bool {
+        match self.search {
+            ZoneSearch::ByName => false,
+            ZoneSearch::ByParent | ZoneSearch::List => true,
+            ZoneSearch::ByRequest(search) | ZoneSearch::ByAsciiRequest(search) => {
+                let zone = DomainName::parse("example.org").expect("invariant: the name is valid");
+                let list = (self.request)(&ZoneListQuery { account, page: None });
+                search(account, &zone).path == list.path
+            }
+        }
+    }
+}
+
 /// Which page of an account's zones is requested.
 pub(super) struct ZoneListQuery<'a> {
     pub(super) account: &'a ProviderAccount,

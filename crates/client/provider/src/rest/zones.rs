@@ -1,11 +1,11 @@
 //! Finds the zone of a name: by its name, with a request, or in the list of all zones.
 
-use crate::ProviderZone;
 use crate::rest::adapter::RestAdapter;
 use crate::rest::api_client::RequestSubject;
 use crate::rest::lists::{ZoneList, ZoneListQuery, ZoneSearch};
 use crate::rest::paging::ListPage;
 use crate::rest::response::ApiResponse;
+use crate::{ProviderZone, RrSetAdapter};
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use itertools::Itertools;
@@ -89,8 +89,23 @@ impl RestAdapter {
         {
             return Ok(zone);
         }
-        let listed = self.refresh_zones().await?;
+        let listed = self.refresh_zones().await.map_err(|fault| self.ask_for_zone(fault))?;
         longest(&listed, name).ok_or_else(|| self.missing_zone_fault(name, &listed))
+    }
+
+    /// Credentials that may only change records are refused for the list of zones, often with the
+    /// same reply as wrong ones. The hint therefore covers both cases.
+    fn ask_for_zone(&self, mut fault: Fault) -> Fault {
+        if fault.class == FaultClass::Denied && !self.needs_zone_list() {
+            let id = self.client.info.id;
+            fault.hint = fault.hint.map(|hint| {
+                format!(
+                    "{hint}; if the credentials are not allowed to list zones, write the hostname \
+                     with its zone, as in `{id}:example.org:A+AAAA:home`"
+                )
+            });
+        }
+        fault
     }
 
     /// Every zone in the account.

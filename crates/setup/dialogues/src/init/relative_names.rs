@@ -14,6 +14,7 @@ use dynflare_edit::prepared::PreparedEdit;
 use dynflare_edit::{EditError, lookup};
 use dynflare_net::idn;
 use dynflare_net::suggest::nearest;
+use dynflare_provider::Adapter;
 use dynflare_provider::registry::ProviderInfo;
 use dynflare_report::words::join_some;
 
@@ -29,7 +30,8 @@ pub(super) async fn complete(
         None => ask_provider(terminal).await?,
     };
     let account = arguments.credentials.read(info, terminal).await?;
-    let zones = terminal.wait("reading the zones", list_zones(draft, &account, options)).await?;
+    let zones =
+        terminal.wait("reading the zones", list_zones(arguments, draft, &account, options)).await?;
     options.account = Some(account);
 
     let words = given_names(arguments, options);
@@ -91,7 +93,9 @@ async fn choose_zone(
 }
 
 /// The zones of the account. There are none if the provider cannot list them, or does not answer.
+/// With `--zone`, the credentials need not be allowed to list zones: adding the names tests them.
 async fn list_zones(
+    arguments: &Args,
     draft: &ConfigDraft,
     account: &NewAccount,
     options: &AddOptions,
@@ -99,13 +103,22 @@ async fn list_zones(
     let mut edit = PreparedEdit::new(draft.clone());
     let name = accounts::add(&mut edit, account, options.base_url.as_deref())?;
     let (adapter, settings) = lookup::open(&edit.draft, &name)?;
-    match lookup::zones(adapter.as_ref()).await {
-        Err(fault) if fault.class == FaultClass::Denied => {
-            Err(EditError::of_fault("cannot list the zones", &fault, &settings))
+    let mut refusal = match lookup::zones(adapter.as_ref()).await {
+        Ok(Some(zones)) => return Ok(zones),
+        Err(fault) if fault.class == FaultClass::Denied => fault,
+        Ok(None) | Err(_) => return Ok(account.info.own_zones()),
+    };
+
+    if let Some(Adapter::RrSets(adapter)) = adapter {
+        if arguments.zone.is_some() {
+            return Ok(Vec::new());
         }
-        Ok(Some(zones)) => Ok(zones),
-        Ok(None) | Err(_) => Ok(account.info.own_zones()),
+        if !adapter.needs_zone_list() {
+            let advice = "if the credentials are not allowed to list zones, add `--zone`";
+            refusal.hint = refusal.hint.map(|hint| format!("{hint}; {advice}"));
+        }
     }
+    Err(EditError::of_fault("cannot list the zones", &refusal, &settings))
 }
 
 fn parse_zone(text: &str, zones: &[DomainName]) -> Result<DomainName, String> {

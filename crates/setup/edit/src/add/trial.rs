@@ -60,7 +60,7 @@ impl AccountTrial<'_> {
         entries: Vec<NewEntry>,
     ) -> Result<Vec<NewEntry>, EditError> {
         let (plausible, mut rest) = self.partition_plausible(entries);
-        let candidates = self.candidates(plausible).await;
+        let mut candidates = self.candidates(plausible).await;
         if candidates.is_empty() {
             return Ok(rest);
         }
@@ -79,8 +79,7 @@ impl AccountTrial<'_> {
                 return Ok(rest);
             }
         };
-        let mut results =
-            lookup::records(&self.places(&candidates, adapter.as_ref())).await.into_iter();
+        let mut results = self.read_records(&mut candidates, adapter.as_ref()).await.into_iter();
 
         let mut untested = Vec::new();
         let mut ipv4_only = Vec::new();
@@ -114,6 +113,37 @@ impl AccountTrial<'_> {
         note_ipv4_only(edit, &ipv4_only);
         edit.note_all(zone_ttl_notes(with_zone_ttl, &settings).await);
         Ok(rest)
+    }
+
+    /// Reads the records of the candidates. Credentials that may only change records cannot look up
+    /// a zone, so after a refusal, the candidates get the zones of the account's other records.
+    async fn read_records(
+        &self,
+        candidates: &mut [EntryCandidate],
+        adapter: Option<&Adapter>,
+    ) -> Vec<LookupResult> {
+        let mut results = lookup::find_zones(&self.places(candidates, adapter)).await;
+        let is_denied = |result: &LookupResult| {
+            result.as_ref().is_err_and(|fault| fault.class == FaultClass::Denied)
+        };
+        if self.info.adapter == AdapterKind::RrSet
+            && results.iter().any(is_denied)
+            && self.use_configured_zones(candidates)
+        {
+            results = lookup::find_zones(&self.places(candidates, adapter)).await;
+        }
+        lookup::with_records(results).await
+    }
+
+    /// Returns whether a candidate has got a zone.
+    fn use_configured_zones(&self, candidates: &mut [EntryCandidate]) -> bool {
+        let zones = self.records().filter_map(|record| record.zone.clone()).unique().collect_vec();
+        let mut has_new_zone = false;
+        for candidate in candidates.iter_mut().filter(|candidate| candidate.zone.is_none()) {
+            candidate.zone = candidate.entry.name().longest_zone(&zones).cloned();
+            has_new_zone |= candidate.zone.is_some();
+        }
+        has_new_zone
     }
 
     /// One place for each type of each candidate, in their order.

@@ -18,7 +18,7 @@ const INFO: ProviderInfo = ProviderInfo {
         AccountField::plain(
             "access_key",
             "an access key; the permission `update-dns-records` is sufficient to change existing \
-             records",
+             records if you name their zone",
         ),
         AccountField::secret("secret_key", "the secret key that belongs to the access key"),
         AccountField::plain(
