@@ -27,7 +27,7 @@ use dynflare_report::human::DetailLevel;
 use dynflare_report::round_text::{self, RoundResults};
 use dynflare_report::status::{DaemonProblem, DaemonStatus};
 use dynflare_report::words::join_some;
-use dynflare_report::{breakers, json};
+use dynflare_report::{breakers, forwarded_https, json};
 use dynflare_round_setup::{self as round_setup, RoundSetup};
 use itertools::Itertools;
 use serde_json::{Value, json};
@@ -125,6 +125,7 @@ pub(super) async fn run(
     let round = run_round(round, &settings, output).await;
     let exit = exit_code(command, &round.records, &problems.failures);
     let address_notes = find_address_notes(command, &round, &settings, &mut state.lock(), output);
+    notes.extend(find_https_notes(command, &round, &settings, &state.lock()));
     let mut outcome = CommandOutcome { round, recovered: Vec::new(), notes, address_notes, exit };
 
     // Only an update saves its outcome and sends notifications.
@@ -301,6 +302,18 @@ fn find_address_notes(
     let state_dir = settings.state_dir.value.as_deref();
     address_notes::saving::note_earlier_removals(state, settings, state_dir);
     address_notes::find(state, Some(settings), &LookedUpRecords::new())
+}
+
+/// The notes about forwarded HTTPS records. An update only prints those about its new records.
+fn find_https_notes(
+    command: RoundCommand,
+    round: &RoundOutcome,
+    settings: &Settings,
+    state: &SavedState,
+) -> Vec<String> {
+    let mut domains = forwarded_https::find(settings, &round.records, state);
+    domains.retain(|domain| domain.is_new || command != RoundCommand::Update);
+    forwarded_https::notes(&domains).into_iter().map(note).collect()
 }
 
 /// The exit code. If a platform did not answer, records may be missing, so the command has not

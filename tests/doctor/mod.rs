@@ -1,6 +1,7 @@
 //! `dynflare doctor`.
 
 mod findings;
+mod forwarded_https;
 mod reach;
 mod resolution;
 #[cfg(unix)]

@@ -5,6 +5,7 @@
 
 mod credentials;
 mod first_screen;
+mod forwarded_https;
 mod other_addresses;
 mod problems;
 mod regular_check;
@@ -29,6 +30,7 @@ use crate::translate;
 use crate::trigger::{self, Sentinel, Trigger};
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::lease::LeaseRole;
+use dynflare_core::name::DomainName;
 use dynflare_core::pacing::millis;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::scheduler::{
@@ -132,6 +134,8 @@ pub(super) struct Daemon {
     option_problems: BTreeSet<String>,
     platform_outage: Option<problems::PlatformOutage>,
     logged_addresses: other_addresses::LoggedAddresses,
+    /// The domains whose note about forwarded HTTPS records has been logged.
+    forwarded_domains: BTreeSet<DomainName>,
     /// When each account's credential is checked next, in seconds since 1970-01-01 UTC.
     credential_checks: BTreeMap<String, u64>,
     running: Option<RoundTask>,
@@ -197,6 +201,7 @@ impl Daemon {
             option_problems: BTreeSet::new(),
             platform_outage: None,
             logged_addresses: BTreeMap::new(),
+            forwarded_domains: BTreeSet::new(),
             credential_checks: BTreeMap::new(),
             running: None,
             round_report_due: false,
@@ -631,6 +636,7 @@ impl Daemon {
             log_events.push(log_event);
         }
         self.log_events(&log_events);
+        self.report_forwarded_https(&log_events);
     }
 
     fn log_lifecycle(&self, text: String) {

@@ -31,6 +31,8 @@ pub struct ProviderInfo {
     /// Replaces the comparison with `min_ttl`, if the provider has other rules.
     pub(crate) ttl_check: Option<TtlCheck>,
     pub(crate) publication: PublicationKind,
+    /// Whether it passes on queries for the other record types of a name that it has.
+    pub forwarding: QueryForwarding,
     /// Whether a record can contain the provider's identifier of its zone.
     pub supports_zone_id: bool,
     /// Whether it is the API server of a Kubernetes cluster, so that a pod can use its own service
@@ -90,6 +92,21 @@ pub(crate) enum PublicationKind {
     Resolver,
     /// Not in DNS, but in a list, a pool, a location or a group.
     NoDns,
+}
+
+/// Whether a DNS server that has a name's address asks public DNS for its other record types.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum QueryForwarding {
+    /// It answers all queries for the name itself.
+    Never,
+    /// It forwards them, and no setting is known that prevents this.
+    Always,
+    /// It forwards them, unless a regular expression in Pi-hole's syntax denies them.
+    UnlessDenied,
+    /// It forwards them in a forwarder zone, but not in a primary zone.
+    InForwarderZone,
+    /// Only a query can tell.
+    Unknown,
 }
 
 /// How certain it is that a provider rejects a TTL below its minimum.
@@ -269,6 +286,7 @@ impl ProviderInfo {
         min_ttl_kind: MinTtlKind::Fixed,
         ttl_check: None,
         publication: PublicationKind::PublicZone,
+        forwarding: QueryForwarding::Never,
         supports_zone_id: false,
         is_kubernetes_api: false,
         capabilities: ProviderCapabilities::USUAL,

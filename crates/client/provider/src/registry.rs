@@ -3,7 +3,7 @@
 
 pub use crate::info::{
     ADDRESSES, AccountField, AdapterKind, AttributeKind, FieldChoice, FieldLines,
-    ProviderCapabilities, ProviderInfo, ProviderTestEvidence, without_remark,
+    ProviderCapabilities, ProviderInfo, ProviderTestEvidence, QueryForwarding, without_remark,
 };
 pub use dynflare_core::account_field::{FieldRequirement, FieldVisibility};
 

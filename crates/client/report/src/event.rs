@@ -20,7 +20,7 @@ pub enum LogEvent {
 
 impl LogEvent {
     /// The outcome of a record, whether it is repeated or not.
-    pub(crate) fn record(&self) -> Option<&RecordEvent> {
+    pub fn record(&self) -> Option<&RecordEvent> {
         if let Self::Record(record) | Self::RepeatedProblem(record) = self {
             Some(record)
         } else {

@@ -17,6 +17,7 @@ pub mod dns_text;
 pub mod event;
 pub mod event_group;
 pub mod fault_text;
+pub mod forwarded_https;
 pub mod history;
 pub mod history_event;
 pub mod human;

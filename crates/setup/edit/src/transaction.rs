@@ -39,6 +39,7 @@ use dynflare_messages::hint::Hint;
 use dynflare_messages::problem::Problem;
 use dynflare_report::address_notes::group::NoteGroup;
 use dynflare_report::block::Block;
+use dynflare_report::forwarded_https;
 use dynflare_round_setup as round_setup;
 use std::sync::Arc;
 use std::time::Duration;
@@ -259,6 +260,12 @@ impl<'t> Transaction<'t> {
         ));
         for note in NoteGroup::all(&edit.address_notes(&self.events, &self.settings)) {
             self.result.note(note.sentence());
+        }
+
+        let mut domains = forwarded_https::find(&self.settings, &self.events, &self.state.lock());
+        domains.retain(|domain| domain.is_new);
+        for note in forwarded_https::notes(&domains) {
+            self.result.note(note);
         }
 
         if let Some(account) = &edit.new_credentials {

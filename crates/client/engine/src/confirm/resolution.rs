@@ -51,6 +51,14 @@ impl Confirmer {
         })
     }
 
+    /// Whether the resolvers return a record of this type, also through an alias. `None` if they do
+    /// not answer.
+    pub async fn has_record(&self, key: &RrSetKey) -> Option<bool> {
+        let rtype = Rtype::from_int(key.rtype.code());
+        let message = self.ask_resolvers(&encode_name(&key.name), rtype).await.ok()?;
+        Some(message.answer().ok()?.flatten().any(|record| record.rtype() == rtype))
+    }
+
     /// The names for which the resolvers return SERVFAIL although they work for other domains, in
     /// alphabetical order.
     pub async fn find_failing_names(&self, keys: &[RrSetKey]) -> Vec<DomainName> {

@@ -2,7 +2,7 @@
 
 pub(super) use crate::info::{
     ADDRESSES, ALL_TYPES, AccountField, MinTtlKind, ProviderCapabilities, ProviderFeature,
-    ProviderInfo, ProviderTestEvidence, PublicationKind, TYPES_WITHOUT_SVCB,
+    ProviderInfo, ProviderTestEvidence, PublicationKind, QueryForwarding, TYPES_WITHOUT_SVCB,
 };
 pub(super) use crate::json_body::JsonBody;
 pub(super) use crate::rest::auth::{ApiAuth, ApiLogin, LoginRequest, Session, SigningContext};

@@ -1,6 +1,7 @@
 //! Collects the facts for the diagnosis. All checks run concurrently, each in its own task and with
 //! the usual timeouts. [`crate::findings`] evaluates the results.
 
+mod forwarded_https;
 mod local;
 mod network;
 mod other_addresses;
@@ -110,10 +111,11 @@ async fn check_with_accounts(
     findings.extend(last_run::judge_outdated(&events, &saved_state));
     findings.extend(record::judge(&events, cleaner));
 
-    let (other_addresses, unlisted, resolution) = tokio::join!(
+    let (other_addresses, unlisted, resolution, forwarded) = tokio::join!(
         other_addresses::check(settings, saved_state.clone(), &events, &adapters, cleaner),
         UnlistedNames::find(&events, settings, &saved_state, &adapters),
         resolution::check_resolution(settings, &events, network),
+        forwarded_https::check(settings, &events, &saved_state, network),
     );
     adapters.close().await;
     findings.extend(other_addresses);
@@ -124,6 +126,7 @@ async fn check_with_accounts(
         findings.push(Finding::prominent_note(Record, names.message()).hint(hint));
     }
     findings.extend(resolution);
+    findings.extend(forwarded);
 
     if let Some(warning) = warning {
         findings.push(files::judge_read_error(&warning.to_string(), cleaner));

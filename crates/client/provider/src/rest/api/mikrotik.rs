@@ -13,6 +13,7 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "MikroTik RouterOS",
     min_ttl: 1,
     publication: PublicationKind::Resolver,
+    forwarding: QueryForwarding::Unknown,
     capabilities: ProviderCapabilities { wildcard: false, ..ProviderCapabilities::NAMED_ZONES },
     docs: "https://help.mikrotik.com/docs/spaces/ROS/pages/47579162/REST+API",
     fields: &[

@@ -20,6 +20,7 @@ const INFO: ProviderInfo = ProviderInfo {
     types: ADDRESSES,
     attributes: &[],
     publication: PublicationKind::Resolver,
+    forwarding: QueryForwarding::UnlessDenied,
     capabilities: ProviderCapabilities { wildcard: false, ..ProviderCapabilities::NAMED_ZONES },
     docs: "https://docs.pi-hole.net/api/",
     fields: &[

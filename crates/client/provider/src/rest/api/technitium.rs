@@ -11,6 +11,7 @@ const INFO: ProviderInfo = ProviderInfo {
     id: "technitium",
     name: "Technitium DNS Server",
     min_ttl: 1,
+    forwarding: QueryForwarding::InForwarderZone,
     docs: "https://github.com/TechnitiumSoftware/DnsServer/blob/master/APIDOCS.md",
     fields: &[
         AccountField::secret(

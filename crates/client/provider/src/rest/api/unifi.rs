@@ -14,6 +14,7 @@ const INFO: ProviderInfo = ProviderInfo {
     name: "UniFi Network",
     min_ttl: 1,
     publication: PublicationKind::Resolver,
+    forwarding: QueryForwarding::Always,
     capabilities: ProviderCapabilities { wildcard: false, ..ProviderCapabilities::NAMED_ZONES },
     unknown_features: &[ProviderFeature::Wildcards],
     docs: "https://help.ui.com/hc/en-us/articles/30076656117655",

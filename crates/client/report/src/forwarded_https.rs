@@ -1,0 +1,242 @@
+//! The note about hostnames that are proxied at Cloudflare, and also have an address in a local DNS
+//! server.
+//!
+//! Pi-hole answers the A query for such a hostname itself, but forwards the HTTPS query.
+//! Cloudflare's answer has a key for Encrypted Client Hello. The browser uses that key with the web
+//! server at home, which rejects the connection (<https://github.com/pi-hole/FTL/issues/2400>).
+//! All records are correct, and the user may already have prevented this, so it is only a note.
+
+use crate::event::{RecordEvent, RecordOutcome};
+use crate::words::{group, join_some};
+use dynflare_config::{AccountSettings, RecordSettings, Settings};
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::RecordChange;
+use dynflare_core::record::{AccountRrSetKey, RecordType};
+use dynflare_core::saved_state::SavedState;
+use dynflare_provider::registry::{ProviderInfo, QueryForwarding};
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
+
+/// The proxied hostnames of one domain at a local DNS server that may forward their HTTPS queries.
+pub struct ForwardedDomain {
+    /// The account of the local DNS server.
+    pub account: String,
+    /// The domain.
+    pub domain: DomainName,
+    /// A hostname that was proxied before the round, so that its HTTPS record can be looked up.
+    pub proxied_name: Option<DomainName>,
+    /// Whether the round creates one of the records, or turns a proxy on.
+    pub is_new: bool,
+    names: Vec<DomainName>,
+    provider: &'static ProviderInfo,
+    /// Whether the server has AAAA records in the domain, which the remedy must not hide.
+    has_ipv6: bool,
+}
+
+/// Whether a hostname is behind Cloudflare's proxy. The highest state of its records counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum ProxyState {
+    Off,
+    On,
+    /// The round turns it on, or plans to.
+    Starting,
+}
+
+/// What a round shows about the proxy of a record. `None` if it shows nothing.
+fn proxy_state(event: &RecordEvent) -> Option<ProxyState> {
+    let changes = match &event.outcome {
+        RecordOutcome::Changed(steps, _) | RecordOutcome::Pending(steps, _) => steps.changes(),
+        _ => &[],
+    };
+    let written = changes.iter().filter_map(|change| match change {
+        RecordChange::Create { attributes, .. } | RecordChange::Update { attributes, .. } => {
+            attributes.proxied
+        }
+        RecordChange::Delete { .. } => None,
+    });
+
+    match written.max() {
+        Some(true) => Some(ProxyState::Starting),
+        None if event.is_proxied()? => Some(ProxyState::On),
+        Some(false) | None => Some(ProxyState::Off),
+    }
+}
+
+/// Finds the affected domains. A round need not cover all records, so the saved state stands in for
+/// those without an event.
+pub fn find<'e>(
+    settings: &Settings,
+    events: impl IntoIterator<Item = &'e RecordEvent>,
+    state: &SavedState,
+) -> Vec<ForwardedDomain> {
+    let mut servers = Vec::new();
+    for (name, account) in &settings.accounts {
+        if let AccountSettings::Fields(account) = account
+            && account.provider.forwarding != QueryForwarding::Never
+        {
+            servers.push((name, account.provider));
+        }
+    }
+    if servers.is_empty() {
+        return Vec::new();
+    }
+
+    let facts = Facts::new(settings, events, state);
+    let mut domains = Vec::new();
+    for (account, provider) in servers {
+        let records = wanted_records(settings).filter(|record| record.account == *account);
+        for (domain, records) in group(records.map(|record| (facts.domain_of(record), record))) {
+            domains.extend(facts.judge_domain(provider, domain, &records));
+        }
+    }
+    domains
+}
+
+/// The notes with their remedies. Two servers of the same kind share the note about a domain.
+pub fn notes(domains: &[ForwardedDomain]) -> Vec<String> {
+    let likely = domains.iter().filter(|domain| domain.is_likely());
+    likely
+        .unique_by(|domain| (&domain.domain, domain.provider.id))
+        .map(|domain| {
+            format!("{}; {}; to test it, run `dynflare doctor`", domain.message(), domain.remedy())
+        })
+        .collect()
+}
+
+/// The records that lead visitors to an address, and are not about to be deleted.
+fn wanted_records(settings: &Settings) -> impl Iterator<Item = &RecordSettings> {
+    settings.known_records().filter(|record| {
+        let rtype = record.key().rtype;
+        (rtype.is_address() || rtype == RecordType::Cname) && !record.has_ended()
+    })
+}
+
+/// What the round and the saved state show about the records.
+struct Facts<'f> {
+    events: BTreeMap<AccountRrSetKey, &'f RecordEvent>,
+    state: &'f SavedState,
+    /// The hostnames at Cloudflare.
+    proxies: BTreeMap<&'f str, ProxyState>,
+}
+
+impl<'f> Facts<'f> {
+    fn new<'e: 'f>(
+        settings: &'f Settings,
+        events: impl IntoIterator<Item = &'e RecordEvent>,
+        state: &'f SavedState,
+    ) -> Self {
+        let events: BTreeMap<_, _> =
+            events.into_iter().map(|event| (event.account_rrset_key(), event)).collect();
+
+        let is_at_cloudflare = |record: &&RecordSettings| {
+            matches!(settings.accounts.get(&record.account), Some(AccountSettings::Cloudflare(_)))
+        };
+        let mut proxies = BTreeMap::new();
+        for record in wanted_records(settings).filter(is_at_cloudflare) {
+            let key = record.account_rrset_key();
+            let was_proxied = state.details(&key).is_some_and(|details| details.proxied);
+            let saved = if was_proxied { ProxyState::On } else { ProxyState::Off };
+            let proxy = events.get(&key).and_then(|event| proxy_state(event)).unwrap_or(saved);
+
+            let of_name = proxies.entry(record.name().as_str()).or_insert(proxy);
+            *of_name = proxy.max(*of_name);
+        }
+        Self { events, state, proxies }
+    }
+
+    /// `records` are those of one local server in the domain. `None` if no hostname is proxied.
+    fn judge_domain(
+        &self,
+        provider: &'static ProviderInfo,
+        domain: DomainName,
+        records: &[&RecordSettings],
+    ) -> Option<ForwardedDomain> {
+        let is_proxied = |record: &&RecordSettings| self.proxy_of(record.name()) != ProxyState::Off;
+        let proxied = records.iter().copied().filter(is_proxied).collect_vec();
+        let account = proxied.first()?.account.clone();
+
+        let names = proxied.iter().map(|record| record.name()).unique().cloned().collect_vec();
+        let name_with = |proxy| names.iter().find(|name| self.proxy_of(name) == proxy);
+        let proxied_name = name_with(ProxyState::On).cloned();
+        let is_new = name_with(ProxyState::Starting).is_some()
+            || proxied.iter().any(|record| self.is_created(record));
+
+        let has_ipv6 = records.iter().any(|record| self.has_ipv6_address(record));
+        Some(ForwardedDomain { account, domain, proxied_name, is_new, names, provider, has_ipv6 })
+    }
+
+    /// The proxy of the hostname itself, or else that of the closest wildcard.
+    fn proxy_of(&self, name: &DomainName) -> ProxyState {
+        let of_wildcard = || {
+            std::iter::successors(name.parent(), DomainName::parent)
+                .find_map(|parent| self.proxies.get(format!("*.{parent}").as_str()))
+        };
+        self.proxies.get(name.as_str()).or_else(of_wildcard).copied().unwrap_or(ProxyState::Off)
+    }
+
+    fn event(&self, record: &RecordSettings) -> Option<&RecordEvent> {
+        self.events.get(&record.account_rrset_key()).copied()
+    }
+
+    /// The zone of a record, or its parent domain until the provider has named the zone.
+    fn domain_of(&self, record: &RecordSettings) -> DomainName {
+        let zone = record.zone.clone().or_else(|| self.event(record)?.zone.clone());
+        let parent = || record.name().parent().filter(|parent| parent.parent().is_some());
+        zone.or_else(parent).unwrap_or_else(|| record.name().clone())
+    }
+
+    fn is_created(&self, record: &RecordSettings) -> bool {
+        self.event(record).is_some_and(|event| match &event.outcome {
+            RecordOutcome::Changed(_, effect) | RecordOutcome::Pending(_, effect) => {
+                !effect.added.is_empty() && effect.removed.is_empty()
+            }
+            _ => false,
+        })
+    }
+
+    fn has_ipv6_address(&self, record: &RecordSettings) -> bool {
+        let is_desired = self.event(record).is_some_and(|event| !event.desired_values().is_empty());
+        let is_saved = !self.state.managed_values(&record.account_rrset_key()).is_empty();
+        record.key().rtype == RecordType::Aaaa && (is_desired || is_saved)
+    }
+}
+
+impl ForwardedDomain {
+    /// Whether this kind of server is known to forward, so that a note is due without a test.
+    pub fn is_likely(&self) -> bool {
+        self.provider.forwarding != QueryForwarding::Unknown
+    }
+
+    /// What may go wrong.
+    pub fn message(&self) -> String {
+        format!(
+            "browsers at home may be unable to open {}, because {} can pass on the HTTPS records \
+             of Cloudflare's proxy",
+            join_some(&self.names),
+            self.provider.name
+        )
+    }
+
+    /// What prevents it.
+    pub fn remedy(&self) -> String {
+        let server = self.provider.name;
+        let domain = &self.domain;
+
+        match self.provider.forwarding {
+            QueryForwarding::UnlessDenied => {
+                let pattern = domain.as_str().replace('.', r"\.");
+                let types = if self.has_ipv6 { "HTTPS" } else { "AAAA,HTTPS" };
+                let rule = format!(r"(^|\.){pattern}$;querytype={types};reply=nodata");
+                format!("in {server}, deny the regular expression `{rule}`")
+            }
+            QueryForwarding::InForwarderZone => format!(
+                "if {domain} is a forwarder zone there, make it a primary zone, which must then \
+                 contain all hostnames of the domain"
+            ),
+            QueryForwarding::Always | QueryForwarding::Never | QueryForwarding::Unknown => format!(
+                "keep proxied hostnames out of {server}, so that devices at home connect through \
+                 Cloudflare"
+            ),
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Asks a local DNS server such as Pi-hole for the HTTPS record of a proxied hostname, as a browser
+//! does. [`forwarded_https`] explains why an answer keeps the browser out.
+
+use crate::findings::{Finding, FindingSubject};
+use dynflare_config::Settings;
+use dynflare_core::record::{RecordType, RrSetKey};
+use dynflare_core::saved_state::SavedState;
+use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, Resolvers};
+use dynflare_net::Network;
+use dynflare_net::resolve::resolve;
+use dynflare_report::event::RecordEvent;
+use dynflare_report::forwarded_https::{self, ForwardedDomain};
+use dynflare_round_setup::time_limit;
+use std::time::Duration;
+use tokio::time::timeout;
+
+const DNS_PORT: u16 = 53;
+
+/// The time for finding one server and asking it.
+const QUERY_TIME: Duration = Duration::from_secs(3);
+
+/// Tests one hostname for each domain and server.
+pub(super) async fn check(
+    settings: &Settings,
+    events: &[RecordEvent],
+    state: &SavedState,
+    network: &Network,
+) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for domain in forwarded_https::find(settings, events, state) {
+        let query = returns_https_record(&domain, settings, network);
+        let answer = timeout(time_limit(settings, QUERY_TIME), query).await.ok().flatten();
+
+        let finding = match (answer, &domain.proxied_name) {
+            (Some(true), Some(name)) => Finding::warning(
+                FindingSubject::Record,
+                format!(
+                    "`{}` returns an HTTPS record for the proxied hostname {name}, so browsers at \
+                     home may be unable to open it",
+                    domain.account
+                ),
+            ),
+            (None, _) if domain.is_likely() => Finding::prominent_note(
+                FindingSubject::Record,
+                format!("{}; this could not be tested at `{}`", domain.message(), domain.account),
+            ),
+            _ => continue,
+        };
+        findings.push(finding.hint(domain.remedy()));
+    }
+    findings
+}
+
+/// Asks the host of the account's API. `None` if it does not answer, or if no hostname is proxied
+/// yet.
+async fn returns_https_record(
+    domain: &ForwardedDomain,
+    settings: &Settings,
+    network: &Network,
+) -> Option<bool> {
+    let key = RrSetKey { name: domain.proxied_name.clone()?, rtype: RecordType::Https };
+    let hosts = settings.accounts.get(&domain.account)?.hosts();
+    let resolvers = Resolvers::Addresses(resolve(hosts.first()?, DNS_PORT, None).await.ok()?);
+
+    let options = ConfirmationSettings { resolvers, ..ConfirmationSettings::default() };
+    Confirmer::new(network.clone(), options).has_record(&key).await
+}
