@@ -1,5 +1,7 @@
 //! `dynflare`, `dynflare update`, `dynflare plan`: one round.
 
+mod app_notes;
+
 use crate::cli::notifications::Notifications;
 use dynflare_command::exit::Exit;
 use dynflare_command::kick::send_kick;
@@ -103,7 +105,6 @@ pub(super) async fn run(
 
     let network = round_setup::network(settings);
     let (settings, problems) = add_services(settings, &network, &mut saved_state, output).await;
-    notes.extend(problems.notes.iter().map(|problem| note(output.cleaner.clean(problem))));
     for failure in &problems.failures {
         output.error(&failure.text(&output.cleaner));
     }
@@ -125,6 +126,14 @@ pub(super) async fn run(
     let round = run_round(round, &settings, output).await;
     let exit = exit_code(command, &round.records, &problems.failures);
     let address_notes = find_address_notes(command, &round, &settings, &mut state.lock(), output);
+    let is_interactive = is_interactive(command, output);
+    notes.extend(app_notes::select(
+        &problems,
+        &round,
+        &settings,
+        &mut state.lock(),
+        is_interactive,
+    ));
     notes.extend(find_https_notes(command, &round, &settings, &state.lock()));
     let mut outcome = CommandOutcome { round, recovered: Vec::new(), notes, address_notes, exit };
 
@@ -185,6 +194,13 @@ fn release_waits(arguments: Args, settings: &Settings, saved_state: &mut SavedSt
     }
 }
 
+/// Whether a user has asked for the output, in contrast to a mail from cron.
+fn is_interactive(command: RoundCommand, output: &Output) -> bool {
+    command != RoundCommand::Update
+        || output.detail >= DetailLevel::Verbose
+        || io::stderr().is_terminal()
+}
+
 /// Prints the notices that must precede the changes, and returns the others. An unattended update
 /// omits those that an earlier run has shown.
 fn announce_notices(
@@ -193,15 +209,11 @@ fn announce_notices(
     saved_state: &mut SavedState,
     output: &Output,
 ) -> Vec<String> {
-    let is_interactive = command != RoundCommand::Update
-        || output.detail >= DetailLevel::Verbose
-        || io::stderr().is_terminal();
-
     let mut notes = Vec::new();
     for notice in notices {
         let sentence = output.cleaner.mask_secrets(&notice.sentence());
         let is_due = saved_state.notices.note_shown(&sentence, dynflare_engine::now());
-        if !is_due && !is_interactive {
+        if !is_due && !is_interactive(command, output) {
             continue;
         }
 

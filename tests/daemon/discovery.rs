@@ -1,6 +1,7 @@
 //! Names of containers and of the sites of reverse proxies, with real servers.
 
 mod fake_docker;
+mod labels;
 mod moved;
 mod nginx;
 mod restarts;
@@ -309,8 +310,9 @@ async fn a_disabled_router_keeps_its_record_but_gets_no_new_one() {
         ("lower", "host(`c.example.org`) || Host(`admin.example.org`)", "site"),
     ]);
     run_until(&lab, &platform, &["a.example.org", "c.example.org"]).await;
-    let messages = run_beyond_grace(&lab, "home", &platform).await;
+    run_beyond_grace(&lab, "home", &platform).await;
     assert_eq!(names(&lab), ["a.example.org", "c.example.org"]);
+    let messages = single_run(&lab, "home", &platform, &["plan"]).await.stderr;
     let expected =
         "invalid@file: `b.example.org` gets no new record, because Traefik has disabled the router";
     assert!(messages.contains(expected), "{messages}");

@@ -1,6 +1,9 @@
 //! One daemon with one state gives the sites of Nginx Proxy Manager their public address at
 //! Cloudflare, and their LAN address at Pi-hole.
 
+mod forwarded_https;
+mod notes;
+
 use crate::fakes::pihole::PiHole;
 use crate::running_fake::{Trouble, With, World};
 use dynflare_testkit::cloudflare::{FakeCloudflare, FakePermissions, FakeRecord, FakeZone};
@@ -84,6 +87,17 @@ impl Home {
         let log =
             || File::options().create(true).append(true).open(self.log_path()).expect("a file");
         command.stdout(log()).stderr(log()).spawn().expect("the program starts")
+    }
+
+    /// Replaces the list `records`.
+    fn set_records(&self, records: &[&str]) {
+        let config = fs::read_to_string(self.folder.path().join("dynflare.toml")).expect("a file");
+        let others = config.split("records = ").next().unwrap_or_default();
+        self.folder.file("dynflare.toml", &format!("{others}records = {records:?}\n"));
+    }
+
+    fn add_site(&self, file: &str, name: &str) -> PathBuf {
+        self.folder.file(&format!("nginx/{file}"), &format!("server {{ server_name {name}; }}"))
     }
 
     fn log_path(&self) -> PathBuf {

@@ -217,19 +217,16 @@ impl DiscoverySettings {
         self.excluded.iter().any(|excluded| applies(excluded) && excluded.covers(name))
     }
 
-    /// Whether `exclude` takes a name away from each of its accounts.
-    pub fn is_excluded_at_all_accounts(&self, name: &DomainName) -> bool {
-        self.entries_for(name).iter().all(|entry| self.is_excluded_at(&entry.account, name))
-    }
-
     /// The domains, for messages.
     pub fn domain_names(&self) -> Vec<&str> {
         self.domains.iter().map(|domain| domain.name.as_str()).unique().collect()
     }
 
-    /// Whether a record of a name can and may be deleted.
-    pub fn can_delete(&self, name: &DomainName) -> bool {
-        self.entries_for(name).iter().any(|domain| domain.can_delete)
+    /// The accounts that get a name, and whether its records can and may be deleted there.
+    pub fn accounts_for(&self, name: &DomainName) -> Vec<(&str, bool)> {
+        let mut entries = self.entries_for(name);
+        entries.retain(|entry| !self.is_excluded_at(&entry.account, name));
+        entries.iter().map(|entry| (entry.account.as_str(), entry.can_delete)).collect()
     }
 
     /// Whether the user has taken this account out of the entries for a name, or has excluded the

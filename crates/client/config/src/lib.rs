@@ -23,6 +23,7 @@ mod credential_source;
 mod default_paths;
 pub mod diagnostic;
 pub mod discovery;
+mod discovery_advice;
 #[cfg(any(feature = "serve", feature = "setup"))]
 mod editor;
 mod effective;

@@ -16,6 +16,7 @@ mod docker;
 mod kubernetes;
 pub mod labels;
 pub mod nginx;
+mod notes;
 mod silent_platform;
 mod single_run;
 mod traefik;
@@ -25,13 +26,13 @@ use async_trait::async_trait;
 use dynflare_config::{DiscoverySettings, PlatformSettings, RecordSettings, Settings};
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::name::DomainName;
-use dynflare_core::quantity::format_wait;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::service_names::{
     PlatformAnswer, PlatformProcess, RequestedName, ServiceNameList, ServiceNeed,
 };
 use dynflare_messages::clean::Cleaner;
 use dynflare_net::Network;
+pub(crate) use notes::{empty_platform_note, quote_labels};
 use serde_json::Value;
 pub(crate) use silent_platform::silent_platform;
 pub use single_run::{ServiceProblems, find_services, forget_deleted_names};
@@ -91,12 +92,14 @@ pub struct ServiceListing {
     pub process: PlatformProcess,
     /// Whether the platform has failed since this answer, or has never answered.
     pub is_outdated: bool,
+    /// The files that were read, if none of them has a name.
+    pub searched_files: Vec<String>,
 }
 
 impl ServiceListing {
     /// A listing with all groups.
     fn complete(groups: Vec<ServiceGroup>, process: PlatformProcess) -> Self {
-        Self { groups, has_all_groups: true, process, is_outdated: false }
+        Self { groups, has_all_groups: true, process, ..Self::default() }
     }
 
     /// Whether a restart of the platform before this connection would have gone unnoticed.
@@ -156,6 +159,15 @@ fn items(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
 
+/// The messages about the answers of the platforms.
+#[derive(Debug, Default)]
+pub(crate) struct ListingNotes {
+    /// The problems of services, which each answer repeats.
+    pub(crate) problems: BTreeSet<String>,
+    /// The services that have stopped since the previous answers.
+    pub(crate) stops: Vec<String>,
+}
+
 /// Notes the last answers of all platforms in the saved state, and returns a message for each
 /// problem and each service that has stopped. Each answer has the identifier of its platform, and
 /// its time in seconds since 1970-01-01 UTC.
@@ -163,8 +175,8 @@ pub(crate) fn note_listings(
     settings: &Settings,
     state: &mut SavedState,
     listings: &[(&str, &ServiceListing, u64)],
-) -> BTreeSet<String> {
-    let Some(discovery) = &settings.discovery else { return BTreeSet::new() };
+) -> ListingNotes {
+    let Some(discovery) = &settings.discovery else { return ListingNotes::default() };
     let redirected = listings.iter().flat_map(|(_, listing, _)| listing.redirected_names());
     let redirected = redirected.filter(|_| discovery.takeover == TakeoverPolicy::Forbidden);
     let redirected: BTreeSet<DomainName> =
@@ -195,24 +207,16 @@ pub(crate) fn note_listings(
             configured.contains(name) || requested.contains_key(name)
         });
     }
+
+    let mut stops = Vec::new();
     for (name, request) in &requested {
         let was_running =
             before.get(name).is_some_and(|before| before.need == ServiceNeed::Running);
-        let has_stopped = was_running && request.need == ServiceNeed::Stopped;
-        if has_stopped && !discovery.is_excluded_at_all_accounts(name) {
-            let wait = format_wait(state.services.grace_period(name, discovery.grace));
-            let end = if discovery.can_delete(name) {
-                format!("deleted in {wait} unless it does so again")
-            } else {
-                "kept, but no longer updated".to_owned()
-            };
-            problems.insert(format!(
-                "{} no longer requests {name}; the record is {end}",
-                request.service
-            ));
+        if was_running && request.need == ServiceNeed::Stopped {
+            stops.extend(notes::stop_note(discovery, state, name, &request.service));
         }
     }
-    problems
+    ListingNotes { problems, stops }
 }
 
 /// The names that services request. Adds those of inactive services, and a message for each

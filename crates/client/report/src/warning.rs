@@ -92,8 +92,8 @@ fn revealed_address_warning(event: &RecordEvent) -> Option<Explanation> {
 /// How to turn on an option for the name of an app. The sites of a reverse proxy have no labels.
 fn option_step_for_app(key: &str) -> String {
     format!(
-        "write `?{key}=true` after the domain in `domains`, or give the app's container the label \
-         `dynflare.{key}=true`"
+        "write `?{key}=true` after the domain in `domains`, or give the app's container the \
+         labels `dynflare.name` and `dynflare.{key}=true`"
     )
 }
 

@@ -5,6 +5,7 @@ use crate::EditError;
 use crate::entry_parts::{EntryEdit, EntryHead};
 use dynflare_command::status::missing_name_hint;
 use dynflare_config::{RecordSelector, RecordSettings, Settings};
+use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordType, RrSetKey};
 use dynflare_messages::record::RecordIdentity;
 use dynflare_report::words::join_some;
@@ -13,6 +14,9 @@ use itertools::Itertools as _;
 use std::collections::{BTreeSet, HashMap};
 use std::fmt::Display;
 use std::hash::Hash;
+
+/// Why a task cannot act on a hostname that discovery has found.
+const REQUESTED_BY_APP: &str = "an app requests this hostname";
 
 /// The entries of a configuration, by name.
 pub struct ConfigEntries<'s> {
@@ -74,9 +78,9 @@ impl<'s> ConfigEntries<'s> {
         let selector = RecordSelector::parse(text);
         let head = format!("cannot {verb} {text}");
         if self.is_requested_by_service(&selector.name) {
-            let hint = "remove the name from the service's labels or sites, or add it to `exclude` \
-                        in `[discovery]`";
-            return EditError::usage(&head, "a service requests this name", Some(hint));
+            let hint = "set its account and options in `domains` of `[discovery]`, or give its \
+                        container the label `dynflare.name` and a label for each option";
+            return EditError::usage(&head, REQUESTED_BY_APP, Some(hint));
         }
 
         let records = self.settings.all_records().map(RecordSettings::identity).collect_vec();
@@ -86,6 +90,37 @@ impl<'s> ConfigEntries<'s> {
             .config_file()
             .map_or("the configuration".into(), |path| path.to_string_lossy());
         EditError::usage(&head, &format!("it is not in {file}"), Some(&hint))
+    }
+
+    /// The same for `remove`. Its hint must affect no other hostname or account.
+    pub(crate) fn removal_error(&self, text: &str) -> EditError {
+        let selector = RecordSelector::parse(text);
+        if !self.is_requested_by_service(&selector.name) {
+            return self.missing_error(text, "remove");
+        }
+
+        let mut hint = "remove the hostname from the app's labels or sites".to_owned();
+        if let Some(step) = self.step_to_skip(&selector) {
+            hint.extend([", or ", &step]);
+        }
+        EditError::usage(&format!("cannot remove {text}"), REQUESTED_BY_APP, Some(&hint))
+    }
+
+    /// How to make discovery skip the selected hostname.
+    fn step_to_skip(&self, selector: &RecordSelector) -> Option<String> {
+        let name = DomainName::parse(&selector.name).ok()?;
+        if name.is_wildcard() {
+            let entry = self.settings.discovery.as_ref()?.pausing_entry(&name)?;
+            return Some(format!(
+                "add `{entry}` to `records`, and then delete the record at the provider"
+            ));
+        }
+
+        let entry = match &selector.account {
+            Some(account) => format!("{account}:{name}"),
+            None => name.to_string(),
+        };
+        Some(format!("add `{entry}` to `exclude` in `[discovery]`"))
     }
 
     /// Whether a service has requested this name in an earlier check.

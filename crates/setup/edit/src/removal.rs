@@ -106,7 +106,7 @@ fn select<'s>(
                     .retain(|key| discovery.has_dropped_account(&key.account, true, &key.key.name));
             }
             if known.is_empty() {
-                return Err(entries.missing_error(word, "remove"));
+                return Err(entries.removal_error(word));
             }
             selection.leftover_labels.push(word.clone());
             selection.leftovers.extend(known);

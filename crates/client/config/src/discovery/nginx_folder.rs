@@ -36,6 +36,11 @@ pub struct NginxFolder {
 }
 
 impl NginxFolder {
+    /// The subfolders that are searched, for messages.
+    pub fn subfolders() -> &'static [&'static str] {
+        &SUBFOLDERS
+    }
+
     /// The paths of the files, which can be links. The error names the path that causes it.
     pub fn files(&self) -> Result<Vec<PathBuf>, String> {
         let unreadable = |path: &Path, error: io::Error| {

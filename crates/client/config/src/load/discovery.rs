@@ -128,12 +128,19 @@ impl ConfigReader<'_> {
             Ok::<_, Vec<Diagnostic>>(examples)
         };
 
-        if parse(&head, "").is_err() || !domain.contains('.') {
-            self.add(
-                item.error(format!("`domains`: `{domain}` is not a domain such as `example.org`")),
-            );
+        let invalid =
+            || item.error(format!("`domains`: `{domain}` is not a domain such as `example.org`"));
+        if domain.is_empty() || parse(&head, "").is_err() {
+            self.add(invalid());
             return None;
         }
+        if account.is_empty() && !domain.contains('.') {
+            let hint =
+                format!("if it is a local domain, name its account, as in `pihole:{domain}`");
+            self.add(invalid().with_hint(hint));
+            return None;
+        }
+
         let options = self.usable_options(options, item, None);
         let mut examples = parse(&head, &options).map_err(|errors| self.add_all(errors)).ok()?;
 

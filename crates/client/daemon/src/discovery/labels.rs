@@ -34,7 +34,16 @@ pub fn read<'l>(
     title: &str,
     labels: impl IntoIterator<Item = (&'l str, &'l str)>,
 ) -> Option<Service> {
-    read_object(title, labels, Vec::new()).pop()
+    let mut service = read_labels(title, labels, &mut Vec::new());
+
+    // Dynflare cannot tell which site of a reverse proxy leads to this container.
+    if service.names.is_empty() && !service.options.is_empty() {
+        let options = suggest::quoted_list(service.options.keys().map(String::as_str));
+        service.problems.push(format!(
+            "its options ({options}) have no effect without a hostname in the label `{OWN}name`"
+        ));
+    }
+    Some(service).filter(has_content)
 }
 
 /// Reads the annotations of a Kubernetes object that also has hosts of its own, such as an Ingress.
@@ -44,10 +53,26 @@ pub fn read_object<'l>(
     labels: impl IntoIterator<Item = (&'l str, &'l str)>,
     mut hosts: Vec<String>,
 ) -> Vec<Service> {
+    let service = read_labels(title, labels, &mut hosts);
+    let of_hosts =
+        Service { names: hosts, is_explicit: false, problems: Vec::new(), ..service.clone() };
+    [service, of_hosts].into_iter().filter(has_content).collect()
+}
+
+fn has_content(service: &Service) -> bool {
+    !service.names.is_empty() || !service.problems.is_empty()
+}
+
+/// Reads the names and options. Clears `hosts` if an annotation says that they do not count.
+fn read_labels<'l>(
+    title: &str,
+    labels: impl IntoIterator<Item = (&'l str, &'l str)>,
+    hosts: &mut Vec<String>,
+) -> Service {
     let labels: BTreeMap<&str, &str> =
         labels.into_iter().map(|(key, value)| (key, value.trim())).collect();
     let mut service = Service { title: title.to_owned(), is_explicit: true, ..Service::default() };
-    read_external_dns(&labels, &mut hosts, &mut service);
+    read_external_dns(&labels, hosts, &mut service);
     for (key, value) in &labels {
         let Some(option) = key.strip_prefix(OWN) else { continue };
         if option == "name" {
@@ -67,12 +92,7 @@ pub fn read_object<'l>(
             service.problems.push(format!("unknown label `{}`; {hint}", shorten(key)));
         }
     }
-
-    let of_hosts =
-        Service { names: hosts, is_explicit: false, problems: Vec::new(), ..service.clone() };
-    let mut services = vec![service, of_hosts];
-    services.retain(|service| !service.names.is_empty() || !service.problems.is_empty());
-    services
+    service
 }
 
 fn read_external_dns(
@@ -101,11 +121,11 @@ fn read_external_dns(
     service.names = names;
     if let Some(ttl) = value("ttl") {
         let seconds =
-            parse_duration(ttl).map_or_else(|| ttl.to_owned(), |ttl| ttl.as_secs().to_string());
+            parse_duration(ttl).map_or_else(|| shorten(ttl), |ttl| ttl.as_secs().to_string());
         service.options.insert("ttl".to_owned(), seconds);
     }
     if let Some(proxied) = value("cloudflare-proxied") {
-        service.options.insert("proxied".to_owned(), proxied.to_owned());
+        service.options.insert("proxied".to_owned(), shorten(proxied));
     }
 }
 
@@ -117,8 +137,9 @@ fn split_names(text: &str) -> Vec<String> {
         .collect()
 }
 
+/// No valid label has a backquote, which would end the quotation in a message.
 fn shorten(text: &str) -> String {
-    text.chars().take(MAX_LENGTH).collect()
+    text.chars().take(MAX_LENGTH).collect::<String>().replace('`', "'")
 }
 
 #[cfg(test)]

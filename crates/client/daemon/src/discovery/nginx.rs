@@ -14,8 +14,9 @@ use dynflare_core::name::DomainName;
 use dynflare_core::quantity::format_size;
 use dynflare_core::service_names::PlatformProcess;
 use dynflare_net::error::os_error_text;
+use itertools::Itertools as _;
 use parking_lot::Mutex;
-use server_names::server_names;
+use server_names::{may_have_sites, server_names};
 use std::collections::{BTreeSet, HashMap};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read as _};
@@ -25,6 +26,9 @@ use std::time::{Duration, SystemTime};
 
 /// The maximum size of a file in bytes. Lists of blocked bots and countries have a few megabytes.
 const MAX_FILE_SIZE: u64 = 16 * 1024 * 1024;
+
+/// The maximum number of hostnames in the domains. Twice as many would exhaust 1 GB of memory.
+const MAX_NAMES: usize = 50_000;
 
 /// Some file systems only store whole seconds, so a file this new can change again unnoticed.
 const TIME_RESOLUTION: Duration = Duration::from_secs(2);
@@ -56,36 +60,49 @@ impl ServicePlatform for Nginx {
     async fn list(&mut self) -> Result<ServiceListing, String> {
         // The folder can be on a network drive.
         let reader = Arc::clone(&self.0);
-        let names = tokio::task::spawn_blocking(move || reader.lock().read_names()).await;
-        let names = names.map_err(|_| "an internal error interrupted it".to_owned())??;
-
-        // Without any name, the files may be about to be written again.
-        let process = PlatformProcess { start: None, may_have_restarted: names.is_empty() };
-        let mut groups = Vec::new();
-        if !names.is_empty() {
-            let service = Service { title: "nginx".to_owned(), names, ..Service::default() };
-            groups.push(ServiceGroup { part: String::new(), services: vec![service] });
-        }
-        Ok(ServiceListing::complete(groups, process))
+        let listing = tokio::task::spawn_blocking(move || reader.lock().read_listing()).await;
+        listing.map_err(|_| "an internal error interrupted it".to_owned())?
     }
 }
 
 impl FolderReader {
+    fn read_listing(&mut self) -> Result<ServiceListing, String> {
+        let names = self.read_names()?;
+
+        // Without any name, the files may be about to be written again.
+        let process = PlatformProcess { start: None, may_have_restarted: names.is_empty() };
+        let mut listing = ServiceListing::complete(Vec::new(), process);
+        if names.is_empty() {
+            let files = self.known.keys().flat_map(|path| path.strip_prefix(&self.folder.path));
+            listing.searched_files = files.map(shown_path).sorted().collect();
+        } else {
+            let service = Service { title: "nginx".to_owned(), names, ..Service::default() };
+            listing.groups.push(ServiceGroup { part: String::new(), services: vec![service] });
+        }
+        Ok(listing)
+    }
+
     /// The names of all sites, sorted.
     fn read_names(&mut self) -> Result<Vec<String>, String> {
         let mut previous = std::mem::take(&mut self.known);
+        let mut names = BTreeSet::new();
         for path in self.folder.files()? {
-            match self.read_file(&path, previous.remove(&path)) {
-                Ok(Some(file)) => drop(self.known.insert(path, file)),
-                Ok(None) => {}
+            let file = match self.read_file(&path, previous.remove(&path)) {
+                Ok(Some(file)) => file,
+                Ok(None) => continue,
                 // The site was removed since the folder was listed.
-                Err(error) if error.kind() == ErrorKind::NotFound && !path.is_symlink() => {}
+                Err(error) if error.kind() == ErrorKind::NotFound && !path.is_symlink() => continue,
                 Err(error) => return Err(describe_error(&path, &error)),
-            }
-        }
+            };
 
-        let names: BTreeSet<&String> = self.known.values().flat_map(|file| &file.names).collect();
-        Ok(names.into_iter().cloned().collect())
+            names.extend(file.names.iter().cloned());
+            if names.len() > MAX_NAMES {
+                let path = shown_path(&path);
+                return Err(format!("with {path}, the sites have more than {MAX_NAMES} hostnames"));
+            }
+            self.known.insert(path, file);
+        }
+        Ok(names.into_iter().collect())
     }
 
     /// `None` for a folder or a pipe.
@@ -110,7 +127,12 @@ impl FolderReader {
 
         let mut text = Vec::new();
         File::open(path)?.take(MAX_FILE_SIZE).read_to_end(&mut text)?;
-        let written = server_names(&text).map_err(io::Error::other)?;
+        let written = match server_names(&text) {
+            Ok(written) => written,
+            Err(error) if may_have_sites(&text) => return Err(io::Error::other(error)),
+            // Debian puts `modsecurity.conf`, which has another syntax, next to `nginx.conf`.
+            Err(_) => Vec::new(),
+        };
         let names = written.iter().flat_map(|name| hostnames(name, &self.folder.domains)).collect();
         Ok(Some(SiteFile { version, names }))
     }
@@ -119,10 +141,19 @@ impl FolderReader {
 fn describe_error(path: &Path, error: &io::Error) -> String {
     match fs::read_link(path) {
         Ok(target) if error.kind() == ErrorKind::NotFound => {
-            format!("{} is a link to {}, which does not exist", path.display(), target.display())
+            format!(
+                "{} is a link to {}, which does not exist",
+                shown_path(path),
+                shown_path(&target)
+            )
         }
-        _ => format!("cannot read {}: {}", path.display(), os_error_text(error)),
+        _ => format!("cannot read {}: {}", shown_path(path), os_error_text(error)),
     }
+}
+
+/// The output would complete a command between backquotes as if it were Dynflare's own advice.
+fn shown_path(path: &Path) -> String {
+    path.to_string_lossy().replace('`', "'")
 }
 
 /// The hostnames in these domains for which a value of `server_name` stands

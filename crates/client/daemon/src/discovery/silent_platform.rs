@@ -2,6 +2,7 @@
 //! failure.
 
 use dynflare_config::{Installation, InstallationKind, PlatformSettings};
+use dynflare_messages::shell::without_commands;
 use dynflare_net::resource::Resource;
 use dynflare_report::status::DaemonProblem;
 use std::path::Path;
@@ -23,6 +24,7 @@ pub(crate) fn silent_platform(platform: &PlatformSettings, reason: &str) -> Daem
         };
         (format!("cannot ask {name} for services, so their records are kept"), hint)
     };
+    let reason = without_commands(reason);
     DaemonProblem { is_failure: true, ..DaemonProblem::new(title, reason, Some(&hint)) }
 }
 

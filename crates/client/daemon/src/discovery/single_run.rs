@@ -1,9 +1,12 @@
 //! Services in a single run, such as `dynflare plan`.
 
-use crate::discovery::{ServiceListing, note_listings, open, silent_platform};
+use crate::discovery::{
+    ServiceListing, empty_platform_note, note_listings, open, quote_labels, silent_platform,
+};
 use dynflare_config::{DiscoverySettings, Settings};
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::service_names::ServiceNeed;
+use dynflare_messages::problem::Problem;
 use dynflare_net::Network;
 use dynflare_report::status::DaemonProblem;
 use std::collections::BTreeSet;
@@ -15,6 +18,10 @@ pub struct ServiceProblems {
     pub failures: Vec<DaemonProblem>,
     /// A message for each problem of a service.
     pub notes: Vec<String>,
+    /// A message for each service that has stopped since the last run.
+    pub stops: Vec<String>,
+    /// A note for each platform without a name in the domains.
+    pub empty_platforms: Vec<Problem>,
 }
 
 /// Asks all platforms at the same time, notes their services in the saved state, and adds the
@@ -26,6 +33,7 @@ pub async fn find_services(
     now: u64,
 ) -> ServiceProblems {
     let Some(discovery) = settings.discovery.clone() else { return ServiceProblems::default() };
+    let cleaner = settings.cleaner();
     let answers = discovery.platforms.iter().map(|platform| {
         let connection = open(platform, network);
         (platform, tokio::spawn(async move { connection?.list().await }))
@@ -42,12 +50,19 @@ pub async fn find_services(
         // Every run has a new connection, so only an empty answer points to a restart.
         listing.process.may_have_restarted =
             listing.groups.is_empty() && listing.can_hide_restart(platform);
+        problems
+            .empty_platforms
+            .extend(empty_platform_note(&discovery, platform, &listing, &cleaner));
         listings.push((id, listing));
     }
     let listings: Vec<_> =
         listings.iter().map(|(id, listing)| (id.as_str(), listing, now)).collect();
-    problems.notes.extend(note_listings(settings, state, &listings));
-    problems.notes.extend(settings.set_services(state));
+    let notes = note_listings(settings, state, &listings);
+    let option_problems = settings.set_services(state);
+
+    let quote = |message: &String| quote_labels(message, &cleaner);
+    problems.notes = notes.problems.iter().chain(&option_problems).map(quote).collect();
+    problems.stops = notes.stops.iter().map(quote).collect();
     problems
 }
 

@@ -1,7 +1,7 @@
 //! Finds the problems of the daemon that do not concern a single record, and notifies the user of
 //! failures.
 
-use crate::discovery::silent_platform;
+use crate::discovery::{quote_labels, silent_platform};
 use crate::run::{BackgroundOutcome, Daemon};
 use crate::trigger::TriggerKind;
 use dynflare_config::Installation;
@@ -44,7 +44,7 @@ impl Daemon {
     /// One warning for all names that get no records. They have no row in the status.
     fn refused_service_names(&self) -> Option<DaemonProblem> {
         let refused = &self.settings.refused_service_names;
-        let cause = self.cleaner.clean(refused.first()?);
+        let cause = quote_labels(refused.first()?, &self.cleaner);
 
         let title = format!("no updates for {} of apps", pluralize(refused.len(), "name"));
         let hint = "correct the app's name or label; `dynflare plan` shows all errors";

@@ -38,7 +38,8 @@ fn note_reports(
     reports.retain(|_, (_, report)| platforms.contains(&report.platform));
     let listings =
         reports.values().map(|(time, report)| (report.platform.as_str(), &report.listing, *time));
-    discovery::note_listings(settings, state, &listings.collect::<Vec<_>>())
+    let notes = discovery::note_listings(settings, state, &listings.collect::<Vec<_>>());
+    notes.problems.into_iter().chain(notes.stops).collect()
 }
 
 impl Daemon {
@@ -47,7 +48,13 @@ impl Daemon {
         let now = self.clock.now();
         let before = self.service_requests(&self.settings);
         let confirmed = self.confirmed_failures();
-        self.service_reports.insert(report.kind, (now.wall, Arc::clone(report)));
+        let previous = self.service_reports.insert(report.kind, (now.wall, Arc::clone(report)));
+        if previous.is_none()
+            && let Some(note) = self.empty_platform_note(report)
+        {
+            self.log_notice(note);
+        }
+
         let problems =
             note_reports(&mut self.service_reports, &self.settings, &mut self.state.lock());
         self.log_new_problems(&problems, &self.service_problems);
@@ -59,6 +66,15 @@ impl Daemon {
         }
         self.save_state_if_changed();
         has_changed
+    }
+
+    /// The line for the log if a platform has no name in the domains.
+    fn empty_platform_note(&self, report: &ServiceReport) -> Option<String> {
+        let settings = self.settings.discovery.as_ref()?;
+        let platform = settings.platforms.iter().find(|one| one.id() == report.platform)?;
+        let note =
+            discovery::empty_platform_note(settings, platform, &report.listing, &self.cleaner)?;
+        Some(format!("{}; {}", note.sentence(), note.hint()?))
     }
 
     /// Notes the last answers of the platforms again, because the configuration or the saved state
@@ -85,7 +101,7 @@ impl Daemon {
     /// Logs the problems that are not known yet.
     fn log_new_problems(&self, problems: &BTreeSet<String>, known: &BTreeSet<String>) {
         for problem in problems.difference(known) {
-            self.log_notice(self.cleaner.clean(problem));
+            self.log_notice(discovery::quote_labels(problem, &self.cleaner));
         }
     }
 
@@ -150,11 +166,11 @@ mod tests {
                 let group = ServiceGroup { part: String::new(), services: services.to_vec() };
                 let listing = ServiceListing { groups: vec![group], ..ServiceListing::default() };
                 let listings = [("docker http://192.0.2.1", &listing, minute * 60)];
-                let problems = discovery::note_listings(&settings, state, &listings);
+                let stops = discovery::note_listings(&settings, state, &listings).stops;
                 assert_eq!(
-                    problems.len(),
+                    stops.len(),
                     usize::from(minute == 1),
-                    "the stop is reported once: {problems:?}"
+                    "the stop is reported once: {stops:?}"
                 );
             }
         };

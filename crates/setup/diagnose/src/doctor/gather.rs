@@ -98,8 +98,11 @@ async fn check_with_accounts(
     let events = value_or_report(plan, &mut findings);
     let permissions = value_or_report(permissions, &mut findings);
 
-    for note in &problems.notes {
-        findings.push(Finding::warning(Configuration, cleaner.clean(note)));
+    for note in problems.notes.iter().chain(&problems.stops) {
+        findings.push(Finding::warning(Configuration, note));
+    }
+    for problem in problems.empty_platforms {
+        findings.push(Finding { subject: Configuration, problem, is_prominent: true });
     }
     for failure in &problems.failures {
         let finding = Finding::error(Configuration, cleaner.clean(&failure.sentence()));

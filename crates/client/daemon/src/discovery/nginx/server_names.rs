@@ -1,6 +1,7 @@
 //! Finds the values of `server_name` in the web sites of one file.
 
 use crate::discovery::nginx::tokens::{NginxSyntaxError, NginxToken, Tokenizer};
+use itertools::Itertools as _;
 
 /// A block that is open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,4 +47,17 @@ pub(super) fn server_names(text: &[u8]) -> Result<Vec<String>, NginxSyntaxError>
         (true, Some(_)) => Err(NginxSyntaxError::OpenDirective),
         (true, None) => Ok(names),
     }
+}
+
+/// Whether a file with a syntax error opens a `server` or `http` block. This does not use the
+/// tokenizer, because a stray quote would hide all later sites, and their records would be deleted.
+pub(super) fn may_have_sites(text: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(text);
+    let code = text.lines().filter_map(|line| line.split('#').next()).join("\n");
+
+    let is_separator = |character: char| !character.is_alphanumeric() && character != '_';
+    let mut before_braces = code.rsplit('{').skip(1);
+    before_braces.any(|before| {
+        matches!(before.trim_end().rsplit(is_separator).next(), Some("http" | "server"))
+    })
 }

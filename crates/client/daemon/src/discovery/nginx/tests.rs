@@ -139,3 +139,25 @@ fn a_site_keeps_its_names_among_any_distractions_and_every_cut_is_noticed() {
         }
     }
 }
+
+#[test]
+fn a_syntax_error_only_counts_in_a_file_that_may_have_sites() {
+    let names = |text: &str| read(&[("a.conf", PROXY_HOST), ("b.conf", text)]).1.read_names();
+
+    for other in ["SecRuleEngine On\n", "# server {\nSecRule ARGS \"%{tx.a}\" it's }", "a \"b"] {
+        assert_eq!(names(other), Ok(vec!["cloud.example.org".to_owned()]), "{other}");
+    }
+    for broken in ["http {", "}\nserver{}", "a \"b;\nserver # blog\n{}", "\u{feff}server {"] {
+        assert!(names(broken).is_err(), "{broken}");
+    }
+}
+
+#[test]
+fn too_many_hostnames_in_the_domains_are_refused() {
+    let most = site(&(0..MAX_NAMES).map(|number| format!("h{number}.example.org")).join(" "));
+    let with = |names| read(&[("a.conf", &most), ("conf.d/b.conf", &site(names))]).1.read_names();
+
+    assert_eq!(with("h1.example.org example.com").map(|names| names.len()), Ok(MAX_NAMES));
+    let error = with("more.example.org").expect_err("too many");
+    assert!(error.ends_with("b.conf, the sites have more than 50000 hostnames"), "{error}");
+}
