@@ -95,6 +95,8 @@ const CODES: &[Row] = &[
         9000, "", FaultClass::Invalid, "the name was rejected as invalid",
         "check the name of {record}"
     ),
+    row(9003, "", FaultClass::Invalid, "this address cannot be proxied",
+        "set `proxied=false` for {record}, because the proxy cannot reach a private address"),
     row(
         9004, "", FaultClass::Invalid, "a record of this type cannot be proxied",
         "remove `proxied` from {record}"
@@ -203,7 +205,7 @@ impl CloudflareError {
             && self.fault.class == FaultClass::Invalid
             && !matches!(
                 self.code,
-                Some(1038 | 1043 | 9000 | 9004 | 9005 | 9006 | 9300 | 9313 | 81045 | 81053 | 81054)
+                Some(1038 | 1043 | 9000 | 9003..=9006 | 9300 | 9313 | 81045 | 81053 | 81054)
             )
     }
 

@@ -2,6 +2,7 @@
 
 use dynflare_config::RecordSettings;
 use dynflare_core::address::{Family, check_publishable};
+use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_engine::confirm::ResolverAnswer;
 use dynflare_engine::round::ExpectedAddresses;
@@ -26,6 +27,8 @@ pub(super) struct VisitorFacts {
     /// The answer of the resolver, or its error. `None` if it could not be asked in time.
     pub(super) resolved: Option<Result<ResolverAnswer, String>>,
     pub(super) expected: ExpectedAddresses,
+    /// The zone of the name that the visitor enters. It is only looked up for a proxied name.
+    pub(super) proxied_zone: Option<DomainName>,
     /// `None` if there is no address to test.
     pub(super) port: Option<PortFacts>,
 }

@@ -7,6 +7,7 @@ use crate::reach::facts::{PortFacts, VisitorFacts};
 use dynflare_command::detection::detect_nat;
 use dynflare_config::{RecordSettings, Settings};
 use dynflare_core::address::{Family, check_publishable};
+use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
 use dynflare_engine::confirm::{ConfirmationSettings, Confirmer, ResolverAnswer};
 use dynflare_engine::round::ExpectedAddresses;
@@ -53,10 +54,23 @@ pub(super) async fn gather(target: &ServiceTarget, settings: &Settings) -> [Visi
 
 impl Survey<'_> {
     async fn gather(&self, family: Family) -> VisitorFacts {
-        let (mut facts, router) =
-            tokio::join!(self.find_addresses(family), self.ask_router(family));
-        facts.port = Box::pin(self.check_port(&facts, router)).await;
-        facts
+        let (facts, router) = tokio::join!(self.find_addresses(family), self.ask_router(family));
+        let (port, proxied_zone) = tokio::join!(
+            Box::pin(self.check_port(&facts, router)),
+            Box::pin(self.find_proxied_zone(&facts))
+        );
+        VisitorFacts { proxied_zone, port, ..facts }
+    }
+
+    async fn find_proxied_zone(&self, facts: &VisitorFacts) -> Option<DomainName> {
+        if !facts.is_proxied() {
+            return None;
+        }
+
+        let deadline = self.start + time_limit(self.settings, TOTAL_TIME);
+        let search = self.confirmer.find_zone(self.target.name.clone());
+        let (zone, _) = timeout_at(deadline, search).await.ok()??;
+        Some(zone)
     }
 
     /// The router is only asked about IPv4, during the first step.
@@ -106,6 +120,7 @@ impl Survey<'_> {
             published,
             resolved,
             expected,
+            proxied_zone: None,
             port: None,
         }
     }

@@ -13,8 +13,8 @@ use std::net::IpAddr;
 
 /// The ports that Cloudflare's proxy passes, for HTTP and for HTTPS
 /// (<https://developers.cloudflare.com/fundamentals/reference/network-ports/>).
-const PROXY_PORTS: [u16; 13] =
-    [80, 8080, 8880, 2052, 2082, 2086, 2095, 443, 2053, 2083, 2087, 2096, 8443];
+const HTTP_PORTS: [u16; 7] = [80, 8080, 8880, 2052, 2082, 2086, 2095];
+const HTTPS_PORTS: [u16; 6] = [443, 2053, 2083, 2087, 2096, 8443];
 
 fn network_hint() -> Hint {
     Hint::command("to check this machine's network, run `dynflare doctor`", HintAction::Diagnose)
@@ -182,13 +182,20 @@ fn judge_resolver(facts: &VisitorFacts) -> LinkOutcome {
 
 fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
     let port = target.port_text();
+    let is_web_port = HTTP_PORTS.contains(&target.port) || HTTPS_PORTS.contains(&target.port);
+
     if facts.addresses().is_empty() {
         LinkOutcome::not_tested("no address of the name is known")
     } else if !facts.is_proxied() {
         LinkOutcome::ok("the name does not use Cloudflare's proxy")
             .concerning(LinkRelevance::Unused)
-    } else if target.protocol == PortProtocol::Tcp && PROXY_PORTS.contains(&target.port) {
-        LinkOutcome::ok(format!("Cloudflare's proxy passes {port}, for web traffic only"))
+    } else if target.protocol == PortProtocol::Tcp && is_web_port {
+        let passes = format!("Cloudflare's proxy passes {port}");
+        match certificate_hint(target, facts) {
+            None => LinkOutcome::ok(format!("{passes}, for web traffic only")),
+            Some(hint) => LinkOutcome::not_tested(format!("{passes}, but may lack a certificate"))
+                .with_hint(hint),
+        }
     } else {
         let name = &facts.key.name;
         let command = format!("run `dynflare set {} proxied=false`", quote(name.as_str()));
@@ -196,6 +203,22 @@ fn judge_proxy(target: &ServiceTarget, facts: &VisitorFacts) -> LinkOutcome {
             .and_command(command, HintAction::set(name, "proxied", false));
         LinkOutcome::broken(format!("Cloudflare's proxy does not pass {port}"), fix)
     }
+}
+
+/// The hint for a hostname such as `app.home.example.org`. It is no error, because a paid
+/// certificate can cover it.
+fn certificate_hint(target: &ServiceTarget, facts: &VisitorFacts) -> Option<String> {
+    let zone = facts.proxied_zone.as_ref()?;
+    let subdomain = target.name.relative_to(zone)?;
+    if !HTTPS_PORTS.contains(&target.port) || !subdomain.contains('.') {
+        return None;
+    }
+
+    Some(format!(
+        "if browsers show a TLS error, use a hostname such as {}.{zone}, or buy a certificate at \
+         Cloudflare; its free certificate only covers one level below {zone}",
+        subdomain.replace('.', "-")
+    ))
 }
 
 fn list(addresses: &[IpAddr]) -> String {

@@ -105,6 +105,10 @@ const SENTENCES: &[Sentence] = &[
     (9000, "DNS name is invalid.",
         "the name was rejected as invalid",
         "check the name of www.example.org A"),
+    (9003, "Target 192.168.1.2 is not allowed for a proxied record.",
+        "this address cannot be proxied",
+        "set `proxied=false` for www.example.org A, because the proxy cannot reach a private \
+         address"),
     (9004, "This record type cannot be proxied.",
         "a record of this type cannot be proxied",
         "remove `proxied` from www.example.org A"),
