@@ -28,7 +28,6 @@ use dynflare_net::resource::Resource;
 use dynflare_net::streamed_response::ServerAddress;
 use dynflare_provider::registry::{self, ProviderInfo};
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -170,9 +169,7 @@ pub(super) struct DiscoveryDomain {
     pub(super) account: String,
     /// The provider of the account, if it is known.
     pub(super) provider: Option<&'static ProviderInfo>,
-    /// The options of the entry that its records get, as they are written.
-    pub(super) options: BTreeMap<String, String>,
-    /// The records of an example name, one for each type.
+    /// The records of an example name, one for each type. There is at least one.
     pub(super) examples: Vec<RecordSettings>,
     /// Whether records can and may be deleted.
     pub(super) can_delete: bool,

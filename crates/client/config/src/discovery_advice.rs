@@ -65,7 +65,7 @@ impl DiscoveryDomain {
     }
 
     /// A name at this account, without options.
-    fn notation(&self, name: &DomainName) -> String {
+    pub(crate) fn notation(&self, name: &DomainName) -> String {
         let types = self.examples.iter().map(|example| example.key().rtype).collect_vec();
         match self.examples.first().and_then(|example| example.zone.as_ref()) {
             Some(zone) => complete_notation(&self.account, Some(zone), &types, name),

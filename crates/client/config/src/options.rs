@@ -167,7 +167,7 @@ pub const AUTOMATIC_TTL: u32 = 1;
 const MAX_TTL: u32 = 0x7fff_ffff;
 
 /// The options of one record.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct RecordOptions {
     pub(super) on_no_address: Option<CleanupPolicy>,
     pub(super) on_stop: Option<CleanupPolicy>,
@@ -257,6 +257,12 @@ impl RecordOptions {
             let is_about_key = error.location.as_ref() == Some(key_location);
             if is_about_key { error } else { error.with_key(key) }
         })
+    }
+
+    /// Reads an option that takes the place of the one with the same key.
+    pub(super) fn replace_one(&mut self, entry: &TableEntry) -> Result<(), Diagnostic> {
+        self.given.retain(|(key, _)| *key != entry.key);
+        self.read_one(entry)
     }
 
     /// Checks the options against each other, and against the types of the record. `location` is

@@ -1,6 +1,7 @@
 //! Checks whether a provider supports the properties and options of a record.
 
 use crate::diagnostic::Diagnostic;
+use crate::options::RecordOptions;
 use crate::record::RecordSettings;
 use dynflare_core::record::RecordType;
 use dynflare_provider::registry::{AdapterKind, AttributeKind, ProviderInfo};
@@ -109,25 +110,31 @@ pub(super) fn check_provider_support(
     }
     errors.extend(foreign_name(record, info));
     errors.extend(missing_zone(record, info));
+    errors.extend(check_option_support(&record.options, info));
+    errors
+}
 
-    for (option, location) in &record.options.given {
+/// The options that a provider does not support, or not with this value.
+pub(super) fn check_option_support(
+    options: &RecordOptions,
+    info: &ProviderInfo,
+) -> Vec<Diagnostic> {
+    let mut errors = Vec::new();
+    for (option, location) in &options.given {
         if !supports_option(info, option) {
             let message = format!("{} does not support `{option}`", info.name);
             let reason = (option == "refresh_after")
                 .then_some("records do not expire there; remove the option");
             errors.push(Diagnostic::error(message, location).with_optional_hint(reason));
         }
-        if option == "ttl"
-            && record.options.is_ttl_automatic
-            && !info.supports(AttributeKind::Proxied)
-        {
+        if option == "ttl" && options.is_ttl_automatic && !info.supports(AttributeKind::Proxied) {
             errors.push(
                 Diagnostic::error("`ttl`: only Cloudflare has `auto`", location)
                     .with_hint("write a number of seconds"),
             );
         } else if option == "ttl"
             && supports_option(info, option)
-            && let Some(ttl) = record.attributes.ttl
+            && let Some(ttl) = options.attributes.ttl
             && let Err(accepted) = info.check_ttl(ttl)
         {
             let message = format!("`ttl`: {} accepts {accepted}, not {ttl}", info.name);

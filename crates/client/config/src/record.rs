@@ -17,7 +17,7 @@ use dynflare_core::name::DomainName;
 use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RecordType, RrSetKey};
 use dynflare_core::record_notation::{NotationField, RecordNotation, is_full_name, split_options};
 use dynflare_core::record_policy::{FamilyRequirement, RecordPolicy};
-use dynflare_core::service_names::{ServiceNeed, ServiceRequest};
+use dynflare_core::service_names::ServiceRequest;
 use dynflare_core::uplink::UplinkSelection;
 use dynflare_messages::record::{Ipv6Remedy, RecordIdentity};
 use dynflare_source::Source;
@@ -56,6 +56,8 @@ pub struct RecordSettings {
     pub policy: RecordPolicy,
     /// The service that requests the name. `None` for a configured record.
     pub service: Option<ServiceRequest>,
+    /// Why the record of an app is deleted. `None` as long as it is needed.
+    pub removal: Option<AppRemoval>,
     /// The stopped container whose labels still apply to it, such as `container web`.
     pub stopped_container: Option<String>,
     /// Whether the configuration or the command line has its settings.
@@ -72,6 +74,15 @@ pub struct RecordSettings {
     pub(super) is_example: bool,
     /// The options as written.
     pub(super) options: Arc<RecordOptions>,
+}
+
+/// Why the record of an app is deleted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AppRemoval {
+    /// The app has been stopped for the grace period.
+    AppEnded,
+    /// The app still has the hostname, but the configuration no longer wants this record.
+    Unwanted,
 }
 
 /// Where the settings of a record come from.
@@ -124,9 +135,17 @@ impl RecordSettings {
         RecordIdentity::from(&self.account_rrset_key())
     }
 
-    /// Whether the record is deleted because its service has ended.
+    /// Whether this record of an app is no longer needed.
     pub fn has_ended(&self) -> bool {
-        self.service.as_ref().is_some_and(|service| service.need == ServiceNeed::Ended)
+        self.removal.is_some()
+    }
+
+    /// What requests the record of an app, or has stopped doing so, for messages.
+    pub fn requester(&self) -> Option<&str> {
+        if self.removal == Some(AppRemoval::Unwanted) {
+            return Some("the configuration");
+        }
+        Some(&self.service.as_ref()?.service)
     }
 
     /// The keys of the options that are set.
@@ -278,6 +297,7 @@ pub(super) fn parse_record_settings(
             Ok(template) => records.push(RecordSettings {
                 policy: RecordPolicy::default(),
                 service: None,
+                removal: None,
                 stopped_container: None,
                 definition: RecordDefinition::Configured,
                 is_paused: options.paused == Some(true),

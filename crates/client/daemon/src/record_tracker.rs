@@ -21,7 +21,6 @@ use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::GraceState;
 use dynflare_core::saved_state::{RecordDetails, RecordWarning, SavedState};
 use dynflare_core::scheduler::AttemptOutcome;
-use dynflare_core::service_names::ServiceNeed;
 use dynflare_core::waits::{FailureKind, Wait};
 use dynflare_engine::round::ManagedRecord;
 use dynflare_messages::clean::Cleaner;
@@ -88,9 +87,9 @@ fn unchecked_status(record: &RecordSettings, state: RecordState, now: u64) -> Re
     RecordStatus {
         record: record.identity(),
         state,
-        service: record.service.as_ref().map(|request| ServiceStatus {
-            title: request.service.clone(),
-            running: request.need == ServiceNeed::Running,
+        service: record.requester().map(|title| ServiceStatus {
+            title: title.to_owned(),
+            running: !record.is_paused && !record.has_ended(),
             stopped_container: record.stopped_container.clone(),
         }),
         since: now,

@@ -59,8 +59,8 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
     if let Some(source) = &event.entry.named_source {
         object["source"] = json!(source);
     }
-    if let Some(request) = &event.entry.service {
-        object["service"] = json!(cleaner.excerpt(&request.service));
+    if let Some(service) = &event.entry.service {
+        object["service"] = json!(cleaner.excerpt(service));
     }
     if let Some(entry) = &event.entry.overridden {
         object["overrides"] = json!(entry);

@@ -7,7 +7,6 @@ use crate::words::{attribute_change, change, format_wait, values};
 use dynflare_core::plan::{PlanEffect, PushReason, PushStep, RecordChange};
 use dynflare_core::record::{RecordAttributes, without};
 use dynflare_core::record_policy::GraceState;
-use dynflare_core::service_names::ServiceNeed;
 use dynflare_messages::clean::Cleaner;
 use itertools::Itertools;
 
@@ -21,12 +20,12 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
         return Some(format!("{text}; the command line overrides {}", cleaner.clean(entry)));
     }
 
-    let Some(request) = &record.entry.service else { return Some(text) };
-    let service = cleaner.excerpt(&request.service);
-    Some(match request.need {
-        ServiceNeed::Running | ServiceNeed::Stopped => format!("{text} for {service}"),
-        ServiceNeed::Ended => format!("{text}, because {service} no longer requests it"),
-    })
+    let Some(service) = &record.entry.service else { return Some(text) };
+    let service = cleaner.excerpt(service);
+    if record.entry.has_ended {
+        return Some(format!("{text}, because {service} no longer requests it"));
+    }
+    Some(format!("{text} for {service}"))
 }
 
 fn plain_outcome(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {

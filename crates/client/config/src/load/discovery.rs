@@ -269,20 +269,9 @@ impl ConfigReader<'_> {
                 && is_readable
                 && record_policy::can_delete(&example, self.layers);
 
-            let options = record::option_pairs(split_options(&example.text).1)
-                .filter(|(key, _)| RECORD_OPTIONS.contains(key))
-                .map(|(key, value)| (key.to_owned(), value.to_owned()))
-                .collect();
             let account = example.account.clone();
             let examples = vec![example];
-            domains.push(DiscoveryDomain {
-                name,
-                account,
-                provider,
-                options,
-                examples,
-                can_delete,
-            });
+            domains.push(DiscoveryDomain { name, account, provider, examples, can_delete });
         }
         domains
     }

@@ -1,6 +1,5 @@
 //! How the user has configured a record. Messages need this to advise the right change.
 
-use dynflare_core::service_names::ServiceRequest;
 use dynflare_messages::record::Ipv6Remedy;
 use std::sync::Arc;
 
@@ -12,7 +11,9 @@ pub struct EntryFacts {
     /// The source that the record names. `None` if it has the public address.
     pub named_source: Option<String>,
     /// The service that requests the name. `None` for a configured record.
-    pub service: Option<ServiceRequest>,
+    pub service: Option<String>,
+    /// Whether that service no longer requests the record.
+    pub has_ended: bool,
     /// Where the configuration has other settings for the name than the command line.
     pub overridden: Option<String>,
     /// How the user can do without this AAAA record.
