@@ -40,6 +40,8 @@ mod tests;
 
 #[doc(hidden)]
 pub use options::decide_with_changed_options;
+#[doc(hidden)]
+pub use rules::decide_app_record;
 pub use rules::{RecordDecision, RecordFacts, WildcardFacts, decide_record};
 pub use takeover::{ExistingAddress, refuse_shared_name};
 #[doc(hidden)]

@@ -6,6 +6,7 @@
 //! round decides what to do if a family certainly has no address.
 
 use crate::address::{DetectedAddress, Family};
+use crate::app_names::AppRules;
 use crate::name::DomainName;
 use crate::quorum::AddressPart;
 use crate::record::{
@@ -127,7 +128,7 @@ pub struct RecordTemplate {
     attributes: RecordAttributes,
     on_drift: DriftPolicy,
     takeover: TakeoverPolicy,
-    is_for_service: bool,
+    app: Option<AppRules>,
 }
 
 /// Why the settings are invalid.
@@ -206,7 +207,7 @@ impl RecordTemplate {
             attributes: RecordAttributes::default(),
             on_drift: DriftPolicy::Leave,
             takeover: TakeoverPolicy::Allowed,
-            is_for_service: false,
+            app: None,
         })
     }
 
@@ -255,13 +256,26 @@ impl RecordTemplate {
     #[doc(hidden)]
     #[must_use]
     pub fn for_service(self) -> Self {
-        Self { is_for_service: true, ..self }
+        Self { app: Some(AppRules::default()), ..self }
+    }
+
+    /// The same with the settings of that app.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_app(self, rules: AppRules) -> Self {
+        Self { takeover: rules.policy.into(), app: Some(rules), ..self }
+    }
+
+    /// The settings of the app that requests the record.
+    #[doc(hidden)]
+    pub fn app_rules(&self) -> Option<&AppRules> {
+        self.app.as_ref()
     }
 
     /// Whether a service requests the record.
     #[doc(hidden)]
     pub fn is_for_service(&self) -> bool {
-        self.is_for_service
+        self.app.is_some()
     }
 
     /// The name and type.

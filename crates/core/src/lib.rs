@@ -66,6 +66,8 @@ extern crate alloc;
 
 pub mod account_field;
 pub mod address;
+#[doc(hidden)]
+pub mod app_names;
 pub mod breaker;
 pub mod decision;
 pub mod desired;

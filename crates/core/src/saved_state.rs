@@ -5,6 +5,7 @@
 //! state is not essential. Without it, the next round knows less and makes fewer changes, never
 //! more. The caller decides where and in which format it is saved.
 
+use crate::app_names::LeftName;
 use crate::breaker::SourceBreakers;
 use crate::detour::RouteHistory;
 use crate::dns_finding::DnsFinding;
@@ -26,6 +27,7 @@ use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+mod apps;
 mod details;
 mod dns;
 mod other_addresses;
@@ -37,6 +39,7 @@ mod release;
 mod tests;
 mod unfinished;
 
+use apps::Adoption;
 use details::UnmanagedValues;
 pub use details::{RecordDetails, RecordWarning};
 #[doc(hidden)]
@@ -215,6 +218,16 @@ pub struct SavedState {
         serde(with = "rows", default, skip_serializing_if = "is_default")
     )]
     outdated: BTreeMap<AccountRrSetKey, OutdatedWarning>,
+    #[cfg_attr(
+        feature = "serde",
+        serde(with = "rows", default, skip_serializing_if = "is_default")
+    )]
+    adopted: BTreeMap<AccountRrSetKey, Adoption>,
+    #[cfg_attr(
+        feature = "serde",
+        serde(with = "rows", default, skip_serializing_if = "is_default")
+    )]
+    left_alone: BTreeMap<AccountRrSetKey, LeftName>,
 }
 
 impl SavedState {
@@ -498,6 +511,8 @@ impl SavedState {
         self.other_addresses.retain(|key, _| is_kept(key));
         self.jobs.retain(|key, _| is_kept(key));
         self.outdated.retain(|key, _| is_kept(key));
+        self.adopted.retain(|key, _| is_kept(key));
+        self.left_alone.retain(|key, _| is_used(&key.key.name));
     }
 
     /// Removes the state of a record set.
@@ -534,6 +549,8 @@ impl SavedState {
             && self.dropped == other.dropped
             && self.jobs == other.jobs
             && self.outdated == other.outdated
+            && self.adopted == other.adopted
+            && self.left_alone == other.left_alone
             && self.troubles.has_same_notifications(&other.troubles)
     }
 
@@ -556,6 +573,7 @@ impl SavedState {
         self.kept = shared.kept;
         self.dropped = shared.dropped;
         self.outdated = shared.outdated;
+        self.adopted = shared.adopted;
     }
 
     /// All entries in order, for saving.
@@ -576,6 +594,8 @@ impl SavedState {
         apply_changes(&mut self.refusals, &before.refusals, &after.refusals);
         apply_changes(&mut self.troubles.0, &before.troubles.0, &after.troubles.0);
         apply_changes(&mut self.outdated, &before.outdated, &after.outdated);
+        apply_changes(&mut self.adopted, &before.adopted, &after.adopted);
+        apply_changes(&mut self.left_alone, &before.left_alone, &after.left_alone);
     }
 
     /// The entry of a record set, which is created if it is missing.

@@ -124,6 +124,9 @@ struct SavedServiceName {
     /// Whether the platform has restarted since it last listed the name.
     #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
     restarted: bool,
+    /// Whether an annotation has the name, and not only the hosts of an object.
+    #[cfg_attr(feature = "serde", serde(default, skip_serializing_if = "is_default"))]
+    annotated: bool,
 }
 
 /// What happens to the records of a name.
@@ -159,6 +162,7 @@ impl SavedServiceName {
             unconfirmed: false,
             start: process.start.clone(),
             restarted: false,
+            annotated: false,
         }
     }
 
@@ -285,6 +289,25 @@ impl ServiceNames {
     #[doc(hidden)]
     pub fn is_confirmed(&self, name: &DomainName) -> bool {
         self.entries(name).any(|saved| saved.absence.is_none() && !saved.unconfirmed)
+    }
+
+    /// Notes, after the answer of a platform, that a label or an annotation has this name.
+    #[doc(hidden)]
+    pub fn note_labelled(&mut self, platform: &str, part: &str, name: DomainName) {
+        let key = ServiceNameKey { name, group: group_id(platform, part) };
+        if let Some(saved) = self.0.get_mut(&key) {
+            // The names of containers always come from labels, so this need not be saved.
+            saved.annotated = !is_of_platform(platform, CONTAINER_PLATFORM);
+        }
+    }
+
+    /// Whether a label or an annotation asks for a name. Otherwise, it is the site of a proxy.
+    #[doc(hidden)]
+    pub fn is_labelled(&self, name: &DomainName) -> bool {
+        let first = ServiceNameKey { name: name.clone(), group: String::new() };
+        let mut entries = self.0.range(first..).take_while(|(key, _)| key.name == *name);
+        entries
+            .any(|(key, saved)| saved.annotated || is_of_platform(&key.group, CONTAINER_PLATFORM))
     }
 
     /// The grace period of a name in seconds. It is longer than `grace` after a restart of its

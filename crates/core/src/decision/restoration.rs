@@ -22,16 +22,21 @@ pub(super) fn decide_and_restore(
 
     // Without the proxy, DNS would show an address that the user wants to hide.
     if is_name_proxied(input)
-        && let UpdateDecision::Change(PlannedChange { steps: Steps::Records(steps), .. }) =
-            &mut decision
+        && let UpdateDecision::Change(change) = &mut decision
     {
-        for step in steps {
-            if let RecordChange::Create { attributes, .. } = step {
-                attributes.proxied.get_or_insert(true);
-            }
-        }
+        proxy_new_records(change);
     }
     decision
+}
+
+/// Turns on the proxy for the records that a change creates, unless the user has set `proxied`.
+pub(super) fn proxy_new_records(change: &mut PlannedChange) {
+    let Steps::Records(steps) = &mut change.steps else { return };
+    for step in steps {
+        if let RecordChange::Create { attributes, .. } = step {
+            attributes.proxied.get_or_insert(true);
+        }
+    }
 }
 
 /// Whether the proxy answers for the name, or did so before its records were deleted. One proxied

@@ -1,13 +1,14 @@
 //! Applies all rules about one name and type, in their order.
 
+use crate::app_names::AppTreatment;
 use crate::decision::options::decide_with_changed_options;
-use crate::decision::restoration::decide_and_restore;
+use crate::decision::restoration::{decide_and_restore, proxy_new_records};
 use crate::decision::takeover::{
     ExistingAddress, covering_keys, find_foreign_wildcard, may_change_for_service,
     refuse_shared_name,
 };
 use crate::decision::{DecisionInput, UpdateDecision, decide};
-use crate::desired::TakeoverPolicy;
+use crate::desired::{DesiredRrSet, DriftPolicy, OwnerMark, TakeoverPolicy};
 use crate::name::DomainName;
 use crate::plan::{PlannedChange, Steps};
 use crate::record::{Record, RrSetKey};
@@ -126,6 +127,47 @@ pub fn decide_record(facts: &RecordFacts) -> RecordDecision {
         return obstacle;
     }
     RecordDecision::Update(update)
+}
+
+/// Like [`decide_record`], for a hostname that
+/// [`decide_app_name`](crate::app_names::decide_app_name) has admitted. That takes the place of
+/// rule 6.
+pub fn decide_app_record(facts: &RecordFacts, treatment: AppTreatment) -> RecordDecision {
+    let mut decision = if treatment == AppTreatment::AddressOnly {
+        RecordDecision::Update(plan_address_only(facts))
+    } else {
+        decide_record(&RecordFacts { service_zone: None, ..*facts })
+    };
+    let RecordDecision::Update(UpdateDecision::Change(change)) = &mut decision else {
+        return decision;
+    };
+
+    let DecisionInput { key, desired, state, .. } = facts.input;
+    if !desired.values.is_empty() && !may_change_for_service(key, change, state) {
+        return RecordDecision::UnconfirmedService;
+    }
+    if treatment == AppTreatment::InheritProxy {
+        proxy_new_records(change);
+    }
+    decision
+}
+
+/// Plans for an adopted record. Options that differ only become notes.
+fn plan_address_only(facts: &RecordFacts) -> UpdateDecision {
+    let DecisionInput { key, desired, .. } = facts.input;
+
+    // A plan does not save the adoption, so only the address shows that the record is the app's.
+    let mut existing = facts.addresses_of_name.iter().filter(|address| *address.key == key.key);
+    let has_address = existing.all(|address| desired.contains_value(address.content));
+
+    let desired = &DesiredRrSet {
+        on_drift: DriftPolicy::Leave,
+        takeover: if has_address { TakeoverPolicy::Allowed } else { TakeoverPolicy::Forbidden },
+        // An instance with a name would write its mark into the comment.
+        owner: OwnerMark::unnamed(),
+        ..desired.clone()
+    };
+    decide(&DecisionInput { desired, limits: &adjusted_limits(facts), ..facts.input })
 }
 
 /// The limits of the safety checks for this record.

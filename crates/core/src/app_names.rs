@@ -1,0 +1,263 @@
+//! Decides what happens to the hostname of an app if the provider already has something for it.
+//!
+//! A user who turns on discovery has not reviewed each hostname. `photos.example.org` may be an
+//! alias of a tunnel, or get a LAN address from `*.example.org`. A record with the public address
+//! would redirect its visitors, or reveal an address that a proxy has hidden so far.
+//!
+//! The first matching row applies. A wildcard only counts for a hostname without addresses, and a
+//! wildcard alias of a name that Dynflare updates counts as the records of that name.
+//!
+//! | | what exists | result |
+//! |---|---|---|
+//! | 1 | a record that Dynflare manages | update |
+//! | 2 | an alias, at the hostname or its wildcard | leave |
+//! | 3 | a local address at either, while those of the app are public | leave |
+//! | 4 | the app's address, without the mark of another owner | adopt |
+//! | 5 | a wildcard that Dynflare updates, or with the app's address | create, with its proxy |
+//! | 6 | another address | fail |
+//! | 7 | nothing | create |
+//!
+//! A row is chosen for A and AAAA together, because the first record of either type hides the
+//! wildcard for both. An address of a family that the app lacks proves nothing, so it is ignored
+//! if the other family matches.
+
+mod facts;
+mod outcome;
+#[cfg(test)]
+mod tests;
+
+use crate::address::Family;
+use crate::desired::Ownership;
+use crate::name::DomainName;
+use crate::record::{Record, RecordType, contains_content};
+use alloc::borrow::ToOwned;
+use alloc::vec::Vec;
+pub use facts::{AppAddress, AppNameFacts, AppRules, CoveringWildcard, ExistingNamePolicy};
+use facts::{find_local_address, has_proxy};
+pub use outcome::{AppDecision, AppTreatment, LeftName, LeftReason, NameConflict, WildcardProxy};
+
+/// Porkbun gives each new domain aliases of its parking page, which no user wants to keep.
+const PARKING_DOMAIN: &str = "porkbun.com";
+
+/// Chooses the row for a hostname, and returns what it means for the record of this family.
+pub fn decide_app_name(facts: &AppNameFacts, family: Family) -> AppDecision {
+    let addresses = facts.address_records();
+    if addresses.iter().any(|record| facts.is_managed(record)) {
+        return decide_managed_name(facts, &addresses, family);
+    }
+    if let Some(alias) = find_alias(facts.records) {
+        return decide_alias(facts, alias);
+    }
+    if !addresses.is_empty() {
+        return decide_unmanaged_name(facts, &addresses, family);
+    }
+
+    match facts.wildcard {
+        Some(wildcard) => decide_below_wildcard(facts, wildcard),
+        None => AppDecision::Create(WildcardProxy::None),
+    }
+}
+
+/// Row 1. The record of the other family may be the only managed one.
+fn decide_managed_name(facts: &AppNameFacts, addresses: &[Record], family: Family) -> AppDecision {
+    if facts.takes_over() {
+        return AppDecision::Update;
+    }
+
+    let own = of_family(addresses, family);
+    if own.is_empty() {
+        let is_adopted = addresses.iter().any(|record| facts.is_adopted(record));
+        return if is_adopted { AppDecision::OmitFamily } else { AppDecision::Update };
+    }
+
+    if own.iter().any(|record| facts.is_adopted(record)) {
+        AppDecision::UpdateAdopted
+    } else if own.iter().any(|record| facts.is_managed(record)) {
+        AppDecision::Update
+    } else {
+        adopt_or_fail(facts, &own, family)
+    }
+}
+
+/// Row 2.
+fn decide_alias(facts: &AppNameFacts, alias: &Record) -> AppDecision {
+    let is_parking_page = DomainName::parse(&alias.content).is_ok_and(|target| {
+        DomainName::parse(PARKING_DOMAIN).is_ok_and(|parking| target.is_within(&parking))
+    });
+
+    if is_parking_page {
+        fail(facts, core::slice::from_ref(alias))
+    } else {
+        leave(facts, LeftReason::Alias, alias)
+    }
+}
+
+/// Rows 3, 4 and 6 for a hostname with addresses of its own.
+fn decide_unmanaged_name(
+    facts: &AppNameFacts,
+    addresses: &[Record],
+    family: Family,
+) -> AppDecision {
+    if facts.takes_over() {
+        return AppDecision::Update;
+    }
+    leave_local_name(facts, addresses).unwrap_or_else(|| adopt_or_fail(facts, addresses, family))
+}
+
+/// Row 3, if it applies.
+fn leave_local_name(facts: &AppNameFacts, records: &[Record]) -> Option<AppDecision> {
+    let local = find_local_address(records)?;
+    match facts.is_public() {
+        Some(true) => Some(leave(facts, LeftReason::LocalAddress, local)),
+        Some(false) => None,
+        None => Some(AppDecision::NeedsAddress(local.key.rtype.family()?)),
+    }
+}
+
+/// Rows 4 and 6.
+fn adopt_or_fail(facts: &AppNameFacts, addresses: &[Record], family: Family) -> AppDecision {
+    if !may_adopt(facts, addresses) {
+        return fail(facts, addresses);
+    }
+
+    match compare(facts, addresses, Agreement::AllValues) {
+        Comparison::Same if of_family(addresses, family).is_empty() => AppDecision::OmitFamily,
+        Comparison::Same => AppDecision::Adopt,
+        Comparison::Different => fail(facts, addresses),
+        Comparison::Unknown(family) => AppDecision::NeedsAddress(family),
+    }
+}
+
+fn may_adopt(facts: &AppNameFacts, records: &[Record]) -> bool {
+    let belongs_to_other_owner = |record: &Record| {
+        record.key.name == *facts.name && facts.ownership_of(record) == Ownership::Others
+    };
+    facts.rules.policy == ExistingNamePolicy::Adopt && !records.iter().any(belongs_to_other_owner)
+}
+
+/// Rows 2, 3, 5 and 6 for a hostname that a wildcard answers.
+fn decide_below_wildcard(facts: &AppNameFacts, wildcard: &CoveringWildcard) -> AppDecision {
+    if wildcard.excludes_hosts {
+        return leave(facts, LeftReason::ExclusiveWildcard, &wildcard.records[0]);
+    }
+
+    // A label asks for one hostname on purpose, such as that of a game server below a proxied
+    // wildcard. That only counts if the user has left the wildcard to Dynflare.
+    let alias = find_alias(&wildcard.records);
+    let has_handmade_proxy = alias.is_some() && has_proxy(&wildcard.records);
+    let is_left_to_dynflare = facts.takes_over() || (wildcard.is_updated && !has_handmade_proxy);
+    if is_left_to_dynflare && facts.state.services.is_labelled(facts.name) {
+        return create(facts, wildcard, WildcardProxy::Lost);
+    }
+    if facts.takes_over() {
+        return create(facts, wildcard, WildcardProxy::Inherited);
+    }
+
+    let addresses = match alias {
+        Some(_) if wildcard.is_updated && !wildcard.target.is_empty() => &wildcard.target,
+        Some(alias) => return decide_alias(facts, alias),
+        None => &wildcard.records,
+    };
+    if let Some(decision) = leave_local_name(facts, addresses) {
+        return decision;
+    }
+    if wildcard.is_updated {
+        return create(facts, wildcard, WildcardProxy::Inherited);
+    }
+
+    match compare(facts, addresses, Agreement::AnyValue) {
+        Comparison::Same => create(facts, wildcard, WildcardProxy::Inherited),
+        Comparison::Different => fail(facts, addresses),
+        Comparison::Unknown(family) => AppDecision::NeedsAddress(family),
+    }
+}
+
+/// Creates a hostname below a wildcard. `effect` is what happens if that has the proxy.
+fn create(
+    facts: &AppNameFacts,
+    wildcard: &CoveringWildcard,
+    effect: fn(DomainName) -> WildcardProxy,
+) -> AppDecision {
+    let is_proxied = has_proxy(&wildcard.records) || has_proxy(&wildcard.target);
+    if is_proxied && !facts.has_proxy_option && facts.is_public() == Some(true) {
+        AppDecision::Create(effect(wildcard.name().clone()))
+    } else {
+        AppDecision::Create(WildcardProxy::None)
+    }
+}
+
+fn leave(facts: &AppNameFacts, reason: LeftReason, record: &Record) -> AppDecision {
+    let wildcard = facts.wildcard.filter(|_| record.key.name != *facts.name);
+    AppDecision::Leave(LeftName {
+        reason,
+        target: record.content.trim_end_matches('.').to_owned(),
+        wildcard: wildcard.map(|wildcard| wildcard.name().clone()),
+        is_proxied: record.attributes.proxied == Some(true),
+        is_target_updated: false,
+    })
+}
+
+fn fail(facts: &AppNameFacts, records: &[Record]) -> AppDecision {
+    // The message starts with the addresses that are in the way.
+    let mut records = records.to_vec();
+    records.sort_by_key(|record| facts.has_address_of(record));
+    AppDecision::Fail(NameConflict { may_adopt: may_adopt(facts, &records), records })
+}
+
+/// When the existing addresses of a family count as those of the app.
+#[derive(Clone, Copy)]
+enum Agreement {
+    AllValues,
+    AnyValue,
+}
+
+/// Whether existing addresses lead to the app.
+enum Comparison {
+    Same,
+    Different,
+    /// That depends on the app's address of this family.
+    Unknown(Family),
+}
+
+fn compare(facts: &AppNameFacts, addresses: &[Record], agreement: Agreement) -> Comparison {
+    let mut has_match = false;
+    let mut unknown = None;
+    for family in Family::BOTH {
+        let existing = of_family(addresses, family);
+        if existing.is_empty() {
+            continue;
+        }
+
+        match facts.address(family) {
+            AppAddress::Absent => {}
+            AppAddress::Unknown => unknown = Some(family),
+            AppAddress::Known(values) => {
+                let is_wanted =
+                    |record: &Record| contains_content(family.into(), values, &record.content);
+                has_match = match agreement {
+                    Agreement::AllValues => {
+                        existing.len() == values.len() && existing.iter().all(is_wanted)
+                    }
+                    Agreement::AnyValue => existing.iter().any(is_wanted),
+                };
+                if !has_match {
+                    return Comparison::Different;
+                }
+            }
+        }
+    }
+
+    match unknown {
+        Some(family) => Comparison::Unknown(family),
+        None if has_match => Comparison::Same,
+        None => Comparison::Different,
+    }
+}
+
+fn find_alias(records: &[Record]) -> Option<&Record> {
+    records.iter().find(|record| record.key.rtype == RecordType::Cname)
+}
+
+fn of_family(records: &[Record], family: Family) -> Vec<Record> {
+    records.iter().filter(|record| record.key.rtype.family() == Some(family)).cloned().collect()
+}

@@ -1,0 +1,181 @@
+//! What the decision about the hostname of an app depends on.
+
+use crate::address::Family;
+use crate::desired::{OwnerMark, Ownership, TakeoverPolicy};
+use crate::dns_finding::is_local_address;
+use crate::name::DomainName;
+use crate::record::{AccountRrSetKey, Record, contains_content};
+use crate::saved_state::SavedState;
+use alloc::borrow::ToOwned;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// What an app may do with records that Dynflare has not created.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ExistingNamePolicy {
+    /// It adopts those that already have its address.
+    #[default]
+    Adopt,
+    /// Nothing, because the user has written `take_over = false`.
+    Refuse,
+    /// It replaces their addresses (`take_over = true`).
+    TakeOver,
+}
+
+impl From<ExistingNamePolicy> for TakeoverPolicy {
+    fn from(policy: ExistingNamePolicy) -> Self {
+        if policy == ExistingNamePolicy::TakeOver { Self::Allowed } else { Self::Forbidden }
+    }
+}
+
+/// The settings that only the record of an app has.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AppRules {
+    /// What the app may do with existing records.
+    pub policy: ExistingNamePolicy,
+    /// The source that a label has chosen.
+    pub source_label: Option<String>,
+    /// Whether records at this account can and may be deleted.
+    pub can_delete: bool,
+    /// Whether discovery is configured with environment variables, which hints must then name.
+    pub is_from_variables: bool,
+}
+
+/// What is known about an app's address of one family.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AppAddress {
+    /// The values that its record should have.
+    Known(Vec<String>),
+    /// The app certainly has none.
+    Absent,
+    /// The detection is still running, or has failed.
+    Unknown,
+}
+
+/// The wildcard that answers for a hostname without records.
+#[derive(Clone, Debug)]
+pub struct CoveringWildcard {
+    /// Its alias or its addresses. There is at least one record.
+    pub records: Vec<Record>,
+    /// The addresses of the alias's target, as far as they are known.
+    pub target: Vec<Record>,
+    /// Whether Dynflare updates the wildcard, or the target of its alias, at this account.
+    pub is_updated: bool,
+    /// Whether the provider cannot have other records below it.
+    pub excludes_hosts: bool,
+}
+
+impl CoveringWildcard {
+    /// Its name, such as `*.example.org`.
+    pub fn name(&self) -> &DomainName {
+        &self.records[0].key.name
+    }
+}
+
+/// Everything that [`decide_app_name`](crate::app_names::decide_app_name) depends on.
+#[derive(Clone, Copy, Debug)]
+pub struct AppNameFacts<'a> {
+    /// The account.
+    pub account: &'a str,
+    /// The hostname.
+    pub name: &'a DomainName,
+    /// The settings of the app.
+    pub rules: &'a AppRules,
+    /// The mark of this instance.
+    pub owner: &'a OwnerMark,
+    /// Whether the user has set `proxied`, to either value.
+    pub has_proxy_option: bool,
+    /// The app's IPv4 address.
+    pub ipv4: &'a AppAddress,
+    /// The app's IPv6 address.
+    pub ipv6: &'a AppAddress,
+    /// The existing records of the hostname.
+    pub records: &'a [Record],
+    /// The wildcard above it.
+    pub wildcard: Option<&'a CoveringWildcard>,
+    /// The state of earlier rounds.
+    pub state: &'a SavedState,
+}
+
+impl AppNameFacts<'_> {
+    pub(super) fn takes_over(&self) -> bool {
+        self.rules.policy == ExistingNamePolicy::TakeOver
+    }
+
+    pub(super) fn address(&self, family: Family) -> &AppAddress {
+        match family {
+            Family::V4 => self.ipv4,
+            Family::V6 => self.ipv6,
+        }
+    }
+
+    fn known_addresses(&self) -> Vec<&String> {
+        let mut known = Vec::new();
+        for address in [self.ipv4, self.ipv6] {
+            if let AppAddress::Known(values) = address {
+                known.extend(values);
+            }
+        }
+        known
+    }
+
+    /// Whether the app's addresses are all public. `None` if none is known.
+    pub(super) fn is_public(&self) -> Option<bool> {
+        let known = self.known_addresses();
+        if known.is_empty() {
+            return None;
+        }
+        Some(!known.into_iter().any(|value| is_local(value)))
+    }
+
+    /// Whether a record contains an address of the app.
+    pub(super) fn has_address_of(&self, record: &Record) -> bool {
+        contains_content(record.key.rtype, &self.known_addresses(), &record.content)
+    }
+
+    pub(super) fn address_records(&self) -> Vec<Record> {
+        self.records.iter().filter(|record| record.key.rtype.is_address()).cloned().collect()
+    }
+
+    pub(super) fn ownership_of(&self, record: &Record) -> Ownership {
+        self.owner.ownership_of(record.attributes.comment.as_deref().unwrap_or_default())
+    }
+
+    /// Whether a record has this instance's mark, or a value from the saved state.
+    pub(super) fn is_managed(&self, record: &Record) -> bool {
+        match self.ownership_of(record) {
+            Ownership::Ours => true,
+            Ownership::Others => false,
+            Ownership::None => {
+                let key = self.key_of(record);
+                let saved = self.state.managed_values(&key);
+                contains_content(record.key.rtype, &saved, &record.content)
+                    && !self.state.has_ended_adoption(&key, self.rules)
+            }
+        }
+    }
+
+    /// Whether a record is only managed because an earlier round has adopted it.
+    pub(super) fn is_adopted(&self, record: &Record) -> bool {
+        self.ownership_of(record) == Ownership::None
+            && self.is_managed(record)
+            && self.state.is_adopted(&self.key_of(record))
+    }
+
+    fn key_of(&self, record: &Record) -> AccountRrSetKey {
+        AccountRrSetKey { account: self.account.to_owned(), key: record.key.clone() }
+    }
+}
+
+fn is_local(value: &str) -> bool {
+    value.parse().is_ok_and(is_local_address)
+}
+
+pub(super) fn find_local_address(records: &[Record]) -> Option<&Record> {
+    records.iter().find(|record| is_local(&record.content))
+}
+
+/// One proxied record is enough, because the proxy then answers for the whole name.
+pub(super) fn has_proxy(records: &[Record]) -> bool {
+    records.iter().any(|record| record.attributes.proxied == Some(true))
+}
