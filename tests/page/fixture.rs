@@ -373,7 +373,11 @@ pub(crate) fn past(now: u64) -> Vec<HistoryEvent> {
     ));
     news.push(about(
         3 * DAY - 1_900,
-        HistoryEventDetails::Recovered { since: now - 3 * DAY - 720, skipped: false },
+        HistoryEventDetails::Recovered {
+            since: now - 3 * DAY - 720,
+            skipped: false,
+            left_alone: false,
+        },
     ));
     news.sort_by_key(|one| one.at);
     news
@@ -394,7 +398,8 @@ pub(crate) fn all_months(now: u64) -> Vec<(&'static str, DaemonStatus, Vec<Histo
     let daily = (0..=35).rev().map(|days| change(days, 35)).collect();
 
     let mut outage = past(now);
-    let recovery = HistoryEventDetails::Recovered { since: now - 14 * DAY, skipped: false };
+    let recovery =
+        HistoryEventDetails::Recovered { since: now - 14 * DAY, skipped: false, left_alone: false };
     outage.push(HistoryEvent::new(
         now - 12 * DAY,
         Some(subject("home.example.org", "A")),

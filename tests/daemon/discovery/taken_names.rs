@@ -47,13 +47,15 @@ async fn a_foreign_wildcard_at_cloudflare_is_only_hidden_with_take_over() {
     let exists = |host: &str| names(&lab).contains(&complete(host));
     for command in ["plan", "update"] {
         let ran = single_run(&lab, "home", &docker.setting(), &[command]).await.exits(1);
-        let expected = "the name already leads to tunnel.example.net through the wildcard \
-                        *.apps.example.org CNAME";
-        assert!(ran.stderr.contains(expected), "{}", ran.stderr);
+        let conflict = "the name already leads to 198.51.100.4 through the wildcard \
+                        *.vpn.example.org A";
+        assert!(ran.stderr.contains(conflict), "{}", ran.stderr);
+        let alias = "left alone (*.apps.example.org is an alias of tunnel.example.net";
+        assert!(ran.stdout.contains(alias), "{}", ran.stdout);
     }
     assert_eq!(
         (TAKEN.map(exists), FREE.map(exists), exists("web.hidden")),
-        ([false; 5], [true; 3], false)
+        ([false; 5], [true; 3], true)
     );
     single_run(&lab, "home", &format!("{}take_over = true", docker.setting()), &["update"]).await;
     assert_eq!(TAKEN.map(exists), [true; 5]);

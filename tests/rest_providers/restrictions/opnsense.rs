@@ -78,7 +78,8 @@ async fn an_app_below_an_existing_wildcard_gets_no_override() {
         configure_with_app(&lan, configured);
 
         let (_, text) = lan.run("update").await;
-        assert!(text.contains(HOST) && text.contains(WILDCARD), "{text}");
+        assert!(text.contains(&format!("{HOST} at opnsense: left alone ({WILDCARD}")), "{text}");
+        lan.assert_succeeds("update").await;
         assert_eq!(lan.names(), [WILDCARD]);
     }
 }

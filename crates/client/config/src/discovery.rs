@@ -21,6 +21,7 @@ use crate::record::RecordSettings;
 use crate::relative_path::{beside_config, expand_home};
 use crate::table::ConfigTable;
 use crate::value::{LocatedValue, TableEntry};
+use dynflare_core::app_names::AppRules;
 use dynflare_core::desired::TakeoverPolicy;
 use dynflare_core::name::DomainName;
 use dynflare_net::base_url::{BaseUrl, BaseUrlError};
@@ -88,9 +89,9 @@ declare_keys! {
     }
     take_over: bool {
         parse: LocatedValue::boolean,
-        default: "false",
-        description: "`true`: also update existing records that Dynflare did not create, and names \
-                      that a wildcard answers (default: `{default}`)",
+        description: "`true`: apps also get hostnames that have another address, or that a \
+                      wildcard leads elsewhere; `false`: they get no existing record; by default, \
+                      they adopt a record that already has their address",
     }
     traefik: Vec<PlatformSettings> {
         parse: |value| parse_platform(value, PlatformSettings::Traefik),
@@ -110,6 +111,8 @@ pub struct DiscoverySettings {
     pub(super) excluded: Vec<ExcludedName>,
     /// Whether services may take names that lead elsewhere.
     pub takeover: TakeoverPolicy,
+    /// The settings that all apps share.
+    pub(super) app_rules: AppRules,
     /// How long a service must have stopped before its record is deleted, in seconds.
     pub grace: u64,
 }

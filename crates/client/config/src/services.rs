@@ -7,10 +7,12 @@ mod entry_records;
 mod options;
 
 use crate::diagnostic::Diagnostic;
-use crate::discovery::{DiscoveryDomain, PlatformSettings};
+use crate::discovery::{DiscoveryDomain, DiscoverySettings, PlatformSettings};
 use crate::record::RecordSettings;
 use crate::settings::Settings;
+use dynflare_core::app_names::AppRules;
 use dynflare_core::name::DomainName;
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::saved_state::SavedState;
 use dynflare_core::service_names::{ServiceNames, ServiceNeed, ServiceRequest};
 use itertools::Itertools;
@@ -34,6 +36,28 @@ impl Settings {
             self.discovery.as_ref().is_some_and(|discovery| discovery.has_domain_of(name))
                 && (is_running || !configured.contains(name))
         });
+    }
+
+    /// Forgets the excluded records that Dynflare has never written. If the user excludes a
+    /// hostname because of a conflict, the status would otherwise keep showing that failure.
+    pub fn forget_excluded_records(&self, state: &mut SavedState) {
+        let Some(discovery) = &self.discovery else { return };
+        let configured = self.configured_names();
+        let is_obsolete = |key: &&AccountRrSetKey| {
+            let name = &key.key.name;
+            (discovery.is_excluded(name) || discovery.is_excluded_at(&key.account, name))
+                && !configured.contains(name)
+                && state.managed_values(key).is_empty()
+                && state.changes(key).is_empty()
+                && state.last_push(key).is_none()
+        };
+
+        let keys = state.all_details().map(|(key, _)| key);
+        for key in keys.filter(is_obsolete).cloned().collect_vec() {
+            state.reset_record(&key, &SavedState::default());
+            state.note_left_name(&key, None);
+            state.troubles.end(&key);
+        }
     }
 
     /// Replaces the records of services with those that the state requests. Those of stopped
@@ -89,7 +113,8 @@ impl Settings {
 
         self.refused_service_names = refused;
         for mut record in records {
-            record.template = record.template.with_takeover(discovery.takeover).for_service();
+            let rules = discovery.rules_of(&record);
+            record.template = record.template.for_app(rules);
             if record.is_paused {
                 self.paused.push(record);
             } else {
@@ -148,6 +173,21 @@ impl Settings {
             found.name_errors.extend(wildcard_errors);
         }
         found
+    }
+}
+
+impl DiscoverySettings {
+    /// The settings with which a round treats what the provider already has for a record.
+    fn rules_of(&self, record: &RecordSettings) -> AppRules {
+        let entries = self.entries_for(record.name());
+        let entry = entries.iter().find(|entry| entry.account == record.account);
+        let source_label = record.service.as_ref().and_then(|app| app.options.get("source"));
+
+        AppRules {
+            source_label: source_label.cloned(),
+            can_delete: entry.is_some_and(|entry| entry.can_delete),
+            ..self.app_rules
+        }
     }
 }
 

@@ -196,8 +196,10 @@ pub(crate) fn note_listings(
         answer.has_all_groups = listing.has_all_groups && !listing.is_outdated;
         answer.process.may_have_restarted |= listing.is_outdated && listing.process.start.is_none();
         state.services.note_answer(platform, &answer, *time, discovery.grace);
+        note_labelled_names(discovery, state, platform, listing);
     }
     settings.retain_service_names(&mut state.services);
+    settings.forget_excluded_records(state);
     state.forget_ended_services(discovery.grace);
     let requested = state.services.requests(discovery.grace);
     let configured: BTreeSet<&DomainName> =
@@ -217,6 +219,23 @@ pub(crate) fn note_listings(
         }
     }
     ListingNotes { problems, stops }
+}
+
+/// Notes which names come from labels, because other rules apply to the sites of a reverse proxy.
+fn note_labelled_names(
+    discovery: &DiscoverySettings,
+    state: &mut SavedState,
+    platform: &str,
+    listing: &ServiceListing,
+) {
+    for ServiceGroup { part, services } in &listing.groups {
+        let labelled = services.iter().filter(|service| service.is_explicit);
+        for text in labelled.flat_map(|service| &service.names) {
+            if let Ok(name) = allowed_name(discovery, text) {
+                state.services.note_labelled(platform, part, name);
+            }
+        }
+    }
 }
 
 /// The names that services request. Adds those of inactive services, and a message for each

@@ -26,6 +26,7 @@ use dynflare_engine::round::ManagedRecord;
 use dynflare_messages::clean::Cleaner;
 use dynflare_report::cause::explain;
 use dynflare_report::event::{KnowledgeOrigin, OutcomeSeverity, RecordEvent, RecordOutcome};
+use dynflare_report::existing_names::reason_of_hostname;
 use dynflare_report::history_event::{HistoryEvent, HistoryEventDetails, StoredBallot};
 use dynflare_report::status::{RecordCondition, RecordState, RecordStatus, ServiceStatus};
 use dynflare_report::warning::{correction_warning, explain_warnings, warnings};
@@ -142,7 +143,7 @@ impl RecordTracker {
     /// record.
     pub(super) fn note_attempt(&mut self, event: &RecordEvent) -> AttemptOutcome {
         self.without_address = match &event.outcome {
-            RecordOutcome::Absent(_) => Some(Vec::new()),
+            RecordOutcome::Absent(_) | RecordOutcome::LeftAlone(_) => Some(Vec::new()),
             RecordOutcome::LeftOver(_, values, _) => Some(values.clone()),
             _ => None,
         };
@@ -185,7 +186,7 @@ impl RecordTracker {
                 status.confirmation = None;
                 (true, event.desired.as_ref().map(|desired| desired.values.clone()))
             }
-            RecordOutcome::Absent(_) => (true, Some(Vec::new())),
+            RecordOutcome::Absent(_) | RecordOutcome::LeftAlone(_) => (true, Some(Vec::new())),
             RecordOutcome::LeftOver(_, values, grace) => {
                 (*grace == GraceState::NotYet, Some(values.clone()))
             }
@@ -270,9 +271,14 @@ impl RecordTracker {
         }
 
         let correction = correction_warning(state.changes(&record_key), now);
+        self.note_left_name(event, state, cleaner);
+        let keeps_source = has_values_of_earlier_source(event, state);
+
         let details = state.details_mut(&record_key);
         details.proxied = event.is_proxied().unwrap_or(details.proxied);
-        details.source.clone_from(&event.entry.named_source);
+        if !keeps_source {
+            details.source.clone_from(&event.entry.named_source);
+        }
         details.skipped = event.outcome.is_absent();
         let explanation = explain(event, cleaner);
         details.hint = self.advice();
@@ -312,6 +318,21 @@ impl RecordTracker {
             .collect()
     }
 
+    /// Saves why the record is left alone, if it is.
+    fn note_left_name(&mut self, event: &RecordEvent, state: &mut SavedState, cleaner: &Cleaner) {
+        let left = match &event.outcome {
+            RecordOutcome::LeftAlone(left) => Some(left),
+            _ => None,
+        };
+        self.status.left_alone = left.and_then(|left| reason_of_hostname(left, cleaner));
+
+        // An outage shows nothing about the hostname, which must not be reported again afterwards.
+        let is_unknown = event.existing.is_none() || event.outcome.is_not_agreed();
+        if left.is_some() || !is_unknown {
+            state.note_left_name(&event.account_rrset_key(), left.cloned());
+        }
+    }
+
     /// What the user can do about the last failure, without the details. `None` if it ends by
     /// itself.
     pub(super) fn advice(&self) -> Option<String> {
@@ -345,16 +366,18 @@ impl RecordTracker {
 
     /// The event for the end of an incident.
     pub(super) fn recovery_event(&self, at: u64, since: u64) -> HistoryEvent {
-        let skipped = matches!(
-            self.status.state,
-            RecordState::Absent | RecordState::LeftOver | RecordState::Grace
-        );
+        let left_alone = self.status.state == RecordState::LeftAlone;
+        let skipped = left_alone
+            || matches!(
+                self.status.state,
+                RecordState::Absent | RecordState::LeftOver | RecordState::Grace
+            );
 
         // A warning about DNS is the first one.
         let is_difference =
             |warning: &RecordWarning| !skipped && (warning.differs || self.dns.warning().is_some());
         let details = match self.complete_status().warnings.into_iter().find(is_difference) {
-            None => HistoryEventDetails::Recovered { since, skipped },
+            None => HistoryEventDetails::Recovered { since, skipped, left_alone },
             Some(warning) => HistoryEventDetails::Warning {
                 cause: format!("updates work again, but {}", warning.cause),
                 hint: warning.hint,
@@ -362,6 +385,14 @@ impl RecordTracker {
         };
         HistoryEvent::new(at, self.status.record.clone(), details)
     }
+}
+
+/// Whether the record of an app still has the values from before this event. Their source is then
+/// kept, because a later round deletes them if a new source lacks their family.
+fn has_values_of_earlier_source(event: &RecordEvent, state: &SavedState) -> bool {
+    let is_current = event.outcome.is_unchanged() || event.outcome.is_changed();
+    let published = state.published(&event.account_rrset_key()).unwrap_or_default();
+    event.entry.service.is_some() && !is_current && !published.is_empty()
 }
 
 /// What a record should have, and the values that it had when it was read, or else those of the
@@ -410,7 +441,7 @@ fn note_warnings(
 ) -> Vec<RecordWarning> {
     let knows_differences = match event.outcome {
         RecordOutcome::Unchanged(_) => event.existing.is_some(),
-        RecordOutcome::Changed(..) | RecordOutcome::Absent(_) => true,
+        RecordOutcome::Changed(..) | RecordOutcome::Absent(_) | RecordOutcome::LeftAlone(_) => true,
         _ => return Vec::new(),
     };
     let mut current = warnings(event, cleaner);

@@ -39,7 +39,7 @@ pub(super) fn attempt_outcome(event: &RecordEvent) -> AttemptOutcome {
             KnowledgeOrigin::EarlierRound => AttemptOutcome::AsBefore,
         },
         RecordOutcome::Changed(..) => AttemptOutcome::Changed,
-        RecordOutcome::Absent(_) => AttemptOutcome::Absent,
+        RecordOutcome::Absent(_) | RecordOutcome::LeftAlone(_) => AttemptOutcome::Absent,
         RecordOutcome::LeftOver(..) | RecordOutcome::Grace(..) => AttemptOutcome::LeftOver,
         RecordOutcome::NotAgreed(_) => AttemptOutcome::NotAgreed,
         RecordOutcome::Refused(_) => AttemptOutcome::Refused,

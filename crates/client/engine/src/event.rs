@@ -6,10 +6,13 @@ mod provider;
 
 pub use dns::DnsKnowledge;
 pub use entry::EntryFacts;
-pub use provider::{ProviderFacts, ReadableFacts, RepeatObstacle, SideEffect, WriteOnlyFacts};
+pub use provider::{
+    AppFinding, ProviderFacts, ReadableFacts, RepeatObstacle, SideEffect, WriteOnlyFacts,
+};
 
 use crate::detection::DetectionReport;
 use dynflare_core::address::Family;
+use dynflare_core::app_names::LeftName;
 use dynflare_core::desired::DesiredRrSet;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -83,6 +86,8 @@ pub struct RefusalFacts {
     pub rejected_credentials: Option<CredentialSource>,
     /// Whether this is a new AAAA record, which may have been refused only because of its type.
     pub may_be_for_ipv6: bool,
+    /// What the user can do, if the hostname of an app already leads elsewhere.
+    pub conflict_hint: Option<String>,
 }
 
 /// When a failed update is tried again.
@@ -226,6 +231,8 @@ pub enum RecordOutcome {
     /// The machine certainly has no address of this family. The managed values are deleted after
     /// this many seconds unless an address reappears.
     Grace(Family, u64),
+    /// It belongs to an app whose hostname already works without it, so nothing is written.
+    LeftAlone(LeftName),
     /// There was no agreement on an address.
     NotAgreed(Family),
     /// The existing records do not allow an update.
@@ -269,9 +276,11 @@ impl RecordOutcome {
     pub fn severity(&self) -> OutcomeSeverity {
         match self {
             // Outdated values that are kept are the user's choice, so they are not a failure.
-            Self::Unchanged(_) | Self::Absent(_) | Self::LeftOver(..) | Self::Grace(..) => {
-                OutcomeSeverity::UpToDate
-            }
+            Self::Unchanged(_)
+            | Self::Absent(_)
+            | Self::LeftOver(..)
+            | Self::Grace(..)
+            | Self::LeftAlone(_) => OutcomeSeverity::UpToDate,
             Self::Changed(..) => OutcomeSeverity::Updated,
             Self::Pending(..) => OutcomeSeverity::Pending,
             Self::NotAgreed(_) => OutcomeSeverity::NotAgreed,

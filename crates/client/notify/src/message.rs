@@ -187,6 +187,7 @@ impl NotificationMessage {
 fn cause_key(event: &HistoryEvent) -> (HistoryEventKind, String) {
     let cause = match &event.details {
         HistoryEventDetails::Options { change, .. } => change,
+        HistoryEventDetails::Recovered { left_alone: true, .. } => "left alone",
         HistoryEventDetails::Recovered { skipped: true, .. } => "skipped",
         details => details.cause().unwrap_or_default(),
     };

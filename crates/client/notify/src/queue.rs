@@ -227,7 +227,8 @@ mod tests {
     fn recovered(name: &str) -> NotificationMessage {
         let record =
             RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: "A".into() };
-        let details = HistoryEventDetails::Recovered { since: 1, skipped: false };
+        let details =
+            HistoryEventDetails::Recovered { since: 1, skipped: false, left_alone: false };
         let event = HistoryEvent { at: 100, record: Some(record), details, ballots: Vec::new() };
         NotificationMessage::of(&event, &Cleaner::default())
     }

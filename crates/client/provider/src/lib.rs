@@ -12,6 +12,7 @@
 mod account;
 mod account_settings;
 pub mod alias_hint;
+mod blocking_aliases;
 mod budgets;
 pub mod cloudflare;
 pub mod credential_source;
@@ -237,6 +238,16 @@ pub trait RrSetAdapter: Send + Sync {
         _responses: &SharedResponses,
     ) -> Option<String> {
         self.find_alias(zone, name).await
+    }
+
+    /// Whether a name without addresses can have an alias that only a read of its CNAME shows.
+    fn lists_aliases_separately(&self) -> bool {
+        false
+    }
+
+    /// The target of the alias because of which the last read of this record has failed.
+    fn blocking_alias(&self, _key: &RrSetKey) -> Option<String> {
+        None
     }
 
     /// Whether name servers that everybody can ask publish the zones. They show whether a zone

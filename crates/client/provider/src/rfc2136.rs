@@ -22,6 +22,7 @@ mod transport;
 use self::connections::IdleConnections;
 use self::message::{Rfc2136Request, Rfc2136Response, WireReplacement, WireRrSet};
 use self::settings::{Rfc2136Server, Rfc2136Settings, Rfc2136SettingsError, Rfc2136Transport};
+use crate::blocking_aliases::BlockingAliases;
 use crate::info::{ALL_TYPES, ProviderInfo, ProviderTestEvidence};
 use crate::{ProviderZone, RrSetAdapter, alias_hint};
 use async_trait::async_trait;
@@ -66,6 +67,7 @@ pub struct Rfc2136 {
     network: Network,
     connections: IdleConnections,
     permits: Semaphore,
+    aliases: BlockingAliases,
 }
 
 impl Rfc2136 {
@@ -84,6 +86,7 @@ impl Rfc2136 {
             network: network.clone(),
             connections: IdleConnections::default(),
             permits: Semaphore::new(MAX_PARALLEL),
+            aliases: BlockingAliases::default(),
         })
     }
 
@@ -123,6 +126,7 @@ impl Rfc2136 {
             |_| Fault::unexpected(format!("cannot read the server's response for {key}"));
         let aliases =
             answer_values(&response.message, &owner, RecordType::Cname).map_err(unreadable)?;
+        self.aliases.note(key, aliases.first().map(|(_, target)| target.as_str()));
         let (rtype, records) = if aliases.is_empty() {
             (key.rtype, answer_values(&response.message, &owner, key.rtype).map_err(unreadable)?)
         } else {
@@ -318,6 +322,10 @@ impl RrSetAdapter for Rfc2136 {
         // The wildcard is not a record of this name (RFC 4592 §3.3.1), so the name can have its
         // own.
         Ok(RrSet { key: key.clone(), ttl: None, values: Vec::new() })
+    }
+
+    fn blocking_alias(&self, key: &RrSetKey) -> Option<String> {
+        self.aliases.target(key)
     }
 
     async fn replace(&self, zone: &ProviderZone, step: &RrSetReplacement) -> Result<(), Fault> {

@@ -40,6 +40,7 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
         RecordOutcome::Unchanged(_)
         | RecordOutcome::Changed(..)
         | RecordOutcome::Absent(_)
+        | RecordOutcome::LeftAlone(_)
         | RecordOutcome::LeftOver(_, _, GraceState::NotYet)
         | RecordOutcome::Grace(..) => return None,
         RecordOutcome::LeftOver(family, values, _) => {
@@ -49,10 +50,9 @@ pub fn explain_outcome(event: &RecordEvent, cleaner: &Cleaner) -> Option<Explana
         RecordOutcome::NotAgreed(family) => {
             with_ipv6_remedy(not_agreed_reason(event, *family, cleaner), event)
         }
-        RecordOutcome::Refused(refusal) => Explanation::new(
-            refusal_cause(refusal, cleaner),
-            refusal_hint(refusal, event.desired.as_ref()),
-        ),
+        RecordOutcome::Refused(refusal) => {
+            Explanation::new(refusal_cause(refusal, cleaner), refusal_hint(refusal, event))
+        }
         RecordOutcome::Guarded(refusal) => guard_cause(refusal, event),
         RecordOutcome::Failed(fault, _) | RecordOutcome::Unconfirmed(fault) => {
             explain_fault(event, fault, cleaner)

@@ -1,6 +1,7 @@
 //! Groups the events of a check for the log: records with the same problem share a text.
 
 use crate::event::{LogEvent, RecordEvent};
+use crate::existing_names::{grouped_lines, new_hostname_text};
 use crate::human::{DetailLevel, StandardStream, render};
 use crate::record_problem::{ListLength, RecordProblem, list_records};
 use crate::words::group;
@@ -14,6 +15,8 @@ enum GroupKey {
     Problem(Box<RecordProblem>, bool),
     /// The description of an incident's start or end.
     Incident(String),
+    /// Why the hostname of an app is adopted or left alone.
+    ExistingName(String),
     /// The event is alone.
     Single(usize),
 }
@@ -24,6 +27,7 @@ impl GroupKey {
             LogEvent::Record(record) | LogEvent::RepeatedProblem(record) => {
                 RecordProblem::of(record, cleaner)
                     .map(|problem| Self::Problem(Box::new(problem), event.is_repeated_problem()))
+                    .or_else(|| new_hostname_text(record, cleaner).map(Self::ExistingName))
             }
             // A warning has its own hint.
             LogEvent::Incident(event) if event.record.is_some() && !event.details.is_warning() => {
@@ -50,6 +54,11 @@ pub fn render_group(
 ) -> Option<(StandardStream, String)> {
     let first = events.first()?;
     let (stream, text) = render(first, detail, cleaner)?;
+    if let Some(text) = first.record().and_then(|record| new_hostname_text(record, cleaner)) {
+        let records = events.iter().filter_map(|event| event.record());
+        let texts = records.map(|record| (text.clone(), record.identity()));
+        return Some((stream, grouped_lines(texts, ListLength::Complete).join("\n")));
+    }
     if events.len() == 1 {
         return Some((stream, text));
     }
@@ -97,7 +106,8 @@ mod tests {
     fn recovered(name: &str) -> LogEvent {
         let record =
             RecordIdentity { account: "cloudflare".into(), name: name.into(), rtype: "A".into() };
-        let details = HistoryEventDetails::Recovered { since: 1, skipped: false };
+        let details =
+            HistoryEventDetails::Recovered { since: 1, skipped: false, left_alone: false };
         LogEvent::Incident(Box::new(HistoryEvent {
             at: 601,
             record: Some(record),

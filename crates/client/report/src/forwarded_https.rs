@@ -9,6 +9,7 @@
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::words::{group, join_some};
 use dynflare_config::{AccountSettings, RecordSettings, Settings};
+use dynflare_core::app_names::LeftReason;
 use dynflare_core::name::DomainName;
 use dynflare_core::plan::RecordChange;
 use dynflare_core::record::{AccountRrSetKey, RecordType};
@@ -132,6 +133,7 @@ impl<'f> Facts<'f> {
             matches!(settings.accounts.get(&record.account), Some(AccountSettings::Cloudflare(_)))
         };
         let mut proxies = BTreeMap::new();
+        let mut left_names = Vec::new();
         for record in wanted_records(settings).filter(is_at_cloudflare) {
             let key = record.account_rrset_key();
             let was_proxied = state.details(&key).is_some_and(|details| details.proxied);
@@ -140,6 +142,21 @@ impl<'f> Facts<'f> {
 
             let of_name = proxies.entry(record.name().as_str()).or_insert(proxy);
             *of_name = proxy.max(*of_name);
+
+            let left = match events.get(&key).map(|event| &event.outcome) {
+                Some(RecordOutcome::LeftAlone(left)) => Some(left),
+                Some(_) => None,
+                None => state.left_name(&key),
+            };
+            if let Some(alias) = left.filter(|left| left.reason == LeftReason::Alias) {
+                left_names.push((record.name().as_str(), alias));
+            }
+        }
+
+        // An alias that is left alone has a proxy of its own, or that of its target.
+        for (name, alias) in left_names {
+            let of_target = proxies.get(alias.target.as_str()).copied().unwrap_or(ProxyState::Off);
+            proxies.insert(name, if alias.is_proxied { ProxyState::On } else { of_target });
         }
         Self { events, state, proxies }
     }

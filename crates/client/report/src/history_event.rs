@@ -145,9 +145,12 @@ pub enum HistoryEventDetails {
     Recovered {
         /// The start of the incident, in seconds since 1970-01-01 UTC.
         since: u64,
-        /// Whether there is no address for the record now. Otherwise it is up to date again.
+        /// Whether the record gets no address now. Otherwise it is up to date again.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         skipped: bool,
+        /// Whether it is skipped because the hostname of its app already works without it.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        left_alone: bool,
     },
     /// The changed configuration is invalid, and the previous one stays active.
     Config {
@@ -196,10 +199,13 @@ impl HistoryEventDetails {
                 format!("failing for {} ({times} in a row): {cause}", duration(since))
             }
             Self::Refused { cause, .. } => format!("not updated: {cause}"),
-            Self::Recovered { since, skipped: false } => {
+            Self::Recovered { since, left_alone: true, .. } => {
+                format!("left alone after failing for {}: it needs no update", duration(since))
+            }
+            Self::Recovered { since, skipped: false, .. } => {
                 format!("up to date again after {}", duration(since))
             }
-            Self::Recovered { since, skipped: true } => {
+            Self::Recovered { since, skipped: true, .. } => {
                 format!("skipped after failing for {}: there is no address for it", duration(since))
             }
             Self::Config { cause } => {

@@ -5,6 +5,7 @@ use crate::cause::explain_outcome;
 use crate::detection::{DetectionReport, SourceReport};
 use crate::detection_text::answer_text;
 use crate::event::{LogEvent, RecordEvent, RecordOutcome};
+use crate::existing_names::new_hostname_text;
 use crate::history_event::HistoryEventDetails;
 use crate::outcome_text::outcome_text;
 use crate::record_problem::{ListLength, RecordProblem};
@@ -73,7 +74,8 @@ pub fn render(
         ),
         LogEvent::Record(record) => {
             let (stream, text) = record_text(record, detail, cleaner);
-            (stream, min_detail(&record.outcome), text)
+            let is_news = new_hostname_text(record, cleaner).is_some();
+            (stream, if is_news { DetailLevel::Changes } else { min_detail(&record.outcome) }, text)
         }
         LogEvent::RepeatedProblem(record) => {
             let (stream, text) = record_text(record, detail, cleaner);
@@ -138,9 +140,10 @@ pub fn min_detail(outcome: &RecordOutcome) -> DetailLevel {
         RecordOutcome::LeftOver(_, _, GraceState::SinceNow)
         | RecordOutcome::Changed(..)
         | RecordOutcome::Grace(..) => DetailLevel::Changes,
-        RecordOutcome::Unchanged(_) | RecordOutcome::Absent(_) | RecordOutcome::LeftOver(..) => {
-            DetailLevel::All
-        }
+        RecordOutcome::Unchanged(_)
+        | RecordOutcome::Absent(_)
+        | RecordOutcome::LeftOver(..)
+        | RecordOutcome::LeftAlone(_) => DetailLevel::All,
         RecordOutcome::Pending(..)
         | RecordOutcome::NotAgreed(_)
         | RecordOutcome::Refused(_)

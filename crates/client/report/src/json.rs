@@ -3,6 +3,7 @@
 use crate::detection::{DetectionReport, SourceOutcome, SourceReport};
 use crate::dns_text::repeat_obstacle_text;
 use crate::event::{ApplyProgress, LogEvent, RecordEvent, RecordOutcome, Steps};
+use crate::existing_names::left_reason;
 use crate::fault_text::explain_fault;
 use crate::nat::NatReport;
 use crate::status::RecordState;
@@ -65,7 +66,11 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
     if let Some(entry) = &event.entry.overridden {
         object["overrides"] = json!(entry);
     }
+    if event.provider.is_adopted() {
+        object["adopted"] = json!(true);
+    }
     match &event.outcome {
+        RecordOutcome::LeftAlone(left) => object["left_alone"] = json!(left_reason(left, cleaner)),
         RecordOutcome::Unchanged(values) => object["values"] = json!(values),
         RecordOutcome::Changed(steps, effect) | RecordOutcome::Pending(steps, effect) => {
             object["added"] = json!(effect.added);
@@ -89,7 +94,7 @@ pub fn record(event: &RecordEvent, cleaner: &Cleaner) -> Value {
         }
         RecordOutcome::Refused(refusal) => {
             object["cause"] = json!(words::refusal_cause(refusal, cleaner));
-            object["hint"] = json!(words::refusal_hint(refusal, event.desired.as_ref()));
+            object["hint"] = json!(words::refusal_hint(refusal, event));
         }
         RecordOutcome::Guarded(refusal) => {
             let explanation = cause::guard_cause(refusal, event);

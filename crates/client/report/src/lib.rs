@@ -16,6 +16,7 @@ pub mod detection_text;
 pub mod dns_text;
 pub mod event;
 pub mod event_group;
+pub mod existing_names;
 pub mod fault_text;
 pub mod forwarded_https;
 pub mod history;

@@ -1,7 +1,8 @@
 //! The outcome of a record that is not an error, as a clause: `up to date (203.0.113.7)`.
 
 use crate::cause::{absence_reason, left_over_reason, no_address};
-use crate::event::{RecordEvent, RecordOutcome, Steps, changed_attributes};
+use crate::event::{AppFinding, RecordEvent, RecordOutcome, Steps, changed_attributes};
+use crate::existing_names::left_reason;
 use crate::warning::has_difference;
 use crate::words::{attribute_change, change, format_wait, values};
 use dynflare_core::plan::{PlanEffect, PushReason, PushStep, RecordChange};
@@ -24,6 +25,9 @@ pub fn outcome_text(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
     let service = cleaner.excerpt(service);
     if record.entry.has_ended {
         return Some(format!("{text}, because {service} no longer requests it"));
+    }
+    if let Some(AppFinding::InheritedProxy(wildcard)) = record.provider.app_finding() {
+        return Some(format!("{text} for {service}, proxied like {wildcard}"));
     }
     Some(format!("{text} for {service}"))
 }
@@ -49,6 +53,7 @@ fn plain_outcome(record: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
             no_address(record.entry.named_source.as_deref(), *family),
             format_wait(*seconds)
         ),
+        RecordOutcome::LeftAlone(left) => format!("left alone ({})", left_reason(left, cleaner)),
         RecordOutcome::NotAgreed(_)
         | RecordOutcome::Refused(_)
         | RecordOutcome::Guarded(_)

@@ -63,6 +63,7 @@ impl RecordProblem {
             | RecordOutcome::Changed(..)
             | RecordOutcome::Pending(..)
             | RecordOutcome::Absent(_)
+            | RecordOutcome::LeftAlone(_)
             | RecordOutcome::LeftOver(..)
             | RecordOutcome::Grace(..) => return None,
         };

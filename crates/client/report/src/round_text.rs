@@ -6,7 +6,8 @@ use crate::cause::explain_outcome;
 use crate::detection::DetectionReport;
 use crate::detection_text::{address_text, answer_blocks};
 use crate::dns_text::{difference_error, remark, repeat_obstacle_text};
-use crate::event::{KnowledgeOrigin, RecordEvent, RecordOutcome};
+use crate::event::{AppFinding, KnowledgeOrigin, RecordEvent, RecordOutcome};
+use crate::existing_names::{grouped_lines, hostname_text, new_hostname_text};
 use crate::history_event::HistoryEvent;
 use crate::human::{DetailLevel, min_detail};
 use crate::outcome_text::outcome_text;
@@ -57,6 +58,7 @@ pub fn update_blocks(
     let mut blocks = Vec::new();
     if detail >= DetailLevel::Changes {
         blocks.extend(writer.changes());
+        blocks.extend(writer.existing_names());
     }
     blocks.extend(writer.errors());
     if detail >= DetailLevel::All {
@@ -113,6 +115,7 @@ pub fn preview_blocks(
     let headline = address_notes::text::with_count(&headline.join(" · "), report.address_notes);
     let mut blocks = vec![Block::Text(headline)];
     blocks.extend(writer.changes());
+    blocks.extend(writer.existing_names());
     blocks.extend(writer.errors());
     if detail >= DetailLevel::Verbose {
         blocks.extend(writer.other_records());
@@ -134,6 +137,8 @@ enum OutcomeKind {
     NotConfirmed,
     /// The machine has no address for the record.
     Skipped,
+    /// The hostname of an app already works without the record.
+    LeftAlone,
     /// The record still has an address that the machine no longer has.
     Outdated,
     Failed,
@@ -144,6 +149,7 @@ impl OutcomeKind {
         match record.outcome {
             RecordOutcome::Changed(..) => Self::Updated,
             RecordOutcome::Pending(..) => Self::Pending,
+            RecordOutcome::LeftAlone(_) => Self::LeftAlone,
             RecordOutcome::Unchanged(_) if has_difference(record) => Self::Different,
             RecordOutcome::Unchanged(_) if record.dns.has_warning() => Self::NotConfirmed,
             RecordOutcome::Unchanged(_) => Self::UpToDate,
@@ -216,6 +222,21 @@ impl<'a> RoundWriter<'a> {
         changes.chain(recovered).collect()
     }
 
+    /// Whether the output may end up in a mail from cron, which must not repeat itself.
+    fn is_unattended(&self) -> bool {
+        !self.is_plan && self.detail < DetailLevel::All
+    }
+
+    /// The hostnames of apps that are adopted or left alone.
+    fn existing_names(&self) -> Vec<Block> {
+        let text = if self.is_unattended() { new_hostname_text } else { hostname_text };
+        let records = self.report.records.iter();
+        let texts =
+            records.filter_map(|record| Some((text(record, self.cleaner)?, record.identity())));
+
+        grouped_lines(texts, self.detail.list_length()).into_iter().map(Block::Text).collect()
+    }
+
     /// The records that are up to date or were skipped. Those with the same outcome share a line.
     fn other_records(&self) -> Vec<Block> {
         let outcomes = self.outcomes([OutcomeKind::UpToDate, OutcomeKind::Skipped]);
@@ -233,8 +254,9 @@ impl<'a> RoundWriter<'a> {
     fn errors(&self) -> Vec<Block> {
         let errors = self.report.records.iter().filter_map(|record| {
             let mut problem = RecordProblem::of(record, self.cleaner)?;
-            let is_read_error =
-                record.outcome.is_failed() && record.knowledge_origin == KnowledgeOrigin::Provider;
+            let is_read_error = record.outcome.is_failed()
+                && record.knowledge_origin == KnowledgeOrigin::Provider
+                && record.refusal.conflict_hint.is_none();
             if self.is_plan && is_read_error {
                 problem.action = "cannot read";
             }
@@ -323,7 +345,13 @@ impl<'a> RoundWriter<'a> {
                 explain_outcome(record, self.cleaner).and_then(|explanation| explanation.hint);
             Some(((outcome_text(record, self.cleaner)?, hint), record.identity()))
         });
-        let others = self.report.records.iter().flat_map(|record| {
+
+        // An adopted record may differ from its options on purpose.
+        let is_due = |record: &&RecordEvent| {
+            let is_known = record.provider.app_finding() == Some(&AppFinding::Adopted);
+            !(is_known && record.outcome.is_unchanged() && self.is_unattended())
+        };
+        let others = self.report.records.iter().filter(is_due).flat_map(|record| {
             let warnings = explain_warnings(record, self.cleaner).into_iter();
             warnings.map(|warning| ((warning.cause, warning.hint), record.identity()))
         });
@@ -393,6 +421,7 @@ impl<'a> RoundWriter<'a> {
             | OutcomeKind::Different
             | OutcomeKind::NotConfirmed
             | OutcomeKind::Skipped
+            | OutcomeKind::LeftAlone
             | OutcomeKind::Failed => false,
         };
         let has_address_note = record.is_address()
@@ -437,6 +466,7 @@ impl<'a> RoundWriter<'a> {
             (count(OutcomeKind::UpToDate), Style::Good.paint("up to date")),
             (count(OutcomeKind::Outdated), Style::Warning.paint("outdated")),
             (count(OutcomeKind::Skipped), format!("skipped{}", self.missing_families())),
+            (count(OutcomeKind::LeftAlone), "left alone".to_owned()),
             (self.report.paused.len(), "paused".to_owned()),
         ];
 

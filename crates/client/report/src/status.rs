@@ -241,7 +241,16 @@ impl DaemonStatus {
             self.records.iter().filter(is_active).map(|record| &record.record.name).collect();
         let is_shown =
             |record: &&RecordStatus| is_active(record) || !names.contains(&record.record.name);
-        self.records.iter().filter(is_shown).collect()
+        let written =
+            self.records.iter().filter(|record| record.condition() != RecordCondition::LeftAlone);
+        written.filter(is_shown).collect()
+    }
+
+    /// The records of the hostnames that are left alone, each with the reason. Lists show them in
+    /// groups, after the [others](Self::shown_records).
+    pub fn left_records(&self) -> impl Iterator<Item = (&String, &RecordIdentity)> {
+        let left = self.records.iter().filter(|record| record.state == RecordState::LeftAlone);
+        left.filter_map(|record| Some((record.left_alone.as_ref()?, &record.record)))
     }
 
     /// Whether the connection should have this address: a source has answered, or a record fails
@@ -475,6 +484,9 @@ pub struct RecordStatus {
     /// The service that requests the name. `None` for a configured record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceStatus>,
+    /// Where the hostname leads, if Dynflare leaves all of it alone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub left_alone: Option<String>,
     /// The source that the record names. `None` if it has the public address.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,

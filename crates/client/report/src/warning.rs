@@ -189,6 +189,16 @@ fn options_hint(event: &RecordEvent, wanted: &RecordAttributes) -> Hint {
     let words =
         options.iter().map(|(key, value)| format!("{key}={}", shell::quote(value))).join(" ");
     let keys = options.iter().map(|(key, _)| format!("`{key}`")).collect_vec();
+    if event.provider.is_adopted() {
+        let hint = format!(
+            "change {} at the provider, because Dynflare only updates the address of an adopted \
+             record; if the difference is intended, give the hostname its own options with labels \
+             or in `domains`",
+            join_and(&keys)
+        );
+        return hint.into();
+    }
+
     let to_apply = |step: &str| format!("to apply the configuration, {step}");
     let apply: Hint = match (&event.entry.service, &event.entry.text) {
         (Some(_), _) => to_apply(&option_step_for_app("enforce")).into(),

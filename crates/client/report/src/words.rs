@@ -1,6 +1,6 @@
 //! Formats lists, counts and durations, and the values from `dynflare_core` as sentences.
 
-use dynflare_core::desired::DesiredRrSet;
+use crate::event::RecordEvent;
 use dynflare_core::plan::{ObservedValue, PlanNote, PlanRefusal, RecordChange, UnmanagedReason};
 pub use dynflare_core::quantity::{format_duration, format_wait, pluralize};
 use dynflare_core::record::RecordAttributes;
@@ -213,7 +213,12 @@ pub fn refusal_cause(refusal: &PlanRefusal, cleaner: &Cleaner) -> String {
 }
 
 /// A suggestion for solving this.
-pub fn refusal_hint(refusal: &PlanRefusal, desired: Option<&DesiredRrSet>) -> String {
+pub fn refusal_hint(refusal: &PlanRefusal, event: &RecordEvent) -> String {
+    if let Some(hint) = &event.refusal.conflict_hint {
+        return hint.clone();
+    }
+
+    let desired = event.desired.as_ref();
     let mark = desired.map(|desired| desired.owner.clone()).unwrap_or_default();
     match refusal {
         PlanRefusal::NoneOurs(observed) if observed.iter().all(|value| value.id.is_some()) => {
@@ -223,8 +228,7 @@ pub fn refusal_hint(refusal: &PlanRefusal, desired: Option<&DesiredRrSet>) -> St
         }
         PlanRefusal::NoneOurs(_) => "delete all records but one at the provider".to_owned(),
         PlanRefusal::NotManaged(_) => {
-            "delete the record at the provider, or set `take_over = true` in `[discovery]`"
-                .to_owned()
+            "check whether another program updates this hostname, and try again".to_owned()
         }
         PlanRefusal::Cname(alias) => {
             let is_address = desired.is_none_or(|desired| desired.key.rtype.is_address());

@@ -14,6 +14,7 @@ use crate::reader::ConfigReader;
 use crate::record::{self, RecordSettings};
 use crate::value::LocatedValue;
 use crate::{names, record_policy};
+use dynflare_core::app_names::{AppRules, ExistingNamePolicy};
 use dynflare_core::desired::{OwnerMark, TakeoverPolicy};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RecordType;
@@ -71,11 +72,14 @@ impl ConfigReader<'_> {
         }
         self.add_all(errors);
 
-        let takeover = if values.take_over.value {
-            TakeoverPolicy::Allowed
-        } else {
-            TakeoverPolicy::Forbidden
+        let policy = match values.take_over {
+            Some(true) => ExistingNamePolicy::TakeOver,
+            Some(false) => ExistingNamePolicy::Refuse,
+            None => ExistingNamePolicy::Adopt,
         };
+        let takeover = TakeoverPolicy::from(policy);
+        let is_from_variables = table.location_of("domains").file().is_none();
+        let app_rules = AppRules { policy, is_from_variables, ..AppRules::default() };
 
         let mut examples = Vec::new();
         for domain in domains {
@@ -97,7 +101,14 @@ impl ConfigReader<'_> {
         let platforms = values.platforms(&names.collect_vec(), self.environment);
         let grace = values.grace.value.as_secs();
         Some((
-            DiscoverySettings { platforms, domains: Vec::new(), excluded, takeover, grace },
+            DiscoverySettings {
+                platforms,
+                domains: Vec::new(),
+                excluded,
+                takeover,
+                app_rules,
+                grace,
+            },
             examples,
         ))
     }
@@ -153,7 +164,11 @@ impl ConfigReader<'_> {
                      record of the account",
                     info.name
                 );
-                let hint = "add `take_over = true` to `[discovery]` if this is acceptable";
+                let hint = if item.location.file().is_some() {
+                    "add `take_over = true` to `[discovery]` if this is acceptable"
+                } else {
+                    "set `DYNFLARE_DISCOVERY_TAKE_OVER=true` if this is acceptable"
+                };
                 self.add(item.error(message).with_hint(hint));
                 return None;
             }

@@ -169,7 +169,10 @@ fn summarize(
 ) -> (StatusIcon, String) {
     let mut active = status.name_conditions();
     active.retain(|condition| {
-        !matches!(condition, RecordCondition::Skipped | RecordCondition::Paused)
+        !matches!(
+            condition,
+            RecordCondition::Skipped | RecordCondition::Paused | RecordCondition::LeftAlone
+        )
     });
     let total = active.len();
     let failing = active.iter().filter(|condition| condition.is_problem()).count();

@@ -46,18 +46,37 @@ pub(super) fn render_names(page: PageContent<'_>) -> Markup {
     };
 
     let content = html! {
-        @if rows.is_empty() {
-            p.quiet { "There are no names yet." }
-        } @else { (render("records-title", &rows)) }
+        @if page.status.records.is_empty() { p.quiet { "There are no names yet." } }
+        @if !rows.is_empty() { (render("records-title", &rows)) }
         @if !folded.is_empty() {
             details #further-names {
                 summary #further-title { (folded.len()) " more names" }
                 (render("further-title", &folded))
             }
         }
+        (render_left_names(page.status))
         (render_footnote(page))
     };
     section("records", "Names", &content)
+}
+
+/// The hostnames of apps that are left alone. Those with the same reason are folded into one line.
+fn render_left_names(status: &DaemonStatus) -> Markup {
+    let records = status.left_records();
+    let groups = group(records.map(|(reason, record)| ((reason, &record.account), &record.name)));
+
+    html! {
+        @for (index, ((reason, account), names)) in groups.into_iter().enumerate() {
+            @let names = names.into_iter().unique().map(|name| to_unicode(name)).collect_vec();
+            details id={ "left-alone-" (index) } {
+                summary {
+                    (words::pluralize(names.len(), "hostname")) " left alone at " (text(account))
+                    ": " (text(reason))
+                }
+                p.quiet { (text(&words::join_and(&names))) }
+            }
+        }
+    }
 }
 
 /// The state of the only name in the status.
@@ -226,6 +245,7 @@ fn describe_state(record: &RecordStatus) -> &'static str {
         RecordCondition::NotChecked => "Not checked yet",
         RecordCondition::AwaitsProvider => "Waiting for the provider",
         RecordCondition::AwaitsWriter => "Waiting for another replica",
+        RecordCondition::LeftAlone => "Left alone",
         RecordCondition::Paused => "Paused",
         RecordCondition::NotConfigured => "Not in this configuration",
         RecordCondition::AwaitsDns => "Waiting for DNS",

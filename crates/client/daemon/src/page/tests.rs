@@ -708,3 +708,19 @@ fn the_events_are_limited_and_include_those_of_other_processes() {
     recent.add(&event(3));
     assert_eq!(times(&recent), [1, 2, 3]);
 }
+
+#[test]
+fn hostnames_that_are_left_alone_share_a_line_and_are_not_called_up_to_date() {
+    let alias = |name| RecordStatus {
+        state: RecordState::LeftAlone,
+        left_alone: Some("alias of tunnel.example.net".to_owned()),
+        ..up_to_date(name)
+    };
+
+    let text = visible_text(&shown(&checked(vec![up_to_date("a"), alias("b"), alias("c")]), &[]));
+    assert!(
+        text.contains("2 hostnames left alone at cloudflare: alias of tunnel.example.net"),
+        "{text}"
+    );
+    assert_eq!(text.matches("Up to date").count(), 1, "{text}");
+}

@@ -75,7 +75,7 @@ fn take_news(
             })
         }
         Some(DnsNews::Recovered { since }) => {
-            Some(HistoryEventDetails::Recovered { since, skipped: false })
+            Some(HistoryEventDetails::Recovered { since, skipped: false, left_alone: false })
         }
         // The record was overwritten and sent again. If it has an error or a warning about DNS,
         // that message already says so.

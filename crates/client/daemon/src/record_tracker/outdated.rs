@@ -44,7 +44,10 @@ impl RecordTracker {
 /// Whether the record has an address again, even if it cannot be published yet, or has no values.
 fn ends_loss(event: &RecordEvent) -> bool {
     match event.outcome {
-        RecordOutcome::Unchanged(_) | RecordOutcome::Changed(..) | RecordOutcome::Absent(_) => true,
+        RecordOutcome::Unchanged(_)
+        | RecordOutcome::Changed(..)
+        | RecordOutcome::Absent(_)
+        | RecordOutcome::LeftAlone(_) => true,
         RecordOutcome::LeftOver(..) => false,
         _ => !event.desired_values().is_empty(),
     }

@@ -104,7 +104,8 @@ fn a_difference_is_notified_once_and_lasts_until_a_server_is_right() {
     ));
     assert_eq!(run(&partly_wrong), (RecordCondition::AwaitsDns, true, 1, None));
 
-    let recovery = HistoryEventDetails::Recovered { since: 1_000, skipped: false };
+    let recovery =
+        HistoryEventDetails::Recovered { since: 1_000, skipped: false, left_alone: false };
     assert_eq!(
         run(&answers(&["203.0.113.7"])),
         (RecordCondition::UpToDate, true, 0, Some(recovery))
@@ -123,7 +124,7 @@ fn an_incident_that_ends_with_the_address_is_no_success() {
         let mut tracker = RecordTracker::default();
         tracker.status.state = state;
 
-        let expected = HistoryEventDetails::Recovered { since: 5, skipped };
+        let expected = HistoryEventDetails::Recovered { since: 5, skipped, left_alone: false };
         assert_eq!(tracker.recovery_event(9, 5).details, expected);
     }
 }

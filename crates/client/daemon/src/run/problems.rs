@@ -90,7 +90,7 @@ impl Daemon {
                     self.publish_events(&[HistoryEvent::new(
                         now,
                         None,
-                        HistoryEventDetails::Recovered { since, skipped: false },
+                        HistoryEventDetails::Recovered { since, skipped: false, left_alone: false },
                     )]);
                 }
             }

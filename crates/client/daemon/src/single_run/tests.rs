@@ -4,6 +4,7 @@ use super::*;
 use crate::record_tracker::tests::{after_looks, answers, just_after_update, unchanged};
 use dynflare_config::{ConfigArguments, Environment, SecretsToRead, load_text};
 use dynflare_core::address::Family;
+use dynflare_core::app_names::LeftName;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{PlanEffect, Steps};
 use dynflare_core::record_policy::GraceState;
@@ -80,6 +81,9 @@ fn results_for(condition: RecordCondition, state: &SavedState) -> Vec<RecordEven
         RecordCondition::EndsSoon => without_address(RecordOutcome::Grace(Family::V4, 600)),
         RecordCondition::AwaitsDns => just_after_update(state, &answers(&["198.51.100.4"])),
         RecordCondition::UpToDate => unchanged(),
+        RecordCondition::LeftAlone => {
+            without_address(RecordOutcome::LeftAlone(LeftName::OMITTED_FAMILY))
+        }
         RecordCondition::Skipped => without_address(RecordOutcome::Absent(Family::V4)),
         RecordCondition::AwaitsProvider
         | RecordCondition::NotChecked
@@ -108,6 +112,7 @@ fn each_condition_that_is_a_problem_causes_one_notification() {
             | RecordCondition::AwaitsDns
             // The user wants these.
             | RecordCondition::UpToDate
+            | RecordCondition::LeftAlone
             | Paused
             | NotConfigured
             | RecordCondition::Skipped => false,

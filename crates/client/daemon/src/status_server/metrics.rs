@@ -205,8 +205,11 @@ pub const METRICS: &[Metric] = &[
     ),
     gauge(
         "dynflare_record_right",
-        "1 if the record is up to date; missing while it is paused.",
-        PerRecord(|record| (record.state != RecordState::Paused).then_some(record.right.into())),
+        "1 if the record is up to date; missing while it is paused or left alone.",
+        PerRecord(|record| {
+            let is_updated = !matches!(record.state, RecordState::Paused | RecordState::LeftAlone);
+            is_updated.then_some(record.right.into())
+        }),
     ),
     Metric::new(
         MetricKind::Histogram,

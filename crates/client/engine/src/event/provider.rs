@@ -25,6 +25,23 @@ pub struct ReadableFacts {
     /// The proxied wildcard that has answered for the name, if this new record reveals its address
     /// unasked.
     pub proxied_wildcard: Option<DomainName>,
+    /// What has happened to an app because its hostname existed before.
+    pub app_finding: Option<AppFinding>,
+}
+
+/// What has happened to an app because its hostname existed before.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AppFinding {
+    /// An update would adopt the record.
+    Adoptable,
+    /// This round has adopted the record.
+    NewlyAdopted,
+    /// The record is adopted, and the user knows that.
+    Adopted,
+    /// The record is left alone, for a reason that the user does not know yet.
+    NewlyLeft,
+    /// The new record gets the proxy of this wildcard.
+    InheritedProxy(DomainName),
 }
 
 /// What has happened at a write-only provider.
@@ -74,6 +91,19 @@ impl ProviderFacts {
     /// See [`ReadableFacts::proxied_wildcard`].
     pub fn proxied_wildcard(&self) -> Option<&DomainName> {
         self.readable()?.proxied_wildcard.as_ref()
+    }
+
+    /// See [`ReadableFacts::app_finding`].
+    pub fn app_finding(&self) -> Option<&AppFinding> {
+        self.readable()?.app_finding.as_ref()
+    }
+
+    /// Whether only the address of the record is updated, because an app has adopted it.
+    pub fn is_adopted(&self) -> bool {
+        matches!(
+            self.app_finding(),
+            Some(AppFinding::Adoptable | AppFinding::NewlyAdopted | AppFinding::Adopted)
+        )
     }
 
     /// Whether a write-only provider's refusal pauses the record.

@@ -6,8 +6,10 @@
 //!    zone, it is looked up again.
 //! 3. [`reconcile`] lists the records while their addresses are still being detected. Each record
 //!    whose addresses are known gets an [`attempt`], which asks [`decisions`] and sends [`writes`].
+//!    Before that, [`apps`] takes out the hostnames of apps that already lead elsewhere.
 //! 4. The unchanged records are compared with DNS.
 
+mod apps;
 mod attempt;
 mod decisions;
 mod existing_records;
@@ -21,7 +23,6 @@ mod read_back;
 mod reconcile;
 mod restrictions;
 mod saved_results;
-mod service_checks;
 mod skipping;
 mod writes;
 pub(super) mod zone;

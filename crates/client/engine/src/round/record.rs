@@ -5,6 +5,7 @@ use crate::event::{EntryFacts, ProviderFacts, ReadableFacts, RefusalFacts, Write
 use crate::round::context::RoundContext;
 use crate::round::input::Round;
 use crate::round::managed_record::{AddressInput, ManagedRecord};
+use dynflare_core::app_names::LeftName;
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::name::DomainName;
 use dynflare_core::record::RrSetKey;
@@ -83,6 +84,14 @@ impl<'a> RoundRecord<'a> {
     /// detected.
     pub(super) fn is_requested(self) -> bool {
         matches!(self.addresses, AddressInput::Given(_))
+    }
+
+    /// Why this record of an app was left alone when it was last read.
+    pub(super) fn left_name(self) -> Option<LeftName> {
+        if !self.template.is_for_service() {
+            return None;
+        }
+        self.state().left_name(&self.account_rrset_key()).cloned()
     }
 
     pub(super) fn event(self, outcome: RecordOutcome) -> RecordEvent {

@@ -108,7 +108,11 @@ fn a_refusal_asks_the_user_to_check_it() {
 #[test]
 fn a_record_whose_address_is_gone_is_not_called_up_to_date() {
     assert_eq!(
-        title_and_text(&event(HistoryEventDetails::Recovered { since: THEN, skipped: true })),
+        title_and_text(&event(HistoryEventDetails::Recovered {
+            since: THEN,
+            skipped: true,
+            left_alone: false
+        })),
         [
             "home.example.org A is skipped now",
             "home.example.org A at cloudflare is skipped after failing for 3 hours: there is no \
@@ -120,7 +124,11 @@ fn a_record_whose_address_is_gone_is_not_called_up_to_date() {
 #[test]
 fn a_recovery_contains_the_duration_of_the_failure() {
     assert_eq!(
-        title_and_text(&event(HistoryEventDetails::Recovered { since: THEN, skipped: false })),
+        title_and_text(&event(HistoryEventDetails::Recovered {
+            since: THEN,
+            skipped: false,
+            left_alone: false
+        })),
         [
             "home.example.org A is up to date again",
             "home.example.org A at cloudflare is up to date again after 3 hours"
@@ -232,7 +240,8 @@ fn records_that_recover_or_are_refused_together_share_a_message() {
         other.record.as_mut().expect("it has a record").account = "work".into();
         combined(&[event(first), other])
     };
-    let recovered = |since| HistoryEventDetails::Recovered { since, skipped: false };
+    let recovered =
+        |since| HistoryEventDetails::Recovered { since, skipped: false, left_alone: false };
     assert_eq!(
         of_two(recovered(THEN), recovered(THEN + 9)),
         [[

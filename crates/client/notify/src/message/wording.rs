@@ -71,6 +71,13 @@ pub(super) fn title_and_text(events: &[HistoryEvent]) -> (String, String) {
         HistoryEventDetails::Refused { cause, .. } => {
             (attention, format!("{full} {was} not updated and {needs} your attention: {cause}"))
         }
+        HistoryEventDetails::Recovered { left_alone: true, .. } => {
+            let text = format!(
+                "{full} {is} left alone after failing for {}, and {needs} no update",
+                outage(&events)
+            );
+            (format!("{short} {is} no longer failing"), text)
+        }
         HistoryEventDetails::Recovered { skipped: true, .. } => {
             let text = format!(
                 "{full} {is} skipped after failing for {}: there is no address for {}",

@@ -1,5 +1,6 @@
 //! Provides RRsets for every row: reads the current records, plans the edits, and has them written.
 
+use crate::blocking_aliases::BlockingAliases;
 use crate::rest::api_client::{ApiClient, RequestSubject};
 use crate::rest::current_records::{CurrentRecord, CurrentRecords};
 use crate::rest::lists::ZoneEntry;
@@ -34,6 +35,7 @@ pub(super) struct RestAdapter {
     min_ttls: tokio::sync::Mutex<BTreeMap<ProviderZone, u32>>,
     /// The records that had routing lines when they were last read.
     routed_records: parking_lot::Mutex<BTreeSet<RrSetKey>>,
+    aliases: BlockingAliases,
     /// The zones whose records had no effect when they were last read, with the reason.
     ineffective_zones: parking_lot::Mutex<BTreeMap<ProviderZone, Fault>>,
     /// The records that had a restriction when they were last read.
@@ -54,6 +56,7 @@ impl RestAdapter {
             zones: RestZoneCache::default(),
             min_ttls: tokio::sync::Mutex::default(),
             routed_records: parking_lot::Mutex::default(),
+            aliases: BlockingAliases::default(),
             ineffective_zones: parking_lot::Mutex::default(),
             restrictions: parking_lot::Mutex::default(),
         }
@@ -95,6 +98,7 @@ impl RestAdapter {
 
         let current = CurrentRecords::new(row, &query, without_repetitions(row.writes, records));
         self.note_routing_lines(key, &current);
+        self.aliases.note(key, current.blocking_alias());
         Ok(ReadOutcome { current, other_data })
     }
 
@@ -293,6 +297,14 @@ impl RrSetAdapter for RestAdapter {
         responses: &SharedResponses,
     ) -> Option<String> {
         self.read_alias(zone, name, Some(responses)).await
+    }
+
+    fn lists_aliases_separately(&self) -> bool {
+        self.client.api.has_aliases
+    }
+
+    fn blocking_alias(&self, key: &RrSetKey) -> Option<String> {
+        self.aliases.target(key)
     }
 
     fn has_public_zones(&self) -> bool {

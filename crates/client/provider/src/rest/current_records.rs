@@ -160,6 +160,15 @@ impl CurrentRecords {
         Some(alias.value.trim_end_matches('.').to_owned())
     }
 
+    /// The target of an alias that takes the place of these records, as at Route 53.
+    pub(super) fn blocking_alias(&self) -> Option<&str> {
+        let target = self.first(RecordWritability::Exclusive)?.record.value.as_str();
+
+        // The entry of a traffic policy is exclusive, too, but contains an address.
+        let is_name = !target.is_empty() && target.parse::<std::net::IpAddr>().is_err();
+        is_name.then_some(target)
+    }
+
     /// Whether an active record is on a line other than the default one.
     pub(super) fn has_routing_lines(&self) -> bool {
         self.with_state(RecordWritability::Active).any(|one| one.record.line.is_some())

@@ -50,7 +50,11 @@ fn every_kind_of_event_is_one_sentence() {
         "home.example.org A at cloudflare: failed: the token was rejected"
     );
     assert_eq!(
-        sentence(HistoryEventDetails::Recovered { since: 2_500, skipped: false }),
+        sentence(HistoryEventDetails::Recovered {
+            since: 2_500,
+            skipped: false,
+            left_alone: false
+        }),
         "home.example.org A at cloudflare: up to date again after 2 h 5 min"
     );
     let program = HistoryEvent {
@@ -73,7 +77,7 @@ fn events_can_be_serialized_and_parsed() {
         HistoryEventDetails::Changed { from: None, to: vec!["2001:db8::1".into()] },
         HistoryEventDetails::Failing { times: 3, since: 5, cause: "why".into(), hint: None },
         HistoryEventDetails::Refused { cause: "why".into(), hint: None },
-        HistoryEventDetails::Recovered { since: 5, skipped: false },
+        HistoryEventDetails::Recovered { since: 5, skipped: false, left_alone: false },
         HistoryEventDetails::Config { cause: "why".into() },
         HistoryEventDetails::ConfigRight,
     ] {

@@ -30,6 +30,8 @@ pub enum RecordCondition {
     AwaitsDns,
     /// It has the current address and the configured options.
     UpToDate,
+    /// The hostname of its app already works without it, for example as an alias.
+    LeftAlone,
     /// The user has paused it.
     Paused,
     /// An earlier run with another configuration has updated it.
@@ -54,6 +56,7 @@ impl RecordCondition {
             RecordState::Absent if !record.has_values() => Self::Skipped,
             RecordState::Absent => Self::AddressGone,
             RecordState::Grace => Self::EndsSoon,
+            RecordState::LeftAlone => Self::LeftAlone,
             RecordState::Paused => Self::Paused,
             RecordState::NotConfigured => Self::NotConfigured,
             _ if awaits_dns(record) => Self::AwaitsDns,

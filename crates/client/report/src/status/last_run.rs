@@ -1,12 +1,15 @@
 //! The status without a daemon, from the saved state and the history.
 
+use crate::existing_names::reason_of_hostname;
 use crate::history::TaskRemovals;
 use crate::history_event::{HistoryEvent, HistoryEventDetails};
 use crate::status::{DaemonStatus, RecordState, RecordStatus, RoundStatus};
+use dynflare_core::app_names::LeftName;
 use dynflare_core::dns_state::DnsState;
 use dynflare_core::incident::IncidentEntry;
 use dynflare_core::name::DomainName;
 use dynflare_core::saved_state::{RecordDetails, ReportedWait, SavedState};
+use dynflare_messages::clean::Cleaner;
 use dynflare_messages::record::RecordIdentity;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,6 +50,7 @@ struct KnownRecord {
     wait: Option<ReportedWait>,
     details: RecordDetails,
     dns: DnsState,
+    left_name: Option<LeftName>,
     usage: RecordUsage,
 }
 
@@ -87,7 +91,10 @@ impl LastRunRecords {
             let known = records.entry(record_key.into()).or_default();
             known.details.clone_from(details);
             known.dns = saved_state.dns_state(record_key);
+            known.left_name = saved_state.left_name(record_key).cloned();
         }
+        let in_state: BTreeSet<RecordIdentity> = records.keys().cloned().collect();
+
         let mut removed_by_tasks = TaskRemovals::default();
         for event in history {
             removed_by_tasks.note(&event);
@@ -103,6 +110,9 @@ impl LastRunRecords {
             }
             entry.last = Some(event);
         }
+        // A record that has only ever failed is of no interest once the state has forgotten it.
+        records.retain(|record, known| in_state.contains(record) || known.written.is_some());
+
         for record in configured.into_iter().flatten() {
             records.entry(record.clone()).or_default();
         }
@@ -167,6 +177,7 @@ impl KnownRecord {
             None if self.left_over && self.usage == RecordUsage::Active => {
                 (RecordState::LeftOver, Some("this address is gone, or has no route".to_owned()))
             }
+            None if self.left_name.is_some() => (RecordState::LeftAlone, None),
             None if self.details.skipped => (RecordState::Absent, None),
             None if self.usage == RecordUsage::Removed => (RecordState::NotConfigured, None),
             None if self.values.is_empty() && self.written.is_none() => (RecordState::New, None),
@@ -183,6 +194,10 @@ impl KnownRecord {
             next_try: wait.and_then(|wait| wait.until),
             waits_for_user: wait.is_some_and(|wait| wait.until.is_none()),
             changed: self.written,
+            left_alone: self
+                .left_name
+                .as_ref()
+                .and_then(|left| reason_of_hostname(left, &Cleaner::default())),
             ..RecordStatus::default()
         };
 
@@ -201,11 +216,12 @@ impl KnownRecord {
                 "since": incident.since, "times": incident.times, "last": last, "cause": cause
             })
         });
-        let RecordStatus { state, right, dns, warnings, next_try, waits_for_user, .. } =
-            self.status(record);
+        let RecordStatus {
+            state, right, dns, warnings, next_try, waits_for_user, left_alone, ..
+        } = self.status(record);
         // The status leaves out the warnings of a record that has another problem.
         let warnings = if warnings.is_empty() { &self.details.warnings } else { &warnings };
-        json!({
+        let mut value = json!({
             "state": state, "right": right,
             "account": record.account, "name": record.name, "type": record.rtype,
             "values": self.values, "written": self.written, "left_over": self.left_over,
@@ -213,6 +229,10 @@ impl KnownRecord {
             "last_news": self.last, "proxied": self.details.proxied, "warnings": warnings,
             "dns": dns,
             "source": self.details.source, "paused": self.usage == RecordUsage::Paused,
-        })
+        });
+        if let Some(reason) = left_alone {
+            value["left_alone"] = json!(reason);
+        }
+        value
     }
 }

@@ -32,6 +32,8 @@ pub enum RecordState {
     LeftOver,
     /// It will be deleted, unless an address reappears.
     Grace,
+    /// The hostname of its app already works without it.
+    LeftAlone,
     /// There was no agreement on an address.
     NotAgreed,
     /// The existing records do not allow an update.
@@ -63,6 +65,7 @@ impl From<&RecordOutcome> for RecordState {
                 Self::Absent
             }
             RecordOutcome::LeftOver(..) => Self::LeftOver,
+            RecordOutcome::LeftAlone(_) => Self::LeftAlone,
             RecordOutcome::Grace(..) => Self::Grace,
             RecordOutcome::NotAgreed(_) => Self::NotAgreed,
             RecordOutcome::Refused(_) => Self::Refused,

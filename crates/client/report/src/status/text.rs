@@ -3,6 +3,7 @@
 use crate::address_notes::{self, AddressNote, AddressNoteKind};
 use crate::block::Block;
 use crate::dns_text::{difference_error, remark};
+use crate::existing_names::grouped_lines;
 use crate::fault_text::waiting_hint;
 use crate::human::DetailLevel;
 use crate::record_problem::{ListLength, WAITS_FOR_USER, describe_records};
@@ -39,12 +40,14 @@ pub fn status_blocks(status: &DaemonStatus, now: u64, detail: DetailLevel) -> Ve
 
     if detail >= DetailLevel::Verbose {
         blocks.extend(record_table(status, now));
+        blocks.extend(left_names(status, detail));
         blocks.extend(address_notes::text::block(&status.other_addresses, detail));
         blocks.extend(answer_table(status));
         blocks.extend(trigger_table(status, now));
         blocks.push(Block::Text(daemon_text(status, now)));
     } else {
         blocks.extend(record_list(status, now));
+        blocks.extend(left_names(status, detail));
         blocks.extend(address_notes::text::block(&status.other_addresses, detail));
     }
 
@@ -87,6 +90,7 @@ pub fn last_run_blocks(
     blocks.push(Block::Text(state + &last.unwrap_or_default()));
     blocks.extend(problem_block(status, problems, now, detail));
     blocks.extend(record_list(status, now));
+    blocks.extend(left_names(status, detail));
     blocks.extend(address_notes::text::block(&status.other_addresses, detail));
 
     for (rtype, text) in [("A", "no IPv4"), ("AAAA", "no IPv6")] {
@@ -203,6 +207,7 @@ fn condition_summary(status: &DaemonStatus, now: u64) -> String {
         (RecordCondition::AddressGone, "without an address"),
         (RecordCondition::EndsSoon, "to be deleted"),
         (RecordCondition::AwaitsWriter, "waiting"),
+        (RecordCondition::LeftAlone, "left alone"),
         (RecordCondition::Paused, "paused"),
         (RecordCondition::NotConfigured, "not configured"),
     ];
@@ -352,6 +357,14 @@ fn record_list(status: &DaemonStatus, now: u64) -> Vec<Block> {
     list.into_iter().chain(footnote).collect()
 }
 
+/// The hostnames that are left alone. Those with the same reason share a line.
+fn left_names(status: &DaemonStatus, detail: DetailLevel) -> Vec<Block> {
+    let records = status.left_records();
+    let texts = records.map(|(reason, record)| (format!("left alone ({reason})"), record.clone()));
+    let lines = grouped_lines(texts, detail.list_length());
+    lines.into_iter().map(|line| Block::Text(clean(line))).collect()
+}
+
 /// The last column of that list for other addresses.
 fn note_state(note: &AddressNote, now: u64) -> String {
     match (note.kind, note.written) {
@@ -429,6 +442,7 @@ pub fn state_text(record: &RecordStatus, now: u64) -> Option<String> {
     let duration = |since| format_rounded_duration(now.saturating_sub(since));
     let text = match record.condition() {
         RecordCondition::UpToDate => return None,
+        RecordCondition::LeftAlone => "left alone",
         RecordCondition::Paused => "paused",
         RecordCondition::NotConfigured => "not in this configuration",
         RecordCondition::Skipped => "skipped, no address",

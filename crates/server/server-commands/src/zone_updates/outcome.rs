@@ -107,6 +107,7 @@ pub(super) fn to_write_outcome(event: &RecordEvent) -> WriteOutcome {
         }
         RecordOutcome::Pending(..)
         | RecordOutcome::Absent(_)
+        | RecordOutcome::LeftAlone(_)
         | RecordOutcome::LeftOver(..)
         | RecordOutcome::Grace(..)
         | RecordOutcome::NotAgreed(_) => {

@@ -159,6 +159,7 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
             "run `dynflare update`, or `dynflare run` to keep it up to date",
             HintAction::TryAgain,
         )),
+        RecordOutcome::LeftAlone(_) => finding(ProblemLevel::Ok, outcome_text(event, cleaner)?),
         RecordOutcome::Absent(family) => finding(ProblemLevel::Note, outcome_text(event, cleaner)?)
             .hint(format!("no action needed if you do not want {family}; otherwise, see `quorum`")),
         RecordOutcome::LeftOver(family, values, grace) => {
@@ -188,7 +189,7 @@ fn outcome_finding(event: &RecordEvent, cleaner: &Cleaner) -> Option<Finding> {
         }
         RecordOutcome::Refused(refusal) => {
             finding(ProblemLevel::Error, refusal_cause(refusal, cleaner))
-                .hint(refusal_hint(refusal, event.desired.as_ref()))
+                .hint(refusal_hint(refusal, event))
         }
         RecordOutcome::Guarded(refusal) => {
             let explanation = guard_cause(refusal, event);
@@ -270,6 +271,7 @@ pub fn has_read_record(events: &[RecordEvent], account: &str) -> bool {
         | RecordOutcome::Changed(..)
         | RecordOutcome::Pending(..)
         | RecordOutcome::LeftOver(..)
+        | RecordOutcome::LeftAlone(_)
         | RecordOutcome::Refused(_)
         | RecordOutcome::Guarded(_) => true,
         // These outcomes needed no request to the provider, or the request failed.

@@ -281,7 +281,11 @@ fn examples() -> Vec<HistoryEvent> {
             cause: "Cloudflare is temporarily unavailable (HTTP 502)".into(),
             hint: Some("wait; Dynflare tries again in 30 s".into()),
         }),
-        news(HistoryEventDetails::Recovered { since: EXAMPLE_TIME, skipped: false }),
+        news(HistoryEventDetails::Recovered {
+            since: EXAMPLE_TIME,
+            skipped: false,
+            left_alone: false,
+        }),
         news(HistoryEventDetails::Refused {
             cause: "it would remove 3 values, and the limit is 1".into(),
             hint: None,

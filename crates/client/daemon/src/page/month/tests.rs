@@ -77,7 +77,7 @@ fn a_failure_and_its_recovery_are_one_mark() {
         HistoryEvent::new(
             since + 3 * DAY,
             Some(record()),
-            HistoryEventDetails::Recovered { since, skipped: false },
+            HistoryEventDetails::Recovered { since, skipped: false, left_alone: false },
         ),
     ];
 

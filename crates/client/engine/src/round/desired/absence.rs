@@ -195,6 +195,7 @@ fn note_left_over_time(record: RoundRecord, event: &mut RecordEvent) {
         | RecordOutcome::Changed(..)
         | RecordOutcome::Pending(..)
         | RecordOutcome::Grace(..)
+        | RecordOutcome::LeftAlone(_)
         | RecordOutcome::NotAgreed(_)
         | RecordOutcome::Refused(..)
         | RecordOutcome::Guarded(..)

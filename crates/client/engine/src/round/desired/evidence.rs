@@ -45,7 +45,7 @@ type Reports = Vec<Arc<DetectionReport>>;
 
 impl UplinkSelector<'_> {
     /// The known addresses for the record. `None` while it depends on a running detection.
-    pub(super) fn known_addresses(&self) -> Option<KnownAddresses> {
+    pub(crate) fn known_addresses(&self) -> Option<KnownAddresses> {
         let addresses = match &self.record.addresses {
             AddressInput::Pool | AddressInput::Source(_) => return self.detected_addresses(),
             AddressInput::Given(addresses) => vec![addresses.clone()],

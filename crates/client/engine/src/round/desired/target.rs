@@ -4,6 +4,7 @@ use crate::event::RecordEvent;
 use crate::round::desired::evidence::KnownAddresses;
 use crate::round::record::RoundRecord;
 use dynflare_core::address::Family;
+use dynflare_core::app_names::AppTreatment;
 use dynflare_core::desired::{DesiredRrSet, DesiredRrSetOutcome};
 use dynflare_core::record_policy::CleanupPolicy;
 
@@ -15,6 +16,8 @@ pub(crate) struct RecordTarget<'a> {
     /// The address family that the machine certainly does not have, if the record has no values for
     /// this reason.
     pub(crate) absent: Option<Family>,
+    /// How the changes are planned, if the record belongs to an app at a provider that can be read.
+    pub(crate) treatment: Option<AppTreatment>,
 }
 
 /// A record stays as it is, because the address of this family is unknown, or absent without a
@@ -23,11 +26,11 @@ pub(crate) struct MissingAddress(pub(crate) Family);
 
 impl<'a> RecordTarget<'a> {
     pub(crate) fn new(record: RoundRecord<'a>, desired: DesiredRrSet) -> Self {
-        Self { record, desired, absent: None }
+        Self { record, desired, absent: None, treatment: None }
     }
 
     pub(crate) fn without_address(record: RoundRecord<'a>, family: Family) -> Self {
-        Self { record, desired: record.template.empty_rrset(), absent: Some(family) }
+        Self { absent: Some(family), ..Self::new(record, record.template.empty_rrset()) }
     }
 
     /// The target of a record with these addresses. Also schedules or cancels its deletion.

@@ -57,7 +57,7 @@ impl<'a> WaitingRecords<'a> {
 
 /// The addresses that a record prefers if the machine has several, best first. This keeps it from
 /// changing needlessly.
-fn preferred_addresses(record: RoundRecord, listed: Option<Vec<String>>) -> Vec<IpAddr> {
+pub(crate) fn preferred_addresses(record: RoundRecord, listed: Option<Vec<String>>) -> Vec<IpAddr> {
     let key = record.account_rrset_key();
     let saved = record.state().managed_values(&key);
     let last_read = || Some(record.up_to_date_rrset.as_ref()?.values.clone());

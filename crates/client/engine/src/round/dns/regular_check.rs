@@ -42,6 +42,7 @@ async fn wait_for_new_values(records: &[RoundRecord<'_>]) {
             if let DesiredRrSetOutcome::Desired(desired) =
                 record.template.derive_for_uplinks(&known.addresses)
                 && record.up_to_date_rrset.as_ref().is_some_and(|last_read| *last_read != desired)
+                && record.left_name().is_none()
             {
                 return;
             }

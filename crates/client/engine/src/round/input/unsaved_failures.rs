@@ -16,9 +16,16 @@ use std::time::Duration;
 /// The failures that the saved state does not have. Times are in seconds since 1970-01-01 UTC.
 #[derive(Clone, Debug, Default)]
 pub struct UnsavedFailures {
-    by_record: BTreeMap<AccountRrSetKey, (FailedAttempt, RecordOutcome)>,
+    by_record: BTreeMap<AccountRrSetKey, (FailedAttempt, FailureReport)>,
     /// The waits that providers have named. Their limits are for the whole account.
     by_account: BTreeMap<String, (WaitPeriod, Fault)>,
+}
+
+/// What the rounds during a wait repeat about a failure.
+#[derive(Clone, Debug)]
+struct FailureReport {
+    outcome: RecordOutcome,
+    conflict_hint: Option<String>,
 }
 
 impl UnsavedFailures {
@@ -43,7 +50,11 @@ impl UnsavedFailures {
 
         let earlier = self.by_record.get(&key).map(|(attempt, _)| attempt);
         let attempt = FailedAttempt::new(kind, values, earlier, now);
-        self.by_record.insert(key.clone(), (attempt, event.outcome.clone()));
+        let report = FailureReport {
+            outcome: event.outcome.clone(),
+            conflict_hint: event.refusal.conflict_hint.clone(),
+        };
+        self.by_record.insert(key.clone(), (attempt, report));
         self.wait(&key, values, now)
     }
 
@@ -98,18 +109,21 @@ impl UnsavedFailures {
         event: impl FnOnce(RecordOutcome) -> RecordEvent,
     ) -> Option<RecordEvent> {
         let wait = self.wait(key, values, now)?;
-        let outcome = if let Wait::Timed { reason: WaitReason::Requested, seconds, .. } = wait {
+        let event = if let Wait::Timed { reason: WaitReason::Requested, seconds, .. } = wait {
             let fault = self.by_account[&key.account].1.clone();
             let remaining = Some(Duration::from_secs(seconds));
-            RecordOutcome::Failed(fault.with_retry_after(remaining), ApplyProgress::Nothing)
+            event(RecordOutcome::Failed(fault.with_retry_after(remaining), ApplyProgress::Nothing))
         } else {
-            self.by_record[key].1.clone()
+            let report = self.by_record[key].1.clone();
+            let mut event = event(report.outcome);
+            event.refusal.conflict_hint = report.conflict_hint;
+            event
         };
 
         Some(RecordEvent {
             retry: RetryFacts { wait: Some(wait), was_held: true, next_try: None },
             knowledge_origin: KnowledgeOrigin::EarlierRound,
-            ..event(outcome)
+            ..event
         })
     }
 }

@@ -25,12 +25,12 @@ use crate::round::readable::failed_writes::FailedWrite;
 use crate::round::readable::restrictions;
 use crate::round::readable::writes::{RecordWriteOutcome, apply};
 use crate::round::readable::zone::ReadableZone;
-use crate::round::readable::{new_names, publication, read_back, saved_results, service_checks};
+use crate::round::readable::{new_names, publication, read_back, saved_results};
 use crate::round::record::{RecordEvents, RoundRecord};
 use crate::round::shared::decision::{
     DecisionBasis, event_without_write, unlisted_fault, update_or_fault,
 };
-use dynflare_core::decision::{KeptRecords, RecordDecision, UpdateDecision, WildcardFacts};
+use dynflare_core::decision::{KeptRecords, RecordDecision, UpdateDecision};
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::{PlannedChange, Steps};
 use std::mem::take;
@@ -106,7 +106,9 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
 
     /// Decides about the records, and makes their changes.
     pub(super) async fn update(mut self, records: Vec<PendingRecord<'a>>) -> AttemptResults<'a> {
-        let mut decisions = self.decide_with_wildcards(&records).await;
+        let decide =
+            |pending| self.decide(pending, DecisionPurpose::Write).and_then(update_or_fault);
+        let mut decisions: Vec<_> = records.iter().map(decide).collect();
         new_names::reconsider(self.zone, &mut decisions).await;
 
         for (pending, decision) in records.into_iter().zip(decisions) {
@@ -165,36 +167,6 @@ impl<'a, 'z> UpdateAttempt<'a, 'z> {
     ) -> Result<RecordDecision, Fault> {
         let basis = DecisionBasis::new(&pending.target);
         decide(self.zone, self.listing, &basis, pending.unclear_change(), purpose)
-    }
-
-    /// Decides about each record, in the same order. A new name could hide a wildcard, so such a
-    /// record is decided again once the wildcards above it are read.
-    async fn decide_with_wildcards(
-        &self,
-        records: &[PendingRecord<'a>],
-    ) -> Vec<Result<UpdateDecision, Fault>> {
-        let mut decisions: Vec<Result<RecordDecision, Fault>> = records
-            .iter()
-            .map(|pending| self.decide(pending, DecisionPurpose::Write(None)))
-            .collect();
-
-        if let Some(covering_listing) =
-            service_checks::read_covering_records(self.zone, &decisions).await
-        {
-            let configured = service_checks::configured_names(self.zone);
-            for (pending, decision) in records.iter().zip(&mut decisions) {
-                let Ok(RecordDecision::NeedsCoveringRecords(keys)) = decision else { continue };
-                *decision = service_checks::covering_records(&covering_listing, keys).and_then(
-                    |covering| {
-                        let wildcard = WildcardFacts::new(&covering, &configured);
-                        self.decide(pending, DecisionPurpose::Write(Some(wildcard)))
-                    },
-                );
-            }
-        }
-
-        // Every decision that is no update, such as "hides a wildcard", becomes a fault.
-        decisions.into_iter().map(|decision| decision.and_then(update_or_fault)).collect()
     }
 
     /// A record has its desired values. It is finished, unless the write that has set them is not

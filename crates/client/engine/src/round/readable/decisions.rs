@@ -6,15 +6,16 @@ use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::readable::{non_addresses, read_back};
 use crate::round::shared::decision::DecisionBasis;
-use dynflare_core::decision::{RecordDecision, WildcardFacts, decide_record};
+use dynflare_core::app_names::AppTreatment;
+use dynflare_core::decision::{RecordDecision, decide_app_record, decide_record};
 use dynflare_core::fault::Fault;
 use dynflare_core::plan::PlannedChange;
 
 /// Why a decision is needed.
-#[derive(Clone, Copy)]
-pub(super) enum DecisionPurpose<'a> {
-    /// To write the record. Only then do the rules for services and for unlisted records apply.
-    Write(Option<WildcardFacts<'a>>),
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum DecisionPurpose {
+    /// To write the record. Only then does the rule for unlisted records apply.
+    Write,
     /// To compare the desired values with those that were read.
     Compare,
 }
@@ -29,20 +30,22 @@ pub(super) fn decide(
 ) -> Result<RecordDecision, Fault> {
     let RecordTarget { record, desired, .. } = basis.target;
     let for_parked_name = non_addresses::with_parking_template(zone, listing, desired);
-    let addresses_of_name = listing.addresses(record.name());
+    let mut addresses_of_name = listing.addresses(record.name());
+    if basis.target.treatment == Some(AppTreatment::Usual) && last_attempt.is_none() {
+        // The table for apps has already judged the other family, which may be written by now.
+        addresses_of_name.retain(|address| address.key == record.key());
+    }
 
     let state = zone.context.state();
     let mut facts = basis.facts(listing.observed(record.key())?, &state);
     facts.input.desired = for_parked_name.as_ref().unwrap_or(desired);
     facts.input.last_attempt = last_attempt;
     facts.addresses_of_name = &addresses_of_name;
+    facts.is_missing =
+        purpose == DecisionPurpose::Write && read_back::is_missing(listing, basis.target);
 
-    if let DecisionPurpose::Write(wildcard) = purpose {
-        facts.is_missing = read_back::is_missing(listing, basis.target);
-        facts.wildcard = wildcard;
-        if record.template.is_for_service() {
-            facts.service_zone = Some(&zone.identity.name);
-        }
-    }
-    Ok(decide_record(&facts))
+    Ok(match basis.target.treatment {
+        Some(treatment) => decide_app_record(&facts, treatment),
+        None => decide_record(&facts),
+    })
 }

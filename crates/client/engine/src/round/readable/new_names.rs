@@ -8,6 +8,7 @@
 use crate::round::dns::look::{answers, run_lookups};
 use crate::round::isolation::run_all;
 use crate::round::readable::zone::ReadableZone;
+use crate::round::record::RoundRecord;
 use dynflare_core::decision::UpdateDecision;
 use dynflare_core::fault::Fault;
 use dynflare_core::name::DomainName;
@@ -48,6 +49,12 @@ pub(super) async fn reconsider(
     let compared_names = names_compared_with_dns(zone);
     let dns = zone.context.round.dns.as_ref().filter(|_| adapter.has_public_zones());
 
+    // The aliases of apps have been read before the decisions.
+    let is_app = |name| {
+        let record = RoundRecord::first(zone.context, &zone.account, name);
+        record.is_some_and(|record| record.template.is_for_service())
+    };
+
     let zone = &zone.identity;
     let deadline = Instant::now() + LIMIT;
     let keys: Vec<RrSetKey> = names.values().copied().cloned().collect();
@@ -62,8 +69,10 @@ pub(super) async fn reconsider(
             let lookup = dns.name_servers.find_delegation(&zone.name, key, deadline);
             delegation_lookups.push((name.clone(), lookup));
         }
-        let lookup = async move { adapter.find_alias_shared(zone, name, responses).await };
-        alias_lookups.push((name.clone(), lookup));
+        if !is_app(name) {
+            let lookup = async move { adapter.find_alias_shared(zone, name, responses).await };
+            alias_lookups.push((name.clone(), lookup));
+        }
     }
     let (aliases, delegations) =
         tokio::join!(run_all(alias_lookups), run_lookups(delegation_lookups, deadline));

@@ -2,12 +2,11 @@
 //! (RFC 4592 §2.2.1), so DNS shows its address unless it is proxied, too.
 //!
 //! This is only a warning. The wildcards are read after the writes and only for new names, and a
-//! failure is ignored.
+//! failure is ignored. The wildcards of apps are read earlier, in `apps.rs`.
 
 use crate::event::ProviderFacts;
 use crate::event::{RecordEvent, RecordOutcome};
 use crate::round::readable::existing_records::ExistingRecords;
-use crate::round::readable::service_checks::covering_records;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RecordEvents;
 use dynflare_core::decision::covering_keys;
@@ -36,7 +35,7 @@ pub(super) async fn note_proxied_wildcards(
     let mut new_records: Vec<&mut RecordEvent> = Vec::new();
     for (record, event) in events {
         let is_first = creates_address(event) && listing.addresses(&event.key.name).is_empty();
-        if is_first && !record.is_requested() {
+        if is_first && !record.is_requested() && !record.template.is_for_service() {
             new_records.push(event);
         }
     }
@@ -65,7 +64,7 @@ pub(super) async fn note_proxied_wildcards(
 
     let above = zone.read(all_keys).await;
     for event in new_records {
-        let covering = covering_records(&above, &keys_above(&event.key.name)).unwrap_or_default();
+        let covering = zone.records_in(&above, &keys_above(&event.key.name)).unwrap_or_default();
         if let ProviderFacts::Readable(facts) = &mut event.provider {
             facts.proxied_wildcard = proxied_wildcard(&covering).cloned();
         }

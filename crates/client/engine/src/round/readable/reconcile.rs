@@ -7,8 +7,9 @@
 use crate::event::WriteFacts;
 use crate::event::{OtherAddresses, RecordEvent};
 use crate::round::desired::target::RecordTarget;
-use crate::round::desired::waiting_records::{ReadyRecords, WaitingRecords};
+use crate::round::desired::waiting_records::WaitingRecords;
 use crate::round::managed_record::ManagedRecord;
+use crate::round::readable::apps::{AdmittedRecords, ZoneApps};
 use crate::round::readable::attempt::{PendingRecord, UpdateAttempt};
 use crate::round::readable::decisions::{DecisionPurpose, decide};
 use crate::round::readable::existing_records::ExistingRecords;
@@ -57,11 +58,17 @@ impl<'a> ListedZone<'a> {
         let listed_values =
             |record: &ManagedRecord| Some(self.listing.values(&record.template)?.values);
 
+        let mut apps = ZoneApps::read(&self.zone, &self.listing, records).await;
         let mut events = RecordEvents::new();
         let mut waiting = WaitingRecords::new(records);
         while let Some(ready) = waiting.next_listed(listed_values).await {
-            events.extend(self.update_ready(ready).await);
+            events.extend(self.update_ready(apps.admit(ready)).await);
         }
+
+        events.extend(self.update_ready(apps.admit_postponed().await).await);
+        let mut unwritten = apps.finish(&events);
+        self.add_listed_facts(&mut unwritten);
+        events.extend(unwritten);
 
         proxied_names::note_proxied_names(&self.listing, &mut events);
         proxied_wildcards::note_proxied_wildcards(&self.zone, &self.listing, &mut events).await;
@@ -69,22 +76,36 @@ impl<'a> ListedZone<'a> {
     }
 
     /// Updates records whose detections have ended.
-    async fn update_ready(&self, ready: ReadyRecords<'a>) -> RecordEvents<'a> {
+    async fn update_ready(&self, admitted: AdmittedRecords<'a>) -> RecordEvents<'a> {
         let Self { zone, listing, .. } = self;
+        let AdmittedRecords { ready, apps } = admitted;
         let batch = UpdateBatch::new(ready, |basis| {
             decide(zone, listing, basis, None, DecisionPurpose::Compare)
         });
-        let events = self.reconcile(batch.targets()).await;
 
-        let mut events = batch.finish(events);
-        for (record, event) in &mut events {
+        let mut targets = batch.targets();
+        for target in &mut targets {
+            target.treatment = apps.get(&target.record).map(|app| app.treatment);
+        }
+
+        let mut events = batch.finish(self.reconcile(targets).await);
+        for (record, app) in apps {
+            events.entry(record).and_modify(|event| app.add_to(event));
+        }
+        self.add_listed_facts(&mut events);
+        events
+    }
+
+    /// Adds to the events what the listing shows about their records.
+    fn add_listed_facts(&self, events: &mut RecordEvents) {
+        let Self { zone, listing, .. } = self;
+        for (record, event) in events {
             event.zone = Some(zone.identity.name.clone());
             event.existing = listing.values(&record.template);
             non_addresses::add_non_addresses(zone, listing, event);
             event.other_addresses = self.other_addresses(*record, event);
             saved_results::note_unmanaged_values(*record, event);
         }
-        events
     }
 
     fn other_addresses(&self, record: RoundRecord, event: &RecordEvent) -> Option<OtherAddresses> {

@@ -5,8 +5,9 @@ use crate::round::desired::target::RecordTarget;
 use crate::round::readable::existing_records::ExistingRecords;
 use crate::round::readable::zone::ReadableZone;
 use crate::round::record::RoundRecord;
+use dynflare_core::app_names::AppTreatment;
 use dynflare_core::plan::{KnownValues, PlanNote, PlannedChange};
-use dynflare_core::record::{AccountRrSetKey, RrSetKey};
+use dynflare_core::record::{AccountRrSetKey, RecordAttributes, RrSetKey};
 
 /// Forgets that Dynflare has created values which no longer exist. If they return, they belong to
 /// another program.
@@ -44,11 +45,16 @@ pub(super) fn note_changed(target: &RecordTarget, change: PlannedChange) -> Reco
 }
 
 /// Notes the options of a record that has values, so that later changes of them are applied.
-pub(super) fn note_options(RecordTarget { record, desired, .. }: &RecordTarget) {
-    if !desired.values.is_empty() && !record.is_requested() {
-        let key = record.account_rrset_key();
-        record.context.note(|state| state.note_options(&key, &desired.attributes));
+pub(super) fn note_options(RecordTarget { record, desired, treatment, .. }: &RecordTarget) {
+    if desired.values.is_empty() || record.is_requested() {
+        return;
     }
+
+    // An adopted record has got no options, so all of them are new if the user sets `take_over`.
+    let none = RecordAttributes::default();
+    let is_adopted = *treatment == Some(AppTreatment::AddressOnly);
+    let applied = if is_adopted { &none } else { &desired.attributes };
+    record.context.note(|state| state.note_options(&record.account_rrset_key(), applied));
 }
 
 /// Notes the values of a record that needs no change. They are new to the saved state if a run was

@@ -19,6 +19,14 @@ pub(super) fn event_without_request(
     record: RoundRecord,
     known: KnownAddresses,
 ) -> Option<RecordEvent> {
+    // A hostname that is left alone does not depend on the address. The next audit reads it again.
+    if record.up_to_date_rrset.is_some()
+        && let Some(left) = record.left_name()
+    {
+        let event = record.event(RecordOutcome::LeftAlone(left));
+        return Some(RecordEvent { knowledge_origin: KnowledgeOrigin::EarlierRound, ..event });
+    }
+
     match &record.up_to_date_rrset {
         Some(last_read) if !needs_reading(record, &known, last_read) => {
             Some(unchanged_event(record, known, last_read))

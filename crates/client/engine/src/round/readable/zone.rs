@@ -3,7 +3,9 @@
 use crate::round::context::RoundContext;
 use crate::round::isolation::{isolate, read_all};
 use crate::round::readable::existing_records::ExistingRecords;
-use dynflare_core::record::{Record, RrSetKey};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::plan::ObservedRecords;
+use dynflare_core::record::{Record, RecordAttributes, RecordType, RrSetKey};
 use dynflare_provider::registry::AttributeKind;
 use dynflare_provider::{ProviderZone, RecordAdapter, RecordFilter, RrSetAdapter, SharedResponses};
 use itertools::Itertools;
@@ -60,4 +62,58 @@ impl<'a> ReadableZone<'a> {
             }
         }
     }
+
+    /// The records with these names and types in a listing of this zone, in this order. A read that
+    /// has failed because of an alias results in that alias.
+    pub(super) fn records_in(
+        &self,
+        listing: &ExistingRecords,
+        keys: &[RrSetKey],
+    ) -> Result<Vec<Record>, Fault> {
+        let mut found = Vec::new();
+        for key in keys {
+            match listing.observed(key) {
+                Ok(ObservedRecords::Records(records)) => {
+                    found.extend(records.iter().filter(|record| record.key == *key).cloned());
+                }
+                Ok(ObservedRecords::RrSet(set)) => {
+                    found.extend(set.values.iter().map(|value| plain_record(key, value)));
+                }
+                Ok(ObservedRecords::Accepted { .. }) => {}
+                Err(fault) if is_unsupported(key, &fault) => {
+                    found.extend(self.blocking_alias(key, &fault));
+                }
+                Err(fault) => return Err(fault),
+            }
+        }
+        Ok(found)
+    }
+
+    /// The alias because of which the read of a record has ended with this fault.
+    pub(super) fn blocking_alias(&self, key: &RrSetKey, fault: &Fault) -> Option<Record> {
+        if fault.class != FaultClass::Invalid {
+            return None;
+        }
+
+        let target = self.rrset_adapter()?.blocking_alias(key)?;
+        Some(plain_record(&RrSetKey { name: key.name.clone(), rtype: RecordType::Cname }, &target))
+    }
+}
+
+/// A record without an identifier and attributes.
+fn plain_record(key: &RrSetKey, content: &str) -> Record {
+    Record {
+        id: String::new(),
+        key: key.clone(),
+        content: content.to_owned(),
+        attributes: RecordAttributes::default(),
+    }
+}
+
+/// Whether a provider will never show these records: it has no wildcards or aliases, or the
+/// credentials only cover some names. APIs and programs that users define fail in any way for a
+/// type that they do not know.
+fn is_unsupported(key: &RrSetKey, fault: &Fault) -> bool {
+    !fault.class.policy().is_temporary()
+        || (key.rtype == RecordType::Cname && fault.class == FaultClass::Unexpected)
 }

@@ -10,7 +10,7 @@ use dynflare_core::decision::{
 };
 use dynflare_core::fault::{Fault, FaultClass};
 use dynflare_core::plan::{KnownValues, ObservedRecords};
-use dynflare_core::record::{AccountRrSetKey, Record};
+use dynflare_core::record::AccountRrSetKey;
 use dynflare_core::record_policy::{CleanupPolicy, GraceState, RecordPolicy};
 use dynflare_core::safety::SafetyLimits;
 use dynflare_core::saved_state::SavedState;
@@ -52,7 +52,7 @@ impl<'a> DecisionBasis<'a> {
         observed: ObservedRecords<'a>,
         state: &'a SavedState,
     ) -> RecordFacts<'a> {
-        let RecordTarget { record, desired, absent } = self.target;
+        let RecordTarget { record, desired, absent, .. } = self.target;
         let removal = match record.addresses {
             AddressInput::Withdrawn => Some(RemovalCause::Stop),
             AddressInput::Pool | AddressInput::Source(_) | AddressInput::Given(_) => {
@@ -119,7 +119,6 @@ pub(crate) fn update_or_fault(decision: RecordDecision) -> Result<UpdateDecision
         RecordDecision::Update(update) => Ok(update),
         RecordDecision::NeverListed => Err(unlisted_fault()),
         RecordDecision::UnconfirmedService => Err(unconfirmed_service_fault()),
-        RecordDecision::HidesWildcard(wildcard) => Err(hidden_wildcard_fault(&wildcard)),
         _ => Err(Fault::unexpected("the checks of this change are incomplete")),
     }
 }
@@ -138,13 +137,4 @@ fn unconfirmed_service_fault() -> Fault {
     let what = "its service is not known to run, and the record was deleted or changed elsewhere";
     Fault::new(FaultClass::Unavailable, what)
         .with_hint("check that the platform in `[discovery]` answers and lists the service")
-}
-
-/// The fault of a new name that would hide this record of a wildcard.
-fn hidden_wildcard_fault(Record { key, content, .. }: &Record) -> Fault {
-    let cause = format!("the name already leads to {content} through the wildcard {key}");
-    Fault::invalid(cause).with_hint(
-        "add the name to `exclude` in `[discovery]`, or to `records` if it should lead to this \
-         machine",
-    )
 }

@@ -24,6 +24,8 @@ pub(crate) fn in_listing(
         | RecordOutcome::Absent(_)
         | RecordOutcome::LeftOver(..)
         | RecordOutcome::Grace(..) => &[],
+        // The outcome already says where the hostname leads.
+        RecordOutcome::LeftAlone(_) => return Some(BTreeSet::new()),
         // It is unknown which of the values an update would replace.
         RecordOutcome::NotAgreed(_)
         | RecordOutcome::Refused(_)

@@ -44,7 +44,10 @@ fn complete() -> Vec<HistoryEvent> {
             HistoryEventDetails::Failing { times: u32::MAX, since: 1, cause: cause(), hint: None },
         ),
         record_event(4, HistoryEventDetails::Refused { cause: cause(), hint: None }),
-        record_event(5, HistoryEventDetails::Recovered { since: 0, skipped: false }),
+        record_event(
+            5,
+            HistoryEventDetails::Recovered { since: 0, skipped: false, left_alone: false },
+        ),
         program_event(6, HistoryEventDetails::Config { cause: cause() }),
         program_event(u64::MAX, HistoryEventDetails::ConfigRight),
     ]

@@ -60,5 +60,8 @@ fn is_public(settings: &Settings, event: &RecordEvent) -> bool {
 /// not exist.
 fn may_have_address(event: &RecordEvent) -> bool {
     let is_missing = event.existing.as_ref().is_some_and(|existing| existing.values.is_empty());
-    event.is_address() && !is_missing && !event.outcome.is_absent()
+    event.is_address()
+        && !is_missing
+        && !event.outcome.is_absent()
+        && !event.outcome.is_left_alone()
 }

@@ -1,0 +1,91 @@
+//! Notes the decision about an app's record in the saved state and in its event.
+
+use crate::event::{AppFinding, ProviderFacts, RecordEvent};
+use crate::round::readable::saved_results;
+use crate::round::record::RoundRecord;
+use dynflare_core::app_names::{AppAddress, AppDecision, AppRules, AppTreatment, WildcardProxy};
+use dynflare_core::name::DomainName;
+use dynflare_core::plan::KnownValues;
+
+/// A record of an app that may be written.
+pub(crate) struct AdmittedApp {
+    pub(crate) treatment: AppTreatment,
+    finding: Option<AppFinding>,
+    /// The wildcard whose proxy the new record leaves.
+    lost_proxy: Option<DomainName>,
+}
+
+impl AdmittedApp {
+    /// Saves the start or the end of an adoption. `None` if the decision allows no write, or if the
+    /// record has no address.
+    pub(super) fn note(
+        record: RoundRecord,
+        decision: &AppDecision,
+        address: &AppAddress,
+    ) -> Option<Self> {
+        let AppAddress::Known(values) = address else { return None };
+        let mut app = Self { treatment: decision.treatment()?, finding: None, lost_proxy: None };
+        if app.treatment != AppTreatment::AddressOnly {
+            record.context.note(|state| state.forget_adoption(&record.account_rrset_key()));
+        }
+
+        match decision {
+            AppDecision::Adopt => app.finding = Some(adopt(record, values)),
+            AppDecision::UpdateAdopted => app.finding = Some(AppFinding::Adopted),
+            AppDecision::Create(WildcardProxy::Inherited(wildcard)) => {
+                app.finding = Some(AppFinding::InheritedProxy(wildcard.clone()));
+            }
+            AppDecision::Create(WildcardProxy::Lost(wildcard)) => {
+                app.lost_proxy = Some(wildcard.clone());
+            }
+            _ => {}
+        }
+        Some(app)
+    }
+
+    /// Adds what the user should know about the decision to the record's event.
+    pub(crate) fn add_to(self, event: &mut RecordEvent) {
+        // A record that is created again gets the proxy that it had.
+        let has_proxy = event.is_proxied() == Some(true);
+        if let ProviderFacts::Readable(facts) = &mut event.provider {
+            facts.app_finding = self.finding;
+            facts.proxied_wildcard = self.lost_proxy.filter(|_| !has_proxy);
+        }
+    }
+}
+
+pub(super) fn rules(record: RoundRecord<'_>) -> &AppRules {
+    record.settings().template.app_rules().expect("invariant: the record belongs to an app")
+}
+
+/// Saves the values as managed, but not as created, so that they are never deleted.
+fn adopt(record: RoundRecord, values: &[String]) -> AppFinding {
+    // While the user's previous client still runs, it may write each new address first.
+    let key = record.account_rrset_key();
+    let was_adopted = record.state().is_adopted(&key);
+
+    saved_results::note_unchanged(record, &KnownValues::new(values.to_vec(), Vec::new()));
+    record.context.note(|state| state.note_adopted(&key, rules(record)));
+
+    if was_adopted {
+        AppFinding::Adopted
+    } else if record.round().mode.writes() {
+        AppFinding::NewlyAdopted
+    } else {
+        AppFinding::Adoptable
+    }
+}
+
+/// Forgets the values of a record that is left alone, because the user has replaced them.
+pub(super) fn note_unmanaged(record: RoundRecord) {
+    saved_results::set_managed_values(record, &KnownValues::default());
+    record.context.note(|state| state.forget_adoption(&record.account_rrset_key()));
+}
+
+/// Gives a record back to the user if a new label has ended its adoption.
+pub(super) fn note_conflict(record: RoundRecord) {
+    let has_ended = record.state().has_ended_adoption(&record.account_rrset_key(), rules(record));
+    if has_ended {
+        note_unmanaged(record);
+    }
+}

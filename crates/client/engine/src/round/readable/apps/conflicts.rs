@@ -1,0 +1,109 @@
+//! Explains that the hostname of an app already leads elsewhere.
+//!
+//! The hint never advises deleting an address record, because its replacement would lack the proxy.
+//! It names the account for `exclude`, because the bare hostname would also delete the app's
+//! records at other accounts.
+
+use crate::event::{RecordEvent, RecordOutcome};
+use crate::round::readable::apps::addresses::NameAddresses;
+use crate::round::readable::apps::admission::rules;
+use crate::round::record::RoundRecord;
+use dynflare_core::address::Family;
+use dynflare_core::app_names::{AppAddress, NameConflict};
+use dynflare_core::fault::{Fault, FaultClass};
+use dynflare_core::plan::{ObservedValue, PlanRefusal};
+use dynflare_core::record::{Record, RecordType};
+use itertools::Itertools;
+
+pub(super) fn conflict_event(
+    record: RoundRecord,
+    conflict: &NameConflict,
+    addresses: &NameAddresses,
+) -> RecordEvent {
+    let first @ Record { key, content, .. } = &conflict.records[0];
+    let is_parked = key.rtype == RecordType::Cname;
+    let hint = if is_parked {
+        format!("delete the alias {} at the provider, which only leads to a parking page", key.name)
+    } else {
+        conflict_hint(record, conflict, addresses)
+    };
+
+    let mut event = if key.name != *record.name() {
+        let cause = format!("the name already leads to {content} through the wildcard {key}");
+        record.failed_event(Fault::invalid(cause).with_hint(hint.clone()))
+    } else if is_parked {
+        record.event(RecordOutcome::Refused(PlanRefusal::Cname(first.into())))
+    } else {
+        let values = conflict.records.iter().map(ObservedValue::from).collect();
+        record.event(RecordOutcome::Refused(PlanRefusal::NotManaged(values)))
+    };
+    event.refusal.conflict_hint = Some(hint);
+    event
+}
+
+/// The fault of a record whose hostname has an address that cannot be compared now.
+pub(super) fn undecided_fault(family: Family) -> Fault {
+    let cause = format!(
+        "the hostname already has an {family} address, which cannot be compared while this \
+         machine's {family} address is unknown"
+    );
+    Fault::new(FaultClass::Unexpected, cause)
+        .with_hint("run `dynflare detect` to see why the address is unknown")
+}
+
+fn conflict_hint(
+    record: RoundRecord,
+    conflict: &NameConflict,
+    addresses: &NameAddresses,
+) -> String {
+    let mut steps = Vec::new();
+    if conflict.may_adopt {
+        steps.push(adoption_step(conflict, addresses));
+    }
+    steps.push(exclusion_step(record));
+
+    let setting = if rules(record).is_from_variables {
+        "`DYNFLARE_DISCOVERY_TAKE_OVER=true`"
+    } else {
+        "`take_over = true` in `[discovery]`"
+    };
+    steps
+        .push(format!("to let all apps replace existing addresses at all accounts, set {setting}"));
+    steps.join("; ")
+}
+
+fn adoption_step(conflict: &NameConflict, addresses: &NameAddresses) -> String {
+    let known = |family| match addresses.of_family(family) {
+        AppAddress::Known(values) => values.as_slice(),
+        AppAddress::Absent | AppAddress::Unknown => &[],
+    };
+
+    // The hostname keeps its families if the app has them.
+    let families = conflict.records.iter().filter_map(|record| record.key.rtype.family());
+    let mut values = families.sorted().dedup().flat_map(known).join(" and ");
+    if values.is_empty() {
+        values = known(addresses.family).join(" and ");
+    }
+
+    let is_proxied = conflict.records.iter().any(|record| record.attributes.proxied == Some(true));
+    let proxy = if is_proxied { ", with the proxy on" } else { "" };
+    format!(
+        "if the hostname should lead to this machine, set it to {values} at the provider{proxy}"
+    )
+}
+
+fn exclusion_step(record: RoundRecord) -> String {
+    let name = record.name();
+    let is_from_variables = rules(record).is_from_variables;
+
+    // In `exclude`, a wildcard stands for all hostnames below it.
+    let (entry, list) = if name.is_wildcard() {
+        let entry = format!("{}?paused=true", record.text.as_deref().unwrap_or(name.as_str()));
+        (entry, if is_from_variables { "`RECORDS`" } else { "`records`" })
+    } else if is_from_variables {
+        (format!("{}:{name}", record.account), "`DYNFLARE_DISCOVERY_EXCLUDE`")
+    } else {
+        (format!("{}:{name}", record.account), "`exclude` in `[discovery]`")
+    };
+    format!("to leave it as it is, add `{entry}` to {list}")
+}

@@ -1,0 +1,79 @@
+//! Says which hostnames of apps are adopted or left alone.
+//!
+//! A homelab can have dozens of aliases with the same target. The texts therefore do not contain
+//! the hostname, so that all of them share one line, which lists each hostname once.
+
+use crate::event::{AppFinding, RecordEvent, RecordOutcome};
+use crate::record_problem::ListLength;
+use crate::words::{group, values};
+use dynflare_core::app_names::{LeftName, LeftReason};
+use dynflare_messages::clean::Cleaner;
+use dynflare_messages::record::RecordIdentity;
+use itertools::Itertools;
+
+/// Where a hostname leads that is left alone: `alias of home.example.org, which Dynflare updates`.
+pub fn left_reason(left: &LeftName, cleaner: &Cleaner) -> String {
+    let target = values(&[cleaner.excerpt(&left.target)], cleaner);
+    let updates = if left.is_target_updated { "updates" } else { "does not update" };
+
+    match (left.reason, &left.wildcard) {
+        (LeftReason::OmittedFamily, _) => {
+            "Dynflare adds no record to a hostname that it has adopted".to_owned()
+        }
+        (LeftReason::Alias, None) => format!("alias of {target}, which Dynflare {updates}"),
+        (LeftReason::Alias, Some(wildcard)) => {
+            format!("{wildcard} is an alias of {target}, which Dynflare {updates}")
+        }
+        (LeftReason::LocalAddress, Some(wildcard)) => {
+            format!("local address {target} from {wildcard}, which Dynflare {updates}")
+        }
+        (LeftReason::ExclusiveWildcard, Some(wildcard)) => format!(
+            "{wildcard}, which Dynflare {updates}, leads to {target}; the provider allows no \
+             record below it"
+        ),
+        (LeftReason::LocalAddress | LeftReason::ExclusiveWildcard, None) => {
+            format!("local address {target}, which Dynflare does not update")
+        }
+    }
+}
+
+/// The same if it concerns the whole hostname, and not just the family that an adopted one lacks.
+pub fn reason_of_hostname(left: &LeftName, cleaner: &Cleaner) -> Option<String> {
+    (left.reason != LeftReason::OmittedFamily).then(|| left_reason(left, cleaner))
+}
+
+/// What happens to the hostname of this record, if it is left alone or newly adopted.
+pub fn hostname_text(event: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
+    let verb = match (&event.outcome, event.provider.app_finding()) {
+        (RecordOutcome::LeftAlone(left), _) => {
+            return Some(format!("left alone ({})", reason_of_hostname(left, cleaner)?));
+        }
+        (RecordOutcome::Unchanged(_), Some(AppFinding::Adoptable)) => "adopt",
+        (RecordOutcome::Unchanged(_), Some(AppFinding::NewlyAdopted)) => "adopted",
+        _ => return None,
+    };
+    Some(format!(
+        "{verb} (the address is already correct; Dynflare keeps it up to date, and never deletes \
+         the record)"
+    ))
+}
+
+/// The same if the user has not seen it yet. The log and runs from cron only say it once.
+pub fn new_hostname_text(event: &RecordEvent, cleaner: &Cleaner) -> Option<String> {
+    match event.provider.app_finding()? {
+        AppFinding::NewlyAdopted | AppFinding::NewlyLeft => hostname_text(event, cleaner),
+        AppFinding::Adoptable | AppFinding::Adopted | AppFinding::InheritedProxy(_) => None,
+    }
+}
+
+/// One line for each text and account: `a.example.org and b.example.org at cloudflare: TEXT`.
+pub fn grouped_lines(
+    texts: impl IntoIterator<Item = (String, RecordIdentity)>,
+    length: ListLength,
+) -> Vec<String> {
+    let names = texts.into_iter().map(|(text, record)| ((text, record.account), record.name));
+    let line = |((text, account), names): ((String, String), Vec<String>)| {
+        format!("{} at {account}: {text}", length.join(&names.iter().unique().collect_vec()))
+    };
+    group(names).into_iter().map(line).collect()
+}
