@@ -8,6 +8,7 @@
 mod applicability;
 mod cases;
 mod commands;
+mod existing_names;
 mod fake;
 mod fake_request;
 mod fakes;

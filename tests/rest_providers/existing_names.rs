@@ -1,0 +1,9 @@
+//! Turns on discovery in a homelab whose hostnames already exist, and checks what visitors get.
+
+mod adoption;
+mod homelab;
+mod random_zones;
+mod reports;
+mod saved_state;
+mod table;
+mod zone;

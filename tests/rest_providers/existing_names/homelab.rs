@@ -1,0 +1,139 @@
+//! A machine with nginx, Docker and Dynflare.
+
+use super::zone::HostedZone;
+use dynflare_testkit::echo::{EchoAnswer, FakeEcho};
+use dynflare_testkit::folder::Folder;
+use dynflare_testkit::http_server::{TestHttpServer, handler, reply};
+use itertools::Itertools;
+use serde_json::{Value, json};
+use std::process::Stdio;
+use tokio::process::Command;
+use tokio::sync::watch;
+
+/// The public address at the start, and after a change.
+pub(super) const FIRST: &str = "203.0.113.1";
+pub(super) const SECOND: &str = "203.0.113.2";
+
+pub(super) struct Homelab {
+    pub(super) zone: HostedZone,
+    /// The entries of `domains`, separated by commas.
+    pub(super) domains: String,
+    /// Further lines of the configuration.
+    pub(super) settings: String,
+    pub(super) folder: Folder,
+    pub(super) docker: TestHttpServer,
+    containers: watch::Sender<Value>,
+    echo: FakeEcho,
+}
+
+impl Homelab {
+    pub(super) async fn new(zone: HostedZone) -> Self {
+        let (containers, listed) = watch::channel(json!([]));
+        let docker = TestHttpServer::http(handler(move |request| {
+            let list = listed.borrow().to_string();
+            async move {
+                if request.uri().path().ends_with("/events") {
+                    std::future::pending::<()>().await;
+                }
+                reply(200, list)
+            }
+        }))
+        .await;
+
+        let lab = Self {
+            domains: format!("{}:example.org", zone.account()),
+            zone,
+            settings: String::new(),
+            folder: Folder::new(),
+            docker,
+            containers,
+            echo: FakeEcho::http(EchoAnswer::address(FIRST)).await,
+        };
+        std::fs::create_dir(lab.folder.path().join("nginx")).expect("a new folder");
+        lab.set_sites([""; 0]);
+        lab.set_containers([""; 0]);
+        lab.set_source("wan", &format!("{FIRST} 2001:db8::1"));
+        lab.set_source("vpn", "100.64.0.1");
+        lab
+    }
+
+    /// Replaces the sites of nginx. The site `always` stays, because an empty list deletes nothing.
+    pub(super) fn set_sites(&self, hosts: impl IntoIterator<Item: AsRef<str>>) {
+        let names =
+            hosts.into_iter().map(|host| format!("{}.example.org", host.as_ref())).join(" ");
+        let text = format!("server {{ server_name always.example.org {names}; }}");
+        self.folder.file("nginx/sites.conf", &text);
+    }
+
+    /// Replaces the containers, each of which is a host with its labels: `web source=vpn`.
+    pub(super) fn set_containers(&self, apps: impl IntoIterator<Item: AsRef<str>>) {
+        let container = |name: &str, labels| json!({ "Id": name, "Names": [name], "State": "running", "Labels": labels });
+
+        let mut list = vec![container("always", json!({ "dynflare.name": "always.example.org" }))];
+        for app in apps {
+            let mut words = app.as_ref().split(' ');
+            let host = words.next().expect("a host");
+            let mut labels = json!({ "dynflare.name": format!("{host}.example.org") });
+            for (key, value) in words.filter_map(|label| label.split_once('=')) {
+                labels[format!("dynflare.{key}")] = json!(value);
+            }
+            list.push(container(host, labels));
+        }
+        self.containers.send_replace(json!(list));
+    }
+
+    /// Sets the addresses of the source `wan` or `vpn`.
+    pub(super) fn set_source(&self, name: &str, addresses: &str) {
+        self.folder.file(name, &addresses.replace(' ', "\n"));
+    }
+
+    pub(super) fn change_address(&self) {
+        self.echo.set_answer(EchoAnswer::address(SECOND));
+        self.set_source("wan", &format!("{SECOND} 2001:db8::2"));
+    }
+
+    pub(super) fn command(&self, arguments: &str) -> Command {
+        let folder = self.folder.path().display();
+        let config = format!(
+            "version = 1\nconfirm = false\npool = ['echo']\npanel = 1\nquorum = 1\n\
+             allow = ['203.0.113.0/24', '2001:db8::/32']\nsources.echo.spec = 'url:{}/'\n\
+             sources.wan.spec = 'file:{folder}/wan'\nsources.vpn.spec = 'file:{folder}/vpn'\n\
+             discovery.nginx = 'nginx'\ndiscovery.docker = '{}'\ndiscovery.grace = '0s'\n\
+             discovery.domains = {:?}\n{}\n{}\n",
+            self.echo.base(),
+            self.docker.base(),
+            self.domains.split(',').collect_vec(),
+            self.zone.settings(),
+            self.settings,
+        );
+
+        // A running daemon would reload a file that is written again.
+        let file = self.folder.path().join("dynflare.toml");
+        if !std::fs::read_to_string(&file).is_ok_and(|saved| saved == config) {
+            self.folder.file("dynflare.toml", &config);
+        }
+
+        let mut command = Command::new(env!("CARGO_BIN_EXE_dynflare"));
+        command.args(arguments.split(' ')).env_clear().stdin(Stdio::null()).kill_on_drop(true);
+        command.env("DYNFLARE_CONFIG", file);
+        command.env("STATE_DIRECTORY", self.folder.path().join("state"));
+        command
+    }
+
+    /// Runs a command, checks its exit code, and returns both outputs.
+    pub(super) async fn run(&self, arguments: &str, code: i32) -> String {
+        let output = self.command(arguments).output().await.expect("the program starts");
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        println!("$ dynflare {arguments}\n{text}");
+        assert_eq!(output.status.code(), Some(code));
+        text
+    }
+
+    /// Runs an update, and returns the result of each record.
+    pub(super) async fn update(&self) -> Vec<Value> {
+        let output = self.command("update --json").output().await.expect("the program starts");
+        let result: Value = serde_json::from_slice(&output.stdout)
+            .unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr)));
+        result["records"].as_array().unwrap_or_else(|| panic!("{result}")).clone()
+    }
+}

@@ -1,0 +1,127 @@
+//! What the user reads about existing hostnames, and what a check of them costs.
+
+use super::homelab::{FIRST, Homelab};
+use super::zone::HostedZone;
+use dynflare_testkit::deadline::LoopDeadline;
+use itertools::Itertools;
+use std::fs::{self, File};
+use std::time::Duration;
+
+const GROUP: &str = "app10.example.org, app11.example.org, app12.example.org and 27 more at \
+                     cloudflare: left alone (alias of always.example.org, which Dynflare updates)\n";
+
+async fn with_thirty_aliases() -> Homelab {
+    let lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    let hosts = (10..40).map(|number| format!("app{number}")).collect_vec();
+    for host in &hosts {
+        lab.zone.set(&format!("{host} CNAME always.example.org"));
+    }
+    lab.set_sites(hosts);
+    lab
+}
+
+#[tokio::test]
+async fn thirty_aliases_make_one_line_that_cron_does_not_repeat() {
+    let lab = with_thirty_aliases().await;
+    assert!(lab.run("update --dry-run", 0).await.contains(GROUP));
+    assert!(lab.run("update", 0).await.contains(GROUP));
+    assert_eq!(lab.run("update", 0).await, "");
+
+    let status = lab.run("status", 0).await;
+    assert!(status.starts_with("up to date: 1 name, 30 left alone") && status.contains(GROUP));
+
+    // Notifications are made from the events of the history.
+    let history = lab.run("history", 0).await;
+    assert!(history.contains("always.example.org") && !history.contains("app10"));
+}
+
+#[tokio::test]
+async fn the_daemon_logs_aliases_once_and_notices_when_one_is_deleted() {
+    let lab = with_thirty_aliases().await;
+    let log = lab.folder.path().join("log");
+    let output = File::create(&log).expect("a new file");
+    let _daemon = lab.command("run").stdout(output).spawn().expect("the program starts");
+    let wait_for_log = async |text: &str| {
+        let deadline = LoopDeadline::start();
+        while !fs::read_to_string(&log).expect("the log").contains(text) {
+            deadline.check();
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+
+    wait_for_log("and app39.example.org at cloudflare: left alone").await;
+    assert!(lab.run("status", 0).await.contains(GROUP));
+
+    lab.zone.delete("app10");
+    lab.run("kick", 0).await;
+    wait_for_log("app10.example.org A at cloudflare: created").await;
+    assert_eq!(fs::read_to_string(&log).expect("the log").matches("left alone").count(), 1);
+}
+
+#[tokio::test]
+async fn the_hints_for_a_conflict_keep_the_other_records() {
+    let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    let pihole = HostedZone::at("pihole").await;
+    lab.domains.push_str(",pihole:example.org?source=192.168.1.2");
+    lab.settings = pihole.settings();
+    lab.zone.set("app A 198.51.100.4");
+    lab.zone.set("*.old A 198.51.100.4");
+    lab.set_sites(["app", "*.old"]);
+
+    let errors = lab.run("update", 1).await;
+    assert!(errors.contains("add `cloudflare:app.example.org` to `exclude`"));
+    assert!(errors.contains("add `cloudflare:*.old.example.org?paused=true` to `records`"));
+
+    let mut with_variables = lab.command("plan");
+    with_variables.env("DYNFLARE_DISCOVERY_DOMAINS", &lab.domains);
+    let errors = with_variables.output().await.expect("the program starts").stderr;
+    assert!(String::from_utf8_lossy(&errors).contains("set `DYNFLARE_DISCOVERY_TAKE_OVER=true`"));
+
+    lab.settings.push_str("\ndiscovery.exclude = ['cloudflare:app.example.org']");
+    lab.settings.push_str("\nrecords = ['cloudflare:*.old.example.org?paused=true']");
+    lab.run("update", 0).await;
+    assert_eq!([lab.zone.visit("app"), pihole.visit("app")], ["198.51.100.4", "192.168.1.2"]);
+    assert!(lab.run("status", 0).await.starts_with("up to date"));
+}
+
+#[tokio::test]
+async fn a_check_of_200_apps_needs_no_request_for_each() {
+    // Pi-hole needs a login, its two lists, and a logout.
+    for (zone, expected) in
+        [(HostedZone::at_cloudflare().await, 1), (HostedZone::at("pihole").await, 4)]
+    {
+        let lab = Homelab::new(zone).await;
+        for number in 0..100 {
+            lab.zone.set(&format!("app{number} A {FIRST}"));
+            lab.zone.set(&format!("app{} CNAME always.example.org", number + 100));
+        }
+        lab.set_sites((0..200).map(|number| format!("app{number}")));
+        lab.update().await;
+
+        let [before, _] = lab.zone.request_counts();
+        lab.update().await;
+        assert_eq!(lab.zone.request_counts()[0] - before, expected, "{}", lab.zone.account());
+    }
+}
+
+#[tokio::test]
+async fn the_note_about_https_records_counts_every_kind_of_proxy() {
+    let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    let pihole = HostedZone::at("pihole").await;
+    lab.domains.push_str(",pihole:example.org?source=192.168.1.2");
+    lab.settings = pihole.settings();
+
+    lab.zone.set(&format!("adopted A {FIRST} proxied"));
+    lab.zone.set("alias CNAME adopted.example.org");
+    lab.zone.set("direct CNAME always.example.org");
+    lab.zone.set("tunnel CNAME tunnel.example.net proxied");
+    lab.zone.set(&format!("*.apps A {FIRST} proxied"));
+    lab.set_sites(["adopted", "alias", "direct", "new.apps", "tunnel"]);
+
+    let plan = lab.run("update --dry-run", 0).await;
+    assert!(plan.contains("proxied like *.apps.example.org"));
+    assert!(plan.contains(
+        "unable to open adopted.example.org, alias.example.org, new.apps.example.org and \
+         tunnel.example.org, because"
+    ));
+}

@@ -1,0 +1,51 @@
+//! The state of version 0.8.0, with apps at two accounts. The container `private` has stopped, and
+//! the AAAA record of `web` is outdated.
+
+use super::homelab::{FIRST, Homelab};
+use super::zone::HostedZone;
+use dynflare_testkit::cloudflare::FakeRecord;
+use serde_json::Value;
+use std::fs;
+
+#[tokio::test]
+async fn the_state_of_an_earlier_version_is_kept_and_causes_no_write() {
+    let mut lab = Homelab::new(HostedZone::at_cloudflare().await).await;
+    let pihole = HostedZone::at("pihole").await;
+    lab.domains.push_str(",pihole:example.org?source=192.168.1.2");
+    lab.settings = pihole.settings() + "\nno_address_grace = '0s'";
+    lab.set_sites(["private"]);
+    lab.set_containers(["web source=wan"]);
+    lab.set_source("wan", FIRST);
+
+    for (host, rtype, address) in [
+        ("always", "A", FIRST),
+        ("private", "A", "100.64.0.1"),
+        ("web", "A", FIRST),
+        ("web", "AAAA", "2001:db8::1"),
+    ] {
+        let record = FakeRecord::new(rtype, &format!("{host}.example.org"), address);
+        lab.zone.cloudflare().add_record("example.org", record.comment("dynflare"));
+        pihole.set(&format!("{host} A 192.168.1.2"));
+    }
+
+    let old = include_str!("state-0.8.0.json")
+        .replace("FOLDER", &lab.folder.path().display().to_string())
+        .replace("DOCKER", lab.docker.base());
+    fs::create_dir(lab.folder.path().join("state")).expect("a new folder");
+    let file = lab.folder.file("state/memory.json", &old);
+
+    lab.run("update", 0).await;
+    assert_eq!([lab.zone.request_counts()[1], pihole.request_counts()[1]], [0, 0]);
+
+    let [old, new] = [old, fs::read_to_string(file).expect("the state")]
+        .map(|text| serde_json::from_str::<Value>(&text).expect("JSON"));
+    for part in ["services", "details", "outdated"] {
+        assert!(old[part].is_array(), "{part}");
+        assert_eq!(new[part], old[part], "{part}");
+    }
+
+    // The records still count as created, and not as adopted.
+    lab.set_containers([""; 0]);
+    lab.run("update", 0).await;
+    assert_eq!([lab.zone.visit("web"), pihole.visit("web")], ["", ""]);
+}
